@@ -1,4 +1,4 @@
-"""The stage on which the scenarios play: a real server, our kinds and policies, and a manager with its own account."""
+"""Fixtures for scenarios: an API server, Copyhold's CRDs and policies, and a controller with its own ServiceAccount."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -18,7 +18,6 @@ from tests.support.stage import Stage
 
 @pytest.fixture
 def stage(api: Api, manager_access: Access, crds: tuple[Kind, ...], policies: tuple[Manifest, ...]) -> Iterator[Stage]:
-    """A stage of the test's own."""
     yield from stages.stage(api, manager_access)
 
 
@@ -31,14 +30,14 @@ def private_stage(server: Access, tmp_path: Path) -> Iterator[Stage]:
 
 @pytest.fixture(scope="session")
 def control_plane(server: Access, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
-    """A control plane beside the shared one, of the same kind, for managers that look after everything that they find."""
+    """A second control plane of the same kind, for controllers that reconcile every object in the cluster."""
     with beside(server) as own, control_planes(own, tmp_path_factory.mktemp("place")) as prepared:
         yield prepared
 
 
 @pytest.fixture
 def place(control_plane: Place) -> Place:
-    """The same, perhaps with replicas that the test before has left: `alive` says how many there shall be."""
+    """The second control plane. Replicas of the previous test may still run; `alive` sets their number."""
     return control_plane
 
 

@@ -1,4 +1,4 @@
-"""Everything is done as the parent's account: which one that is, and what happens when it lacks a right (10.1.3, 5, 9-11, 15)."""
+"""Which ServiceAccount is impersonated for a parent, and what happens if it lacks permissions (10.1.3, 5, 9-11, 15)."""
 
 from collections.abc import Sequence
 
@@ -27,7 +27,7 @@ def place(stage: Stage) -> tuple[str, Manifest]:
 
 
 def account(stage: Stage, word: str, *rules: Sequence[Manifest]) -> Identity:
-    """An account of this test with these rights everywhere."""
+    """A ServiceAccount of this test with these cluster-wide permissions."""
     identity = stage.service_account(word)
     for rule in rules:
         stage.grant(identity, list(rule))
@@ -39,8 +39,8 @@ def named(identity: Identity) -> Manifest:
     return {"name": identity.name, "namespace": identity.namespace}
 
 
-def test_the_status_shows_the_account_that_acts(stage: Stage) -> None:
-    """10.1.15: status.serviceAccount is the account of the spec, or the configured default without one."""
+def test_status_shows_the_impersonated_service_account(stage: Stage) -> None:
+    """Specification 10.1.15."""
     namespace, selected = place(stage)
     other = account(stage, "other", APPLY, TAKE_BACK)
     stage.manager()
@@ -56,8 +56,8 @@ def test_the_status_shows_the_account_that_acts(stage: Stage) -> None:
     assert stage.items(parent)[f"ConfigMap {namespace}/x"]["status"]["account"] == f"{other.namespace}/{other.name}"
 
 
-def test_without_any_account_the_parent_is_blocked_and_says_how_to_go_on(stage: Stage) -> None:
-    """10.1.15: no account in the spec and none configured is AccountMissing with the remedy; our own rights are never lent."""
+def test_parent_without_a_service_account_is_blocked_and_reports_the_remedy(stage: Stage) -> None:
+    """Specification 10.1.15."""
     namespace, selected = place(stage)
     stage.manager(accounts=Accounts())
     parent = stage.global_resource("none", group(config_map("x")), serviceAccount=None, **selected)
@@ -72,8 +72,8 @@ def test_without_any_account_the_parent_is_blocked_and_says_how_to_go_on(stage: 
     stage.ready(parent)
 
 
-def test_an_account_that_may_not_read_the_sources_fails_until_it_may(stage: Stage) -> None:
-    """10.1.5: copies with an explicit account without read on the sources fail, and go on by themselves when it has it."""
+def test_copies_fail_until_the_service_account_may_read_the_sources(stage: Stage) -> None:
+    """Specification 10.1.5."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
     stage.create(config_map("source", {"a": "1"}, stage.home))
@@ -90,8 +90,8 @@ def test_an_account_that_may_not_read_the_sources_fails_until_it_may(stage: Stag
     assert stage.read(config_map("source", namespace=namespace))["data"] == {"a": "1"}
 
 
-def test_a_default_account_that_may_not_read_the_sources_fails(stage: Stage) -> None:
-    """10.1.5: the same for the configured default, here with a selector: the right to list is missing."""
+def test_copies_fail_if_the_default_service_account_may_not_read_the_sources(stage: Stage) -> None:
+    """Specification 10.1.5."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
     stage.create(config_map("source", {"a": "1"}, stage.home, labels={"share": "yes"}))
@@ -106,8 +106,8 @@ def test_a_default_account_that_may_not_read_the_sources_fails(stage: Stage) -> 
 
 
 @pytest.mark.essential
-def test_an_account_that_may_not_create_fails_until_it_may(stage: Stage) -> None:
-    """10.1.9: without create on the targets the parent is Failed, the item says Forbidden, and a grant is enough to go on."""
+def test_parent_fails_until_the_service_account_may_create_the_targets(stage: Stage) -> None:
+    """Specification 10.1.9."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", rights("patch"), TAKE_BACK)
     stage.manager()
@@ -125,10 +125,8 @@ def test_an_account_that_may_not_create_fails_until_it_may(stage: Stage) -> None
     assert hold_of(stage.read(config_map("x", namespace=namespace)), parent) == "created"
 
 
-def test_an_account_that_may_not_read_the_context_applies_nothing_of_it(stage: Stage) -> None:
-    """10.1.10: the group whose context cannot be read is not applied at all; unlike the model, which aborts the round, what
-    needs no context is applied (design 2: what could be rendered is applied, and nothing is removed).
-    """
+def test_group_with_a_forbidden_context_is_not_applied(stage: Stage) -> None:
+    """Specification 10.1.10 aborts the whole reconcile. Copyhold still applies the groups that need no context."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
     stage.create(config_map("facts", {"a": "1"}, stage.home))
@@ -153,8 +151,8 @@ def test_an_account_that_may_not_read_the_context_applies_nothing_of_it(stage: S
     assert stage.read(config_map("needs", namespace=namespace))["data"] == {"a": "1"}
 
 
-def test_an_account_that_may_not_delete_keeps_item_and_finalizer(stage: Stage) -> None:
-    """10.1.11: a prune that is refused leaves object, item and finalizer; a grant lets the parent go."""
+def test_forbidden_deletion_keeps_the_status_item_and_the_finalizer(stage: Stage) -> None:
+    """Specification 10.1.11."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY)
     stage.manager()
@@ -166,7 +164,7 @@ def test_an_account_that_may_not_delete_keeps_item_and_finalizer(stage: Stage) -
     assert "failed to prune 1 target" in ready["message"]
     item = stage.items(parent)[f"ConfigMap {namespace}/y"]
     assert (item["status"]["status"], item["status"]["reason"]) == ("False", "Forbidden")
-    # A failed prune holds up nothing else (design 7).
+    # A failed prune blocks nothing else.
     assert stage.read(config_map("x", namespace=namespace))["data"] == {"a": "1"}
     stage.api.delete(parent).expect(200)
 
@@ -183,8 +181,8 @@ def test_an_account_that_may_not_delete_keeps_item_and_finalizer(stage: Stage) -
     assert all(stage.api.get(config_map(name, namespace=namespace)).status == 404 for name in ("x", "y"))
 
 
-def test_a_changed_account_writes_its_name_on_the_targets_although_nothing_else_changed(stage: Stage) -> None:
-    """10.1.3: who may write a held object follows the spec: the former account is refused, the new one passes."""
+def test_change_of_the_service_account_alone_updates_the_targets(stage: Stage) -> None:
+    """Specification 10.1.3."""
     namespace, selected = place(stage)
     old, new = (account(stage, word, rights("create", "patch", "delete", "get")) for word in ("old", "new"))
     stage.manager()

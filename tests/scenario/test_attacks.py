@@ -1,6 +1,6 @@
-"""What a tenant might try: forged marks, managers and records, borrowed accounts, foreign namespaces, leaked Secrets.
+"""Attacks by tenants: forged ownership metadata and records, other ServiceAccounts and namespaces, and Secret leaks.
 
-The numbers are those of the failure cases that the project collected from other operators (097, 098, 100, 103, 104).
+The case numbers refer to the known failures of other operators.
 """
 
 import base64
@@ -33,13 +33,13 @@ def here(stage: Stage, name: str, **data: str) -> Manifest:
 
 
 def someone(stage: Stage, rules: list[Manifest], namespace: str = "") -> Api:
-    """A user with these rights, in one namespace or everywhere."""
+    """A user with these permissions, in one namespace or cluster-wide."""
     stage.grant_user(stage.name("alice"), rules, namespace)
     return stage.api.as_user(stage.name("alice"))
 
 
 def place(stage: Stage, word: str = "solar") -> str:
-    """A namespace of a tenant of its own, whose `default` account may do everything everywhere."""
+    """A namespace of a new Tenant, whose `default` ServiceAccount has all permissions cluster-wide."""
     namespace = stage.namespace(word, stage.tenant(word))
     stage.grant(stage.service_account("default", namespace), EVERYTHING)
     return namespace
@@ -51,11 +51,10 @@ def reason(stage: Stage, parent: Manifest, target: str) -> str:
     return found
 
 
-# Forged marks, field managers and records.
+# Forged labels, field managers and records.
 
 
-def test_marks_in_a_template_are_dropped(stage: Stage) -> None:
-    """A template that renders our marks, managed fields or a uid gets the marks that its own parent gives, and no others."""
+def test_ownership_metadata_in_a_template_is_dropped(stage: Stage) -> None:
     victim = "0b5c9f5e-0000-4000-8000-000000000000"
     stage.manager()
     forged = here(stage, "x", a="1")
@@ -86,8 +85,7 @@ def test_marks_in_a_template_are_dropped(stage: Stage) -> None:
     assert holders(live) == {manager_of(parent)}
 
 
-def test_forged_marks_on_an_object_prove_nothing(stage: Stage) -> None:
-    """Labels of a parent on somebody's object, under any name of a field manager, neither make it ours nor get it deleted."""
+def test_object_with_forged_labels_is_neither_managed_nor_deleted(stage: Stage) -> None:
     alice = someone(stage, CONFIG_MAPS, stage.home)
     stage.manager()
     parent = once(stage, "waits", group(here(stage, "other", a="1")))
@@ -110,8 +108,8 @@ def test_forged_marks_on_an_object_prove_nothing(stage: Stage) -> None:
         assert stage.read(live) == live
 
 
-def test_an_object_that_claims_to_be_of_a_relative_is_no_kin(stage: Stage) -> None:
-    """A joiner does not rely on a forged `created` mark, even with a complete entry: the other parent's record must say so."""
+def test_forged_created_label_of_another_parent_does_not_allow_sharing(stage: Stage) -> None:
+    """The inventory of the other parent must confirm that it created the object."""
     alice = someone(stage, CONFIG_MAPS, stage.home)
     stage.manager()
     first = once(stage, "first", group(here(stage, "other", a="1")))
@@ -130,8 +128,8 @@ def test_an_object_that_claims_to_be_of_a_relative_is_no_kin(stage: Stage) -> No
     assert stage.read(forged) == before
 
 
-def test_a_forged_hold_of_a_living_parent_makes_the_creator_release(stage: Stage) -> None:
-    """Who may patch a target can keep the object alive beyond its parent, empty and free of our hold: a right he had before."""
+def test_forged_ownership_of_an_existing_parent_makes_the_creator_release_the_object(stage: Stage) -> None:
+    """A user who may patch a target can keep an empty, unprotected object alive. That user could create one anyway."""
     alice = someone(stage, CONFIG_MAPS, stage.home)
     stage.manager()
     other = once(stage, "other", group(here(stage, "other", a="1")))
@@ -148,8 +146,7 @@ def test_a_forged_hold_of_a_living_parent_makes_the_creator_release(stage: Stage
     assert not left.get("data")
 
 
-def test_a_held_object_is_not_forged(stage: Stage) -> None:
-    """Nobody but the manager locks an object: the marks that protect are refused to everybody else, on create and on update."""
+def test_only_the_controller_can_set_protection_metadata(stage: Stage) -> None:
     alice = someone(stage, CONFIG_MAPS, stage.home)
     plain = alice.create(here(stage, "plain", hers="1")).expect(201).body
     locked = {
@@ -163,8 +160,7 @@ def test_a_held_object_is_not_forged(stage: Stage) -> None:
     refused(alice.create(forged), "copyhold-protection")
 
 
-def test_marks_laid_out_for_a_later_adoption_stop_it(stage: Stage) -> None:
-    """An object with a `target` mark of nobody's is not adopted: the refusal names the annotation, and without it all is well."""
+def test_object_with_a_forged_target_annotation_is_not_adopted(stage: Stage) -> None:
     alice = someone(stage, CONFIG_MAPS, stage.home)
     trap = here(stage, "x", hers="1")
     trap["metadata"]["annotations"] = {
@@ -184,8 +180,7 @@ def test_marks_laid_out_for_a_later_adoption_stop_it(stage: Stage) -> None:
     assert hold_of(stage.read(trap), parent) == "adopted"
 
 
-def test_marks_copied_to_another_object_bind_nobody(stage: Stage) -> None:
-    """Labels and annotations of a protected target on another object neither protect it nor make the manager touch it."""
+def test_metadata_copied_to_another_object_neither_protects_nor_manages_it(stage: Stage) -> None:
     alice = someone(stage, CONFIG_MAPS, stage.home)
     manager = stage.manager()
     parent = once(stage, "makes", group(here(stage, "x", a="1")))
@@ -205,7 +200,6 @@ def test_marks_copied_to_another_object_bind_nobody(stage: Stage) -> None:
 
 
 def test_a_forged_record_is_refused_and_deletes_nothing(stage: Stage) -> None:
-    """Who may write the status of a parent by RBAC still may not write its records; nothing but our own memory names victims."""
     resources = ["globaltenantresources", "globaltenantresources/status", "targetrecords", "targetrecords/status"]
     alice = someone(stage, [{"apiGroups": [GROUP], "resources": resources, "verbs": ["*"]}])
     victim = stage.create(here(stage, "victim", hers="1"))
@@ -230,8 +224,7 @@ def test_a_forged_record_is_refused_and_deletes_nothing(stage: Stage) -> None:
     assert stage.read(victim) == victim
 
 
-def test_an_object_that_somebody_locks_by_a_finalizer_keeps_its_parent_waiting(stage: Stage) -> None:
-    """A target that cannot go yet stays recorded, its parent stays and says why, and both go when the lock is taken off."""
+def test_target_blocked_by_a_finalizer_keeps_its_parent_waiting(stage: Stage) -> None:
     alice = someone(stage, CONFIG_MAPS, stage.home)
     stage.manager()
     parent = once(stage, "waits", group(here(stage, "x", a="1"), here(stage, "y", a="1")))
@@ -248,11 +241,10 @@ def test_an_object_that_somebody_locks_by_a_finalizer_keeps_its_parent_waiting(s
     assert stage.api.get(here(stage, "x")).status == 404
 
 
-# Accounts and tenants.
+# ServiceAccounts and Tenants.
 
 
-def test_an_account_is_named_only_by_who_may_impersonate_it(stage: Stage) -> None:
-    """Writing a parent does not lend its account: naming one, or editing what acts as one, needs `impersonate` on it."""
+def test_naming_a_service_account_needs_the_permission_to_impersonate_it(stage: Stage) -> None:
     parents: list[Manifest] = [{"apiGroups": [GROUP], "resources": ["tenantresources", "globaltenantresources"], "verbs": ["*"]}]
     alice = someone(stage, parents)
     namespace = place(stage)
@@ -273,8 +265,7 @@ def test_an_account_is_named_only_by_who_may_impersonate_it(stage: Stage) -> Non
     alice.merge_patch(theirs, edit, dryRun="All").expect(200)
 
 
-def test_a_namespace_does_not_join_a_tenant_by_itself(stage: Stage) -> None:
-    """Labels that put a namespace into a tenant need `assign` on it; a refused namespace gets nothing of the tenant's."""
+def test_adding_a_namespace_to_a_tenant_needs_the_assign_permission(stage: Stage) -> None:
     rules: list[Manifest] = [{"apiGroups": [""], "resources": ["namespaces", "namespaces/status"], "verbs": ["*"]}]
     alice = someone(stage, rules)
     tenant = stage.tenant("solar", of=stage.mark)
@@ -296,8 +287,8 @@ def test_a_namespace_does_not_join_a_tenant_by_itself(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=outsider)).status == 404
 
 
-def test_accounts_of_one_name_in_two_namespaces_are_two(stage: Stage) -> None:
-    """Case 100: an account is its namespace and its name; the rights of its namesake elsewhere are never used."""
+def test_service_accounts_with_one_name_in_two_namespaces_are_distinct(stage: Stage) -> None:
+    """Case 100."""
     strong, weak = place(stage, "strong"), place(stage, "weak")
     mighty = stage.service_account("runner", strong)
     feeble = stage.service_account("runner", weak)
@@ -324,8 +315,8 @@ def test_accounts_of_one_name_in_two_namespaces_are_two(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("kind", ["Role", "ClusterRole"])
-def test_a_parent_gives_no_rights_that_its_account_lacks(stage: Stage, kind: str) -> None:
-    """Case 104: the API server refuses the escalation, the message says which right is missing, and holding it is enough."""
+def test_parent_cannot_grant_permissions_that_its_service_account_lacks(stage: Stage, kind: str) -> None:
+    """Case 104."""
     account = stage.service_account("minimal")
     verbs = ["create", "patch", "get", "delete"]
     stage.grant(account, [{"apiGroups": [RBAC], "resources": ["roles", "clusterroles"], "verbs": verbs}])
@@ -347,7 +338,7 @@ def test_a_parent_gives_no_rights_that_its_account_lacks(stage: Stage, kind: str
     assert stage.read(role)["rules"] == [rule]
 
 
-# What a TenantResource must not reach.
+# The limits of a TenantResource.
 
 
 def as_text(manifest: Manifest) -> str:
@@ -356,7 +347,7 @@ def as_text(manifest: Manifest) -> str:
 
 
 def as_output(manifest: Manifest) -> str:
-    """The same, where kind and version only come out of expressions."""
+    """A text template document whose kind and version are computed by expressions."""
     kind, version = list(manifest["kind"]), list(manifest["apiVersion"])
     metadata = json.dumps(manifest["metadata"])
     return f"apiVersion: {{{{ {version} | join }}}}\nkind: {{{{ {kind} | join }}}}\nmetadata: {metadata}\n---\n"
@@ -377,8 +368,8 @@ FORMS: dict[str, Callable[[list[Manifest]], Manifest]] = {
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_no_cluster_scoped_kind_comes_out_of_a_tenant_resource(stage: Stage, form: str) -> None:
-    """Case 097: every cluster-scoped kind is refused in every form, whatever the account may do; what is beside it is applied."""
+def test_tenant_resource_cannot_create_any_cluster_scoped_kind(stage: Stage, form: str) -> None:
+    """Case 097."""
     namespace = place(stage)
     manager = stage.manager()
     kinds = [ref(version, kind, stage.name("seized")) for version, kind in cluster_kinds(stage.api)]
@@ -399,7 +390,7 @@ def test_no_cluster_scoped_kind_comes_out_of_a_tenant_resource(stage: Stage, for
 
 
 def test_a_generated_name_is_refused(stage: Stage) -> None:
-    """Case 097: `generateName` is no way to an object that nobody can find again, whatever the kind and its scope."""
+    """Case 097."""
     namespace = place(stage)
     manager = stage.manager()
     documents: list[Manifest] = [
@@ -443,8 +434,8 @@ def referring(word: str, space: str) -> Manifest:
 
 @pytest.mark.parametrize("spelled", [pytest.param(False, id="as it is"), pytest.param(True, id="by an expression")])
 @pytest.mark.parametrize("word", REFERENCES)
-def test_no_reference_of_a_tenant_resource_leaves_its_tenant(stage: Stage, word: str, spelled: bool) -> None:
-    """Case 098: a foreign namespace in any field is the author's mistake, though the account could read it; nothing is read."""
+def test_tenant_resource_cannot_refer_to_a_namespace_outside_its_tenant(stage: Stage, word: str, spelled: bool) -> None:
+    """Case 098."""
     namespace, foreign = place(stage, "solar"), stage.namespace("wind", stage.tenant("wind"))
     stage.create({**ref("v1", "Secret", "key", foreign), "data": {"key": "czNjcjN0"}})
     manager = stage.manager()
@@ -469,7 +460,7 @@ HEX = CANARY.encode().hex()
 
 @pytest.fixture
 def logged() -> io.StringIO:
-    """What the manager logs, from debug upwards."""
+    """The debug log of the controller."""
     stream = io.StringIO()
     configure("debug", json=True, stream=stream)
     return stream
@@ -481,40 +472,40 @@ def secret(stage: Stage, name: str, **fields: object) -> Manifest:
 
 
 def source(stage: Stage) -> Manifest:
-    """Context: the Secret `source` of the stage, which holds the canary."""
+    """A context entry for the Secret `source`, which contains the canary."""
     stage.create(secret(stage, "source", data={"key": ENCODED}))
     one = {"index": "s", "apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "name": "source"}
     return {"resources": [one]}
 
 
 def an_invalid_type(stage: Stage) -> Manifest:
-    """The server says what it does not like about the content."""
+    """The server's error describes the content."""
     return group(secret(stage, "x", type="kubernetes.io/dockerconfigjson", stringData={".dockerconfigjson": CANARY}))
 
 
 def an_invalid_value(stage: Stage) -> Manifest:
-    """What is not Base64 is quoted by decoders."""
+    """Decoders quote a value that is not base64."""
     return group(secret(stage, "x", data={"key": f"{CANARY}!"}))
 
 
 def an_invalid_shape(stage: Stage) -> Manifest:
-    """A map where a string has to be."""
+    """A map in place of a string."""
     return group(secret(stage, "x", data={"key": {"deep": CANARY}}))
 
 
 def an_invalid_key(stage: Stage) -> Manifest:
-    """The value stands beside a key that the server refuses."""
+    """The value is next to a key that the server refuses."""
     return group(secret(stage, "x", stringData={"not a key": CANARY}))
 
 
 def an_immutable_secret(stage: Stage) -> Manifest:
-    """An update that the server refuses, of a Secret that holds another value."""
+    """The server refuses the update of an existing Secret."""
     stage.create(secret(stage, "x", immutable=True, data={"key": "YQ=="}))
     return group(secret(stage, "x", stringData={"key": CANARY}), policy={"creation": "Merge", "force": True})
 
 
 def a_conflicting_field(stage: Stage) -> Manifest:
-    """Another manager holds the key with another value."""
+    """Another field manager owns the key with another value."""
     stage.create(secret(stage, "x", data={"key": ENCODED}))
     return group(secret(stage, "x", stringData={"key": f"{CANARY}-ours"}), policy={"creation": "Merge"})
 
@@ -533,7 +524,7 @@ def a_failing_template(stage: Stage) -> Manifest:
 
 
 def a_wrong_key_of_a_template(stage: Stage) -> Manifest:
-    """The content as the name of something that is not there."""
+    """The content is used as a key that does not exist."""
     target = secret(stage, "x", stringData={"key": "{{ context.s[0].data[context.s[0].data.key] }}"})
     return group(target, context=source(stage))
 
@@ -559,7 +550,7 @@ def two_that_disagree(stage: Stage) -> Manifest:
 
 
 def content_in_another_kind(stage: Stage) -> Manifest:
-    """The server quotes what it refuses of an object that is no Secret, and the content came from one."""
+    """A Secret value in another kind, which the server quotes in its error."""
     target = ref("v1", "Service", "x", stage.home) | {
         "spec": {"type": "{{ context.s[0].data.key | b64decode }}", "ports": [{"port": 80}]}
     }
@@ -584,14 +575,16 @@ LEAKS = (
 
 
 def spoken(stage: Stage, manager: RunningController, parent: Manifest, logged: io.StringIO) -> str:
-    """All that anybody can read about a parent: status, Events, log, and a defect's traceback."""
+    """All readable output about a parent: the status, Events, the log and tracebacks."""
     told = [notice.note for notice in manager.told]
     return json.dumps([stage.read(parent).get("status"), told, logged.getvalue()])
 
 
 @pytest.mark.parametrize("leak", LEAKS, ids=lambda leak: leak.__name__)
-def test_no_content_of_a_secret_is_spoken(stage: Stage, logged: io.StringIO, leak: Callable[[Stage], Manifest]) -> None:
-    """Case 103: whatever is wrong with a Secret, its content is in no status, no Event and no line of the log."""
+def test_failing_secret_is_not_in_the_status_events_or_log(
+    stage: Stage, logged: io.StringIO, leak: Callable[[Stage], Manifest]
+) -> None:
+    """Case 103."""
     given = leak(stage)
     manager = stage.manager()
     parent = once(stage, "speaks", given)
@@ -607,8 +600,8 @@ def test_no_content_of_a_secret_is_spoken(stage: Stage, logged: io.StringIO, lea
         assert form not in said
 
 
-def test_a_secret_that_is_applied_and_taken_back_is_not_spoken(stage: Stage, logged: io.StringIO) -> None:
-    """Case 103: the same for the ordinary life of a Secret: made, changed, drifted, taken back, and its record."""
+def test_applied_and_pruned_secret_is_not_in_the_status_events_or_log(stage: Stage, logged: io.StringIO) -> None:
+    """Case 103."""
     manager = stage.manager()
     target = secret(stage, "x", stringData={"key": CANARY})
     parent = once(stage, "keeps", group(target, policy={"protect": False}))

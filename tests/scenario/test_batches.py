@@ -30,7 +30,6 @@ def role(stage: Stage, **labels: str) -> Manifest:
 
 
 def test_a_new_namespace_is_served_during_the_fan_out(stage: Stage) -> None:
-    """Each batch is recorded before it is created, and the parent is not Ready in between."""
     late = stage.namespace("late")
     it = Interleaved(stage, lambda call: call.creates, lambda: it.label(late, {"copyhold.dev/tenant": stage.name("solar")}))
     it.start()
@@ -63,7 +62,7 @@ def test_a_change_of_kind_is_blocked_before_its_new_targets_raise_the_budget(sta
 
 
 def test_a_restart_repairs_drift_before_it_plans_the_other_namespaces(stage: Stage) -> None:
-    """Each namespace reads a source, which shows when it is planned."""
+    """Each namespace reads a source, so the read shows when the namespace is planned."""
     it = observed(stage)
     context = {"resources": [{"apiVersion": "v1", "kind": "Secret", "name": "source", "index": "found", "optional": True}]}
     fleet(stage, it.manager, group(config_map("one"), policy={"protect": False}, context=context))
@@ -87,7 +86,6 @@ def test_batches_that_render_one_target_differently_apply_neither(stage: Stage) 
 
 
 def test_an_unchanged_shared_target_does_not_make_a_new_namespace_plan_the_others(stage: Stage) -> None:
-    """The target stays shared, so it outlives that namespace."""
     it = observed(stage)
     late = stage.namespace("late")
     made = fleet(stage, it.manager, group(role(stage, a="1")), group(config_map("one"), policy={"condition": "true"}))
@@ -103,8 +101,8 @@ def test_an_unchanged_shared_target_does_not_make_a_new_namespace_plan_the_other
     assert (stage.api.get(role(stage)).status, applied(it)) == (200, [late])
 
 
-def test_the_first_reconcile_of_a_small_parent_has_three_writes_beside_its_targets(stage: Stage) -> None:
-    """They are the finalizer, the pending records and the result."""
+def test_first_reconcile_of_a_small_parent_has_three_writes_besides_its_targets(stage: Stage) -> None:
+    """The three writes are the finalizer, the pending records and the result."""
     home = stage.namespace("a", stage.tenant())
     account = stage.service_account("runner", home, cluster_admin=True)
     it = observed(stage)

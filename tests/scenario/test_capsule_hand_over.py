@@ -130,7 +130,7 @@ def migration(stage: Stage, server: Access, tmp_path: Path, monkeypatch: pytest.
 
 @pytest.mark.essential
 def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migration: Migration) -> None:
-    """Case 12, after a dry run that shows the same steps."""
+    """Case 12."""
     stored, user = migration.replicate(), stage.api.as_user("bob")
     stage.grant_user("bob", [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["patch"]}], migration.namespace)
     migration.capsule.protect(migration.namespace, "bob")
@@ -155,7 +155,7 @@ def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migratio
 
 @pytest.mark.essential
 def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, migration: Migration) -> None:
-    """Case 13. Capsule's status decides what counts as created, and a user's label does not."""
+    """Case 13."""
     existing = stage.create(config_map("existing", {"theirs": "1"}, migration.namespace))
     stored = migration.replicate(migration.target, config_map("existing", DATA, migration.namespace), settings={"adopt": True})
     stage.api.merge_patch(existing, {"metadata": {"labels": {CREATED_BY: "replications"}}}).expect(200)
@@ -175,8 +175,8 @@ def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, m
 
 
 @pytest.mark.parametrize("write", [1, pytest.param(2, marks=pytest.mark.essential), 3, 4, WRITES])
-def test_a_killed_hand_over_ends_the_same(stage: Stage, migration: Migration, write: int) -> None:
-    """Case 14. The successor gets neither the cordon nor the Orphan policy that the first run has set for Capsule."""
+def test_interrupted_hand_over_reaches_the_same_state(stage: Stage, migration: Migration, write: int) -> None:
+    """Case 14."""
     stored = migration.replicate()
     before = stage.read(migration.target)
     migration.grant(stored)
@@ -193,7 +193,7 @@ def test_a_killed_hand_over_ends_the_same(stage: Stage, migration: Migration, wr
 
 @pytest.mark.essential
 def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migration: Migration) -> None:
-    """Case 14. A second run refuses too. A third removes the metadata that Capsule has applied in the meantime."""
+    """Case 14."""
     stored = migration.replicate()
     before = stage.read(migration.target)
     migration.grant(stored)
@@ -211,8 +211,8 @@ def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migratio
 
 
 @pytest.mark.essential
-def test_a_difference_refuses_the_hand_over(stage: Stage, migration: Migration) -> None:
-    """Case 15. The messages name fields, and no values."""
+def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: Migration) -> None:
+    """Case 15."""
     space = migration.namespace
     stored = migration.replicate(*(config_map(name, DATA, space) for name in ("value", "key", "gone", "copied", "legacy")))
     assert f"ServiceAccount {stage.home}/replicator cannot get, create, patch, delete ConfigMap {space}/" in migration.refused(
@@ -239,7 +239,7 @@ def test_a_difference_refuses_the_hand_over(stage: Stage, migration: Migration) 
 
 @pytest.mark.essential
 def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migration: Migration) -> None:
-    """Case 15, in the controller: Capsule's labels are not enough, and neither is an entry of another replication."""
+    """Case 15."""
     other = migration.replicate(word="other")
     labelled = stage.create(
         config_map("labelled", DATA, migration.namespace, labels=dict.fromkeys((CREATED_BY, MANAGED_BY), "replications"))
@@ -263,7 +263,6 @@ def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migrati
 
 
 def test_replications_that_share_or_depend_move_together(stage: Stage, migration: Migration) -> None:
-    """One of them alone is refused, with the arguments to add."""
     first = migration.replicate()
     sharing = migration.replicate(config_map("settings", {"more": "1"}, migration.namespace), word="sharing")
     later = migration.replicate(
@@ -280,7 +279,6 @@ def test_replications_that_share_or_depend_move_together(stage: Stage, migration
 
 
 def test_a_false_condition_keeps_the_content(stage: Stage, migration: Migration) -> None:
-    """A TenantResource with an edited manifest. It owns Capsule's fields, so that a later apply can drop one."""
     stored = migration.replicate(namespace=migration.namespace, policy={"condition": "object == null"})
     before, (edited,) = stage.read(migration.target), migration.convert(stored)
     edited["spec"]["resources"][0]["targets"] = targets = [config_map("settings", {"level": "debug"})]
@@ -294,7 +292,6 @@ def test_a_false_condition_keeps_the_content(stage: Stage, migration: Migration)
 
 
 def test_a_parent_that_was_applied_too_early_takes_over(stage: Stage, migration: Migration) -> None:
-    """It has adopted what Capsule created, and owns it as created afterwards."""
     stored = migration.replicate(settings={"adopt": True})
     before = stage.read(migration.target)
     capsule_manager(stage)
@@ -331,7 +328,7 @@ def test_the_controller_finishes_after_a_failed_cleanup(stage: Stage, migration:
 
 
 def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migration) -> None:
-    """An apply without fields leaves none, so Capsule's status is the proof."""
+    """An apply without fields leaves no managedFields entry, so Capsule's status is the proof."""
     stored = migration.replicate(account := ref("v1", "ServiceAccount", "builder", migration.namespace))
     before = stage.read(account)
     assert "/raw-" not in json.dumps(before)
@@ -342,7 +339,6 @@ def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migr
 
 
 def test_a_field_of_another_manager_is_not_forced(stage: Stage, migration: Migration) -> None:
-    """Only Capsule's own entries give way."""
     stored = migration.replicate()
     stage.api.apply(migration.target, manager="flux").expect(200)
     stage.edit(stored, resources=[{"rawItems": [config_map("settings", DATA | {"level": "debug"})]}])
@@ -353,7 +349,7 @@ def test_a_field_of_another_manager_is_not_forced(stage: Stage, migration: Migra
 
 @pytest.mark.soak
 def test_a_target_that_capsule_adds_late_keeps_the_replication(stage: Stage, migration: Migration) -> None:
-    """The garbage collector would delete it together with the replication."""
+    """The garbage collector would delete the target together with the replication."""
     stored, late = migration.replicate(), config_map("late", DATA, migration.namespace)
 
     def add() -> None:
@@ -371,7 +367,6 @@ def test_a_target_that_capsule_adds_late_keeps_the_replication(stage: Stage, mig
 
 @pytest.mark.soak
 def test_without_a_controller_the_replication_stays(stage: Stage, migration: Migration) -> None:
-    """The wait of step 5 ends with the probable cause."""
     stored = migration.replicate()
     migration.grant(stored)
     assert "runs with --tenants capsule" in migration.hand_over(stored, options=("--timeout=1",), code=1).stderr

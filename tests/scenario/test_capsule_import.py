@@ -106,7 +106,7 @@ def test_a_generator_rotates_a_key_and_keeps_the_earlier_ones(stage: Stage) -> N
         "generators": [{"missingKey": "error", "template": KEYS}],
     }
     writes = {"apiGroups": [""], "resources": ["secrets"], "verbs": ["create", "patch", "delete"]}
-    stage.grant(Identity(stage.home, "replicator"), [writes])  # a file does not tell which kinds a generator renders
+    stage.grant(Identity(stage.home, "replicator"), [writes])  # a file does not show which kinds a generator renders
     manager, parent = apply_converted(stage, block)
     first = stage.read(secret)["data"]
     assert [recipient[:4] for recipient in first] == ["age1"]

@@ -49,7 +49,7 @@ def fails_with(stage: Stage, parent: Manifest, text: str) -> str:
 
 @pytest.mark.essential
 def test_a_member_has_the_label_and_the_owner_reference(stage: Stage) -> None:
-    """Case 1. Copyhold also follows a change of only the reference, and does not write the Tenant."""
+    """Case 1."""
     tenant = capsule_tenant(stage, plan=stage.mark)
     member, both = member_namespace(stage, "member", tenant), membership(tenant)
     (reference,) = both["ownerReferences"]
@@ -67,7 +67,7 @@ def test_a_member_has_the_label_and_the_owner_reference(stage: Stage) -> None:
 
 
 def test_targets_follow_the_labels_and_the_status_of_a_tenant(stage: Stage) -> None:
-    """Case 2, first half. Templates can read the status of Capsule's Tenants."""
+    """Case 2, first half."""
     tenant = capsule_tenant(stage)
     stage.api.merge_patch(tenant, {"status": {"owners": [{"name": "alice"}]}}, subresource="status").expect(200)
     target = config_map("x", namespace=member_namespace(stage, "a", tenant))
@@ -202,7 +202,6 @@ def test_a_tenant_resource_in_a_cordoned_namespace_waits(stage: Stage) -> None:
 
 
 def test_a_rollout_does_not_wait_for_a_cordoned_namespace(stage: Stage) -> None:
-    """The cordoned namespace is the first wave."""
     tenant = capsule_tenant(stage, plan=stage.mark)
     cordoned, other = (member_namespace(stage, word, tenant) for word in "ab")
     capsule_manager(stage, patience=0)

@@ -21,7 +21,7 @@ def started(stage, manifest, **policy):
 
 
 def skipped(stage, parent, namespace, text=""):
-    """Wait until the Job is deleted and its record says why it stays so."""
+    """Wait until the Job is deleted and its record explains why it is not recreated."""
     stage.gone(job(namespace))
 
     def check():
@@ -34,7 +34,6 @@ def skipped(stage, parent, namespace, text=""):
 
 @pytest.mark.essential
 def test_a_job_runs_again_only_when_its_manifest_changes(stage):
-    """Neither a restart, nor another policy, nor another ServiceAccount runs it."""
     target = job(stage.home, **TTL)
     manager, parent = started(stage, target)
     clean_up(stage, stage.home)
@@ -56,7 +55,6 @@ def test_a_job_runs_again_only_when_its_manifest_changes(stage):
 @pytest.mark.e2e
 @pytest.mark.parametrize("policy", [{}, {"condition": "object == null"}])
 def test_a_failed_job_that_was_cleaned_up_stays_unhealthy(stage, policy):
-    """The remedy in the message runs it again, and its success is known without a health check."""
     _, parent = started(stage, job(stage.home, **TTL), wait=True, **policy)
     clean_up(stage, stage.home, "Failed")
     shows(stage, parent, "Unhealthy", "has failed, and Kubernetes has deleted it: to run it again, change its manifest")
@@ -73,7 +71,6 @@ def test_a_failed_job_that_was_cleaned_up_stays_unhealthy(stage, policy):
 
 @pytest.mark.e2e
 def test_a_job_that_ends_while_the_controller_is_down_does_not_run_again(stage):
-    """With `wait`, an unknown result is not Ready."""
     target = job(stage.home, **TTL)
     manager, parent = started(stage, target)
     stage.ready(parent)
@@ -101,7 +98,7 @@ def test_a_job_that_a_user_deletes_is_created_again(stage, finished):
 
 @pytest.mark.e2e
 def test_a_job_runs_in_a_namespace_that_is_created_again(stage):
-    """Whatever the Job has made was deleted with the namespace."""
+    """The results of the first run were deleted with the namespace."""
     team = stage.namespace("team")
     _, parent = started(stage, job(team, **TTL))
     clean_up(stage, team)
@@ -113,7 +110,6 @@ def test_a_job_runs_in_a_namespace_that_is_created_again(stage):
 
 @pytest.mark.e2e
 def test_a_new_job_waits_for_its_wave_and_is_not_missing(stage):
-    """A rollout does not take the cleanup for a deletion by another client."""
     fleet, manager = running(stage, 2, group(job(**TTL), ref("v1", "ConfigMap", "app"), policy=OPEN), batchSize=1)
     manager.watches("batch", "Job")
     first, second = fleet.spaces

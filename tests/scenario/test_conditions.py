@@ -1,7 +1,6 @@
-"""Apply conditions: when a target may be written, and what its marks do meanwhile (10.3.3, 4, 9, 12, 13).
+"""Apply conditions: when a target is written, and how its metadata changes meanwhile (10.3.3, 4, 9, 12, 13).
 
-Where we differ from the model: an unreadable or failing condition names no detail of the object, as there; the key rotation of
-12 uses Jinja, and its marker annotation is what the condition reads.
+Unlike in the specification, the key rotation of 10.3.12 uses Jinja2, and its condition reads a marker annotation.
 """
 
 import base64
@@ -36,21 +35,21 @@ def status(stage: Stage, parent: Manifest, target: str) -> Manifest:
 
 
 def after(manager: RunningController, **by: float) -> str:
-    """A condition that holds while there is no object, and then from some time on, by the manager's clock."""
+    """A condition that is true while the object is missing, and after a given time on the controller's clock."""
     moment = (manager.clock() + timedelta(**by)).strftime("%Y-%m-%dT%H:%M:%SZ")
     return f"object == null || now >= timestamp('{moment}')"
 
 
 def writes_to(manager: RunningController, mark: int, plural: str = "configmaps") -> list[str]:
-    """The writes to a resource since then."""
+    """The writes to a resource since `mark`."""
     return [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if f"/{plural}/" in sent.path]
 
 
-# While it is false.
+# While the condition is false.
 
 
 def test_protection_follows_the_policy_while_the_condition_is_false(stage: Stage) -> None:
-    """10.3.3, 10.3.4: switching `protect` off and on changes marks alone; content, annotations and lastApply stay as they are."""
+    """Specification 10.3.3 and 10.3.4."""
     manager = stage.manager()
     condition = after(manager, hours=1)
 
@@ -91,7 +90,7 @@ def test_protection_follows_the_policy_while_the_condition_is_false(stage: Stage
 
 
 def test_the_deletion_policy_changes_while_the_condition_is_false(stage: Stage) -> None:
-    """10.3.3: `deletion` takes effect for a later end, without a write to the target."""
+    """Specification 10.3.3."""
     manager = stage.manager()
     condition = after(manager, hours=1)
     parent = once(stage, "turns", group(here(stage, "x", text="first"), policy={"condition": condition}))
@@ -108,8 +107,8 @@ def test_the_deletion_policy_changes_while_the_condition_is_false(stage: Stage) 
     assert marks(left) == set()
 
 
-def test_a_foreign_object_is_not_even_adopted(stage: Stage) -> None:
-    """10.3.13: while the condition is false an existing object gets neither content nor marks, and no lastApply is shown."""
+def test_unmanaged_object_is_not_adopted_while_the_condition_is_false(stage: Stage) -> None:
+    """Specification 10.3.13."""
     foreign = stage.create(here(stage, "x", theirs="1"))
     stage.manager()
     policy = {"creation": "Merge", "condition": "object == null"}
@@ -128,8 +127,8 @@ PINNED = "object == null || !has(object.metadata.labels) || !('pinned' in object
 
 @pytest.mark.parametrize("whose", ["ours", "theirs"])
 @pytest.mark.essential
-def test_a_skipped_target_is_looked_at_when_its_object_changes(stage: Stage, whose: str) -> None:
-    """10.3.3: what a condition reads is watched, whether we hold the object or not: taking the pin off is followed at once."""
+def test_skipped_target_is_reconciled_when_its_object_changes(stage: Stage, whose: str) -> None:
+    """Specification 10.3.3."""
     pin = {"metadata": {"labels": {"pinned": "yes"}}}
     if whose == "theirs":
         stage.create(here(stage, "x", theirs="1") | {"metadata": {"name": "x", "namespace": stage.home, **pin["metadata"]}})
@@ -146,8 +145,8 @@ def test_a_skipped_target_is_looked_at_when_its_object_changes(stage: Stage, who
     stage.becomes(here(stage, "x"), lambda live: live["data"].get("ours") == "2")
 
 
-def test_a_target_that_waits_for_an_object_to_exist_sees_it_come(stage: Stage) -> None:
-    """10.3.13: under `object != null` the creation by somebody else is followed at once by our adoption."""
+def test_target_that_waits_for_an_object_is_applied_when_it_is_created(stage: Stage) -> None:
+    """Specification 10.3.13."""
     stage.manager()
     policy = {"creation": "Merge", "condition": "object != null"}
     parent = once(stage, "waits", group(here(stage, "x", ours="1"), policy=policy), resyncPeriod="0s")
@@ -158,7 +157,7 @@ def test_a_target_that_waits_for_an_object_to_exist_sees_it_come(stage: Stage) -
     assert hold_of(live, parent) == "adopted"
 
 
-# What a condition may be.
+# Valid and invalid conditions.
 
 
 def padded(length: int) -> str:
@@ -168,7 +167,7 @@ def padded(length: int) -> str:
 
 
 def test_a_condition_may_have_4096_characters(stage: Stage) -> None:
-    """10.3.9: 4096 characters are accepted and evaluated, 4097 are refused by the API server."""
+    """Specification 10.3.9."""
     assert (len(padded(4096)), len(padded(4097))) == (4096, 4097)
     stage.manager()
     parent = once(stage, "long", group(here(stage, "x", a="1"), policy={"condition": padded(4096)}))
@@ -189,8 +188,8 @@ def test_a_condition_may_have_4096_characters(stage: Stage) -> None:
         pytest.param("self == null", "does not compile", id="an unknown variable"),
     ],
 )
-def test_a_condition_that_means_nothing_holds_the_parent(stage: Stage, condition: str, words: str) -> None:
-    """10.3.9: what is no boolean CEL over `object` and `now` is the author's mistake: Stalled, with the place in the message."""
+def test_invalid_condition_stalls_the_parent(stage: Stage, condition: str, words: str) -> None:
+    """Specification 10.3.9."""
     stage.manager()
     parent = once(stage, "wrong", group(here(stage, "x", a="1"), policy={"condition": condition}))
     ready = stage.ready(parent, "False")
@@ -202,7 +201,7 @@ def test_a_condition_that_means_nothing_holds_the_parent(stage: Stage, condition
 
 
 def test_an_empty_condition_is_refused(stage: Stage) -> None:
-    """10.3.9: an empty text is no condition (the model takes it for unset): the author is asked to omit the field."""
+    """Specification 10.3.9 treats an empty string as unset. Copyhold asks the author to omit the field."""
     for condition in ("", "  \n"):
         body = ref(VERSION, "GlobalTenantResource", stage.name("empty")) | {
             "spec": {"scope": "None", "resources": [group(here(stage, "x"), policy={"condition": condition})]}
@@ -211,8 +210,8 @@ def test_an_empty_condition_is_refused(stage: Stage) -> None:
         assert "omit the field" in refused.message
 
 
-def test_a_failing_condition_concerns_its_target_alone(stage: Stage) -> None:
-    """10.3.12: a target whose condition fails is left as it is; others are applied, and what is not wanted goes."""
+def test_failing_condition_affects_only_its_own_target(stage: Stage) -> None:
+    """Specification 10.3.12."""
     opaque = stage.create(here(stage, "opaque", a="theirs"))
     stage.manager()
     fails = group(here(stage, "opaque", a="ours"), policy={"creation": "Merge", "condition": "object.data.missing == 'x'"})
@@ -229,8 +228,8 @@ def test_a_failing_condition_concerns_its_target_alone(stage: Stage) -> None:
     assert stage.api.get(here(stage, "gone")).status == 404
 
 
-def test_an_account_that_may_not_read_the_target_skips_it(stage: Stage) -> None:
-    """10.3.12: forbidden is not absent: `object == null` of a target that cannot be read is no reason to create it."""
+def test_unreadable_target_is_skipped_and_not_treated_as_absent(stage: Stage) -> None:
+    """Specification 10.3.12."""
     blind = stage.service_account("blind")
     stage.grant(blind, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch", "delete"]}])
     stage.manager()
@@ -300,13 +299,13 @@ class Rotating:
         self.item = f"Secret {stage.home}/keys"
 
     def look(self) -> Manifest:
-        """Let the manager look again; the Secret as it is then."""
+        """Trigger a reconcile, and return the Secret."""
         self.stage.nudge(self.parent)
         self.manager.idle()
         return self.stage.read(self.secret)
 
     def annotate(self, moment: str) -> Manifest:
-        """Somebody else writes the marker annotation."""
+        """Write the marker annotation as another user."""
         patch = {"metadata": {"annotations": {ROTATED: moment}}}
         live: Manifest = self.alice.merge_patch(self.secret, patch, fieldManager="alices-editor").expect(200).body
         return live
@@ -325,7 +324,7 @@ def old(moment: datetime) -> str:
 
 
 def test_a_key_is_rotated_after_its_period_and_older_keys_are_kept(stage: Stage) -> None:
-    """10.3.12: the first run creates a key, before the period nothing is written, after it a further key joins."""
+    """Specification 10.3.12."""
     rotating = Rotating(stage)
     first = stage.read(rotating.secret)
     assert [key.startswith("AGE-SECRET-KEY-1") for key in keys_of(first).values()] == [True]
@@ -348,8 +347,8 @@ def test_a_key_is_rotated_after_its_period_and_older_keys_are_kept(stage: Stage)
     assert rotating.look() == second
 
 
-def test_an_edited_marker_is_a_conflict_and_force_takes_it_back(stage: Stage) -> None:
-    """10.3.12: when somebody else wrote the marker annotation, the due rotation names field and holder, and force reclaims it."""
+def test_edited_marker_is_a_conflict_that_force_resolves(stage: Stage) -> None:
+    """Specification 10.3.12."""
     rotating = Rotating(stage)
     first = stage.read(rotating.secret)
     edited = rotating.annotate(old(rotating.began))
@@ -369,8 +368,8 @@ def test_an_edited_marker_is_a_conflict_and_force_takes_it_back(stage: Stage) ->
     assert owns(live, manager_of(rotating.parent), "metadata", "annotations", ROTATED)
 
 
-def test_an_unreadable_marker_blocks_writing_and_not_the_end(stage: Stage) -> None:
-    """10.3.12: a timestamp that does not parse blocks updates of this target, and deleting the parent still removes it."""
+def test_unparsable_marker_blocks_updates_but_not_deletion(stage: Stage) -> None:
+    """Specification 10.3.12."""
     rotating = Rotating(stage)
     edited = rotating.annotate("the day before yesterday")
     assert rotating.look() == edited
@@ -388,15 +387,15 @@ def test_an_unreadable_marker_blocks_writing_and_not_the_end(stage: Stage) -> No
 
 
 def tenants_place(stage: Stage) -> str:
-    """A namespace of a tenant whose `default` account may do everything."""
+    """A namespace of a Tenant, whose `default` ServiceAccount has all permissions."""
     namespace = stage.namespace("space", stage.tenant("solar"))
     everything: list[dict[str, Any]] = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
     stage.grant(stage.service_account("default", namespace), everything)
     return namespace
 
 
-def test_a_tenant_resource_creates_once(stage: Stage) -> None:
-    """10.3.13: with `object == null` a changed template is not applied, and what was deleted is made anew, from that template."""
+def test_tenant_resource_with_a_create_only_condition_ignores_template_changes(stage: Stage) -> None:
+    """Specification 10.3.13."""
     namespace = tenants_place(stage)
     stage.manager()
     policy = {"condition": "object == null", "protect": False}
@@ -417,7 +416,7 @@ def test_a_tenant_resource_creates_once(stage: Stage) -> None:
 
 
 def test_a_tenant_resource_writes_nothing_while_its_condition_is_false(stage: Stage) -> None:
-    """10.3.13: a target that is never wanted is recorded as skipped, and nothing is written; a group beside it is applied."""
+    """Specification 10.3.13."""
     namespace = tenants_place(stage)
     manager = stage.manager()
     never = group(config_map("never", {"a": "1"}), policy={"condition": "object != null"})

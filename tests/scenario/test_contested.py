@@ -5,8 +5,7 @@ from tests.support.contest import delete_until_contested
 from tests.support.stage import Stage, config_map, group
 
 
-def test_a_target_that_is_deleted_again_and_again_is_contested_until_that_stops(stage: Stage) -> None:
-    """The first deletions are repaired without a word."""
+def test_repeatedly_deleted_target_is_contested_until_the_deletions_stop(stage: Stage) -> None:
     stage.manager()
     target = config_map("token", {"a": "1"}, stage.home)
     parent = stage.global_resource("token", group(target, policy={"protect": False}), scope="None", resyncPeriod="0s")

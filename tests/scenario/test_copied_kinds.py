@@ -154,7 +154,6 @@ def named(manifest: Manifest) -> Manifest:
 
 
 def test_a_copy_of_each_kind_is_created_and_follows_its_source(stage: Stage) -> None:
-    """Each copy gets its own addresses and selector, and keeps its UID through an edit of the source."""
     sources = [stage.create(within(case.source, stage.home)) for case in CASES]
     stage.manager()
     parent, space = copying(stage, *map(named, sources))
@@ -242,7 +241,6 @@ def test_config_maps_near_the_size_limit_are_copied(stage: Stage) -> None:
 
 @pytest.mark.soak
 def test_a_target_adds_to_a_copy_that_has_sticky_fields(stage: Stage) -> None:
-    """Two sources that render the same object are merged."""
     claim = one("v1", "PersistentVolumeClaim", spec=CLAIM | {"volumeName": "pv-1"})
     stage.create(within(claim, stage.home))
     stage.manager()

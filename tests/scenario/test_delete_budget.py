@@ -70,7 +70,6 @@ def only_in(words: str, *targets: Manifest, **fields: object) -> Manifest:
 
 
 def test_a_change_of_one_namespace_deletes_nothing_that_is_blocked(stage: Stage) -> None:
-    """Nor does a restart. The confirmation then deletes all 16 targets."""
     meddling = Interleaved(stage, lambda _call: False, lambda: None)
     meddling.start()
     it = fleet(stage, meddling.manager, group(*TARGETS))
@@ -145,7 +144,6 @@ def test_blocked_removals_stay_blocked_when_they_would_fit_the_budget(stage: Sta
 
 @pytest.mark.soak
 def test_the_block_ends_when_all_targets_are_wanted_again(stage: Stage) -> None:
-    """Later removals within the budget need no confirmation."""
     it = fleet(stage, stage.manager(patience=0), group(*TARGETS))
     it.typo()
     it.select(stage.mark)
@@ -180,7 +178,7 @@ def test_an_old_confirmation_does_not_release_the_same_objects_again(stage: Stag
 
 
 @pytest.mark.soak
-def test_a_confirmation_that_came_too_late_does_not_wait_for_the_next_mistake(stage: Stage) -> None:
+def test_late_confirmation_does_not_apply_to_later_removals(stage: Stage) -> None:
     """The targets were wanted again before the annotation was set."""
     it = fleet(stage, stage.manager(patience=0), group(*TARGETS))
     digest = it.typo()
@@ -232,7 +230,6 @@ def test_planning_stale_targets_again_deletes_nothing_beyond_the_budget(stage: S
 
 @pytest.mark.soak
 def test_the_plan_command_shows_the_block_and_the_digest_of_the_controller(stage: Stage, server: Access, tmp_path: Path) -> None:
-    """Four removals are left, which alone would fit the budget."""
     it = fleet(stage, stage.manager(patience=0), group(*TARGETS))
     _want_most_again(it)
     arguments = ["plan", "--kubeconfig", str(server.kubeconfig(tmp_path / "kubeconfig")), f"gtr/{stage.name('fleet')}"]

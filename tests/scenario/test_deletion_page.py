@@ -1,6 +1,6 @@
-"""Runs the table "When Copyhold deletes an object" row by row.
+"""Tests each row of the table "When Copyhold deletes an object".
 
-Each function yields a parent and its target, brings about the situation, and yields again. It then ends the wait, if any.
+Each function yields a parent and its target, creates the situation, and yields again. It then ends the wait, if any.
 """
 
 import re

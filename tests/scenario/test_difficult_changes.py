@@ -58,7 +58,6 @@ def applied(stage: Stage, target: Manifest, **policy: Any) -> Manifest:
 def test_a_default_that_contradicts_the_new_manifest_is_removed(
     stage: Stage, kind: str, before: Manifest, after: Manifest
 ) -> None:
-    """The object keeps its UID."""
     stage.manager()
     parent = applied(stage, here(stage, workload(kind, **before)))
     old = stage.read(here(stage, workload(kind)))
@@ -95,7 +94,7 @@ IMMUTABLE = {
 
 @pytest.mark.parametrize("kind", IMMUTABLE)
 def test_recreate_is_a_remedy_that_works_for_an_immutable_field(stage: Stage, kind: str) -> None:
-    """Each kind has its own words for an immutable field."""
+    """Each kind reports an immutable field with a different message."""
     before, after = (here(stage, target) for target in IMMUTABLE[kind])
     stage.manager()
     parent = applied(stage, before)
@@ -111,7 +110,6 @@ def test_recreate_is_a_remedy_that_works_for_an_immutable_field(stage: Stage, ki
 
 @pytest.mark.parametrize("case", ["adopted", "invalid"])
 def test_recreate_keeps_an_adopted_object_and_one_whose_replacement_is_invalid(stage: Stage, case: str) -> None:
-    """The message says why the object is not recreated."""
     before, after = here(stage, binding("view")), here(stage, binding("edit"))
     if case == "adopted":
         stage.create(before)
@@ -128,7 +126,6 @@ def test_recreate_keeps_an_adopted_object_and_one_whose_replacement_is_invalid(s
 
 @pytest.mark.soak
 def test_recreate_waits_for_the_finalizers_of_the_old_object(stage: Stage) -> None:
-    """The new object is created when the old one is deleted."""
     before, after = here(stage, binding("view")), here(stage, binding("edit"))
     stage.manager()
     parent = applied(stage, before)
@@ -143,7 +140,6 @@ def test_recreate_waits_for_the_finalizers_of_the_old_object(stage: Stage) -> No
 @pytest.mark.parametrize("force", [False, True])
 @pytest.mark.parametrize("kind", ["ClusterRole", "Secret"])
 def test_a_placeholder_is_left_to_the_controller_that_fills_it(stage: Stage, kind: str, force: bool) -> None:
-    """The filled value survives an edit, and the parent is Ready without further writes."""
     selected = {"clusterRoleSelectors": [{"matchLabels": {"aggregate": stage.mark}}]}
     rules = {"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]}
     part = ref(f"{RBAC}/v1", "ClusterRole", stage.name("part"))
@@ -166,7 +162,6 @@ def test_a_placeholder_is_left_to_the_controller_that_fills_it(stage: Stage, kin
 
 
 def test_null_is_stored_where_the_schema_accepts_it(stage: Stage) -> None:
-    """A null in a field that is not nullable counts as absent."""
     number = {"type": "integer", "nullable": True, "default": 5}
     fields = {
         "limit": number,
@@ -192,7 +187,7 @@ def test_null_is_stored_where_the_schema_accepts_it(stage: Stage) -> None:
 
 @pytest.mark.parametrize("kind", ["ConfigMap", "Namespace"])
 def test_an_object_that_the_cluster_or_copyhold_needs_is_released(stage: Stage, kind: str) -> None:
-    """The ConfigMap stands for the `default` ServiceAccount, which Kubernetes would create before Copyhold most of the time."""
+    """The ConfigMap replaces the `default` ServiceAccount here, which Kubernetes would usually create before Copyhold."""
     own = stage.name("own")
     target = ref("v1", "Namespace", own) if kind == "Namespace" else config_map("openshift-service-ca.crt", {}, stage.home)
     stage.manager(accounts=Accounts(stage.account, manager_namespace=own))

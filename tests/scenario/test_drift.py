@@ -1,7 +1,4 @@
-"""What somebody else does to a target is followed by events: put back, taken back, reported, or left alone.
-
-Resyncs are off in all of these tests, so that nothing but events can be the cause.
-"""
+"""Drift repair, with resyncs turned off so that only watch events can trigger it."""
 
 import asyncio
 from collections.abc import Callable
@@ -47,13 +44,12 @@ def someone(stage: Stage) -> Api:
 
 
 def target_writes(manager: RunningController, mark: int) -> list[str]:
-    """The writes to ConfigMaps since then."""
+    """The writes to ConfigMaps since `mark`."""
     return [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if "/configmaps/" in sent.path]
 
 
 @pytest.mark.essential
-def test_a_deleted_target_comes_back(stage: Stage) -> None:
-    """Drift: a target that somebody deletes is made anew by the event alone."""
+def test_deleted_target_is_recreated(stage: Stage) -> None:
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "keeps", group(here(stage, "x", a="1"), here(stage, "y", a="1"), policy=OPEN))
@@ -79,8 +75,7 @@ def test_a_deleted_target_comes_back(stage: Stage) -> None:
         pytest.param({"metadata": {"labels": {"copyhold.dev/managed": None}}}, id="the mark by which it is watched"),
     ],
 )
-def test_what_somebody_removes_comes_back(stage: Stage, patch: Manifest) -> None:
-    """Drift: a removed field is put back by the event alone, marks too, on the same object."""
+def test_removed_field_is_restored(stage: Stage, patch: Manifest) -> None:
     alice = someone(stage)
     manager = stage.manager()
     target = here(stage, "x", a="1", b="2")
@@ -102,8 +97,7 @@ def test_what_somebody_removes_comes_back(stage: Stage, patch: Manifest) -> None
 
 
 @pytest.mark.essential
-def test_an_edited_field_is_taken_back_by_force(stage: Stage) -> None:
-    """Drift: with `force` a value that somebody else wrote is written over; what else he wrote stays."""
+def test_edited_field_is_reverted_with_force(stage: Stage) -> None:
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "takes", group(here(stage, "x", a="1"), policy=FORCE))
@@ -118,7 +112,6 @@ def test_an_edited_field_is_taken_back_by_force(stage: Stage) -> None:
 
 
 def test_an_edited_field_is_a_conflict_without_force(stage: Stage) -> None:
-    """Drift: the conflict names field and manager, is tried once, and ends when the field is given up or `force` is set."""
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "reports", group(here(stage, "x", a="1", b="2"), policy=OPEN))
@@ -146,8 +139,7 @@ def test_an_edited_field_is_a_conflict_without_force(stage: Stage) -> None:
     assert stage.read(here(stage, "x"))["data"] == {"a": "1", "b": "2"}
 
 
-def test_what_we_do_not_own_is_left_alone(stage: Stage) -> None:
-    """Drift: fields of others on a target may come, change and go without any write of ours, and outlive a change of ours."""
+def test_fields_of_other_field_managers_are_kept(stage: Stage) -> None:
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "shares", group(here(stage, "x", a="1"), policy=OPEN))
@@ -166,8 +158,7 @@ def test_what_we_do_not_own_is_left_alone(stage: Stage) -> None:
     assert stage.read(here(stage, "x"))["data"] == {"a": "2", "hers": "2"}
 
 
-def test_the_same_value_from_somebody_else_is_no_drift(stage: Stage) -> None:
-    """Drift: who applies the same value becomes a holder beside us, and nothing is repaired or reported."""
+def test_same_value_from_another_field_manager_is_not_drift(stage: Stage) -> None:
     manager = stage.manager()
     parent = once(stage, "agrees", group(here(stage, "x", a="1"), policy=OPEN))
     stage.ready(parent)
@@ -180,7 +171,7 @@ def test_the_same_value_from_somebody_else_is_no_drift(stage: Stage) -> None:
 
 
 def fight(stage: Stage, alice: Api, seconds: float) -> int:
-    """Write our field over whenever it is not hers, for that long; answers how often."""
+    """Overwrite the managed field as alice after each repair, for `seconds`. Returns the number of writes."""
     count, end = 0, monotonic() + seconds
     while monotonic() < end:
         if stage.read(here(stage, "x"))["data"]["a"] != "hers":
@@ -191,7 +182,6 @@ def fight(stage: Stage, alice: Api, seconds: float) -> int:
 
 @pytest.mark.e2e
 def test_two_writers_that_fight_are_slowed_down_and_reported(stage: Stage) -> None:
-    """Drift: a few repairs are normal life; after that each waits longer than the one before, and the item says Contested."""
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "fights", group(here(stage, "x", a="1"), here(stage, "beside", a="1"), policy=FORCE))
@@ -217,7 +207,6 @@ def test_two_writers_that_fight_are_slowed_down_and_reported(stage: Stage) -> No
 
 
 def test_two_parents_that_fight_are_slowed_down_and_reported(stage: Stage) -> None:
-    """Drift: two of our own parents that take one field from each other by force end up reported, not in a hot loop."""
     manager = stage.manager()
     first = once(stage, "first", group(here(stage, "x", a="1"), policy=FORCE))
     stage.ready(first)
@@ -240,8 +229,8 @@ def test_two_parents_that_fight_are_slowed_down_and_reported(stage: Stage) -> No
 
 
 @pytest.mark.parametrize("what", ["deleted", "edited"])
-def test_what_happens_while_our_write_is_under_way_is_seen(stage: Stage, what: str) -> None:
-    """Drift: the watch may tell of a deletion or an edit before our own write is answered; it is followed all the same."""
+def test_drift_during_a_write_of_the_controller_is_repaired(stage: Stage, what: str) -> None:
+    """The watch event of a deletion or an edit can arrive before the response to the controller's write."""
     alice = someone(stage)
     manager = stage.stopped_manager()
     key = Key("", "ConfigMap", stage.home, "x")
@@ -254,7 +243,7 @@ def test_what_happens_while_our_write_is_under_way_is_seen(stage: Stage, what: s
 
     async def until(holds: Callable[[], bool]) -> None:
         async with asyncio.timeout(scaled(10)):
-            while not holds():  # noqa: ASYNC110 - the index tells nobody that it changed
+            while not holds():  # noqa: ASYNC110 - the index has no change notification
                 await asyncio.sleep(0.01)
 
     async def meddle(_faulty: Faulty, send: Send) -> Any:
@@ -293,7 +282,6 @@ data: {number: "{{ number }}"}
 
 @pytest.mark.soak
 def test_a_restart_over_2000_unchanged_targets_writes_nothing(stage: Stage) -> None:
-    """Drift: records, digests and one list tell that nothing changed; what did change meanwhile is found and repaired alone."""
     alice = someone(stage)
     manager = stage.manager()
     words = ("a", "b", "c", "d")

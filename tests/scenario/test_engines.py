@@ -11,7 +11,6 @@ ROLES = {"apiVersion": f"{RBAC}/v1", "kind": "Role", "name": "{{x}}", "optional"
 
 
 def test_scripts_and_rules_are_applied_as_written(stage: Stage) -> None:
-    """In targets, the text template, the additional metadata and the name of a source."""
     space = stage.namespace("space", stage.tenant(of=stage.mark))
     stage.create(ref(f"{RBAC}/v1", "Role", "{{x}}", stage.home))
     stage.manager()
@@ -33,7 +32,6 @@ def test_scripts_and_rules_are_applied_as_written(stage: Stage) -> None:
 
 
 async def test_a_permit_template_applies_a_group_as_written(stage: Stage, server: Access) -> None:
-    """Its queries are not rendered either."""
     stage.create(ref(f"{RBAC}/v1", "Role", "{{x}}", stage.home))
     literal = group(config_map("rule", {"a": RULE}), engine="none", context={"resources": [ROLES | {"index": "role"}]})
     template = local(stage.home, stage.account.name, literal)

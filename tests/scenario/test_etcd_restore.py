@@ -18,6 +18,5 @@ pytestmark = pytest.mark.soak
 def test_a_restore_is_noticed_and_deletes_nothing(
     pytestconfig: pytest.Config, tmp_path: Path, replicas: int, overtaken: bool
 ) -> None:
-    """Afterwards a permit can be ended, and an edit is applied."""
     with RealServer(found(pytestconfig, find)) as server, place(server, tmp_path) as own:
         check_restore(own, server, overtaken=overtaken, replicas=replicas, options=("--single-replica",) if replicas == 1 else ())

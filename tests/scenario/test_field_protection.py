@@ -14,7 +14,6 @@ ENFORCE = "pod-security.kubernetes.io/enforce"
 
 
 def test_only_the_applied_fields_are_protected(stage: Stage) -> None:
-    """A restart and other additions pass. Changes of applied fields or of Copyhold's metadata, and deletion, do not."""
     pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "web:1"}]}}
     web = ref("apps/v1", "Deployment", "web", stage.home) | {
         "spec": {"selector": {"matchLabels": {"app": "web"}}, "template": pod}
@@ -46,7 +45,6 @@ def test_only_the_applied_fields_are_protected(stage: Stage) -> None:
 
 @pytest.mark.parametrize("condition", ["true", "object == null"])
 def test_the_protection_follows_the_policy(stage: Stage, condition: str) -> None:
-    """A false condition does not keep the former protection."""
     target, edit = config_map("x", {"a": "1"}, stage.home), {"data": {"hers": "1"}}
     stage.manager()
     parent = stage.global_resource("x", group(target, policy={"condition": condition}), scope="None")
@@ -58,7 +56,6 @@ def test_the_protection_follows_the_policy(stage: Stage, condition: str) -> None
 
 
 def test_the_stricter_of_two_parents_decides(stage: Stage) -> None:
-    """The whole object is protected while one parent has `protection: Object`."""
     target = config_map("x", {"a": "1"}, stage.home)
     stage.manager()
     stage.ready(stage.global_resource("mild", group(target, policy=FIELDS), scope="None"))
@@ -70,7 +67,6 @@ def test_the_stricter_of_two_parents_decides(stage: Stage) -> None:
 
 
 def test_an_adopted_namespace_can_be_relabelled_and_deleted(stage: Stage) -> None:
-    """Only the applied label is protected, and Copyhold does not create a deleted namespace again."""
     tenant = stage.tenant(mark=stage.mark)
     stays, leaves, deleted = (ref("v1", "Namespace", stage.namespace(word, tenant)) for word in ("stays", "leaves", "deleted"))
     labelled = ref("v1", "Namespace", "{{ namespace.metadata.name }}")

@@ -22,7 +22,6 @@ def serving(stage: Stage) -> tuple[Manifest, Manifest]:
     "edit", [{}, {"cordoned": True}, {"dependsOn": [{"name": "absent"}]}], ids=["unchanged", "cordoned", "blocked"]
 )
 def test_a_replaced_parent_gets_its_finalizer_back(stage: Stage, edit: Manifest) -> None:
-    """It has nothing to write, and its later deletion still prunes."""
     stage.manager()
     parent, target = serving(stage)
     stage.edit(parent, **edit)
@@ -33,7 +32,7 @@ def test_a_replaced_parent_gets_its_finalizer_back(stage: Stage, edit: Manifest)
 
 
 def test_a_parent_that_was_replaced_during_a_restart_gets_its_finalizer_back(stage: Stage) -> None:
-    """No event reports the loss."""
+    """No watch event reports the lost finalizer."""
     manager = stage.manager()
     parent, _ = serving(stage)
     manager.stop()
@@ -53,7 +52,6 @@ def test_a_parent_that_is_deleted_before_its_finalizer_is_back_prunes(stage: Sta
 
 
 def test_a_parent_that_is_orphaned_before_its_finalizer_is_back_unlocks_its_targets(stage: Stage) -> None:
-    """The watch event shows how it was deleted."""
     stage.wrapped_manager(cluster := NoFinalizers())
     parent, target = serving(stage)
     unguard(stage, parent, cluster)
@@ -77,7 +75,7 @@ def test_a_forced_deletion_prunes_nothing(stage: Stage) -> None:
 
 
 def test_an_orphaning_deletion_keeps_the_targets_unlocked_although_the_controller_was_down(stage: Stage) -> None:
-    """The garbage collector may not remove `orphan` before the controller has seen it. Adopted fields stay too."""
+    """The garbage collector must not remove the finalizer `orphan` before the controller has seen it."""
     manager = stage.manager()
     stage.create(config_map("adopted", {"theirs": "1"}, stage.home))
     created, adopted = (config_map(name, {"a": "1"}, stage.home) for name in ("created", "adopted"))

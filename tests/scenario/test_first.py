@@ -1,4 +1,4 @@
-"""The main job in one breath."""
+"""The basic life cycle of a GlobalTenantResource."""
 
 import pytest
 
@@ -7,8 +7,7 @@ from tests.support.stage import Stage, config_map, group
 pytestmark = pytest.mark.essential
 
 
-def test_a_global_resource_reaches_every_namespace_of_the_selected_tenants_and_goes_with_its_parent(stage: Stage) -> None:
-    """Given, followed by a namespace that joins, and taken back exactly."""
+def test_global_resource_creates_and_deletes_targets_in_all_selected_namespaces(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     first, second = stage.namespace("a", tenant), stage.namespace("b", tenant)
     stage.manager()

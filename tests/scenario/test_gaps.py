@@ -1,4 +1,4 @@
-"""A target that comes and goes in a gap of its watch: only the answer to our write ever told of it, and no event of its end."""
+"""A target that is created and deleted while its watch is interrupted, so that no event reports it."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -15,9 +15,9 @@ from tests.support.stage import Stage, config_map, group
 
 
 class Gap:
-    """As the cluster that it wraps, but that the first watch of ConfigMaps shows nothing, and expires when told to.
+    """Wraps a cluster, so that the first watch of ConfigMaps delivers nothing and expires on request.
 
-    Applies wait for that watch. `unanswered` is done after the first one, whose answer then comes after the end of the gap.
+    Applies wait for that watch. `unanswered` runs after the first apply, whose response is delayed until the gap ends.
     """
 
     def __init__(self, inner: ApiCluster, unanswered: Callable[[], object] | None) -> None:
@@ -28,12 +28,12 @@ class Gap:
         return getattr(self._inner, name)
 
     async def end(self) -> None:
-        """Let the watch expire, and wait until a new list has been taken in."""
+        """Let the watch expire, and wait until the new list is processed."""
         self._expired.set()
         await self._listed.wait()
 
     async def watch(self, resource: Resource, *where: str, **how: Any) -> AsyncIterator[Event]:
-        """As of every cluster, after the gap."""
+        """Watch normally after the gap."""
         if resource.kind == "ConfigMap":
             if not self._begun.is_set():
                 self._begun.set()
@@ -44,7 +44,7 @@ class Gap:
             yield event
 
     async def apply(self, *what: Any, **how: Any) -> Applied:
-        """As of every cluster, once the gap has begun."""
+        """Apply once the gap has begun."""
         await self._begun.wait()
         applied = await self._inner.apply(*what, **how)
         if self._unanswered is not None and not self._expired.is_set():
@@ -54,8 +54,8 @@ class Gap:
 
 
 @pytest.mark.parametrize("answered", [True, False], ids=["answered in the gap", "answered after it"])
-def test_a_target_that_was_made_and_deleted_in_a_gap_is_made_again(stage: Stage, answered: bool) -> None:
-    """The list after the gap is as the one before it, and is proof all the same that the target is gone."""
+def test_target_created_and_deleted_during_a_watch_gap_is_recreated(stage: Stage, answered: bool) -> None:
+    """The list after the gap equals the list before it, but it still proves that the target is deleted."""
     target = config_map("x", {"a": "1"}, stage.home)
     deleted: list[Manifest] = []
 

@@ -1,7 +1,7 @@
-"""A GlobalTenantResource gives each namespace of the selected tenants its objects, follows every change, and takes them back.
+"""A GlobalTenantResource creates, updates and prunes objects in each namespace of the selected Tenants.
 
-The acceptance list 10.1 (specs: capsule) is kept by this file and by `test_global_scope.py` (scopes and cluster-scoped kinds),
-`test_accounts.py` (who acts), `test_shared_targets.py` (foreign and shared objects) and `test_sources.py` (copies and context).
+Section 10.1 of the Capsule specification is covered by this file, `test_global_scope.py`, `test_accounts.py`,
+`test_shared_targets.py` and `test_sources.py`.
 """
 
 from tests.support.api import Manifest, eventually
@@ -20,7 +20,7 @@ def gold(stage: Stage, word: str) -> str:
 
 
 def test_every_namespace_of_every_selected_tenant_gets_the_objects(stage: Stage) -> None:
-    """10.1.16: fan-out over all namespaces of the selected tenants and over no others, each rendered for itself."""
+    """Specification 10.1.16."""
     solar, wind = gold(stage, "solar"), gold(stage, "wind")
     other = stage.tenant("oil", plan="iron", of=stage.mark)
     selected = {stage.namespace("sa", solar): solar, stage.namespace("sb", solar): solar, stage.namespace("wa", wind): wind}
@@ -41,7 +41,7 @@ def test_every_namespace_of_every_selected_tenant_gets_the_objects(stage: Stage)
 
 
 def test_a_namespace_selector_narrows_one_group_and_no_other(stage: Stage) -> None:
-    """10.1.16: with namespaceSelector only matching namespaces get the objects of that group."""
+    """Specification 10.1.16."""
     solar = gold(stage, "solar")
     dev, prod = stage.namespace("dev", solar, stage="dev"), stage.namespace("prod", solar, stage="prod")
     stage.manager()
@@ -61,7 +61,7 @@ def test_a_namespace_selector_narrows_one_group_and_no_other(stage: Stage) -> No
 
 
 def test_a_tenant_that_stops_matching_loses_its_objects_and_the_others_keep_theirs(stage: Stage) -> None:
-    """10.1.13: a label change of a tenant takes its objects back; those of other tenants are not touched."""
+    """Specification 10.1.13."""
     solar, wind = gold(stage, "solar"), gold(stage, "wind")
     leaving, staying = stage.namespace("sa", solar), stage.namespace("wa", wind)
     manager = stage.manager()
@@ -78,7 +78,6 @@ def test_a_tenant_that_stops_matching_loses_its_objects_and_the_others_keep_thei
 
 
 def test_a_tenant_that_starts_to_match_gets_the_objects(stage: Stage) -> None:
-    """A label change of a tenant gives it the objects without waiting for a resync."""
     solar = stage.tenant("solar", plan="iron", of=stage.mark)
     namespace = stage.namespace("sa", solar)
     stage.manager()
@@ -89,8 +88,7 @@ def test_a_tenant_that_starts_to_match_gets_the_objects(stage: Stage) -> None:
     assert hold_of(stage.there(config_map("x", namespace=namespace)), parent) == "created"
 
 
-def test_a_label_of_a_tenant_that_a_template_reads_renders_anew(stage: Stage) -> None:
-    """A label change that selects nobody else still reaches what was rendered from it."""
+def test_change_of_a_tenant_label_renders_the_template_again(stage: Stage) -> None:
     solar = gold(stage, "solar")
     namespace = stage.namespace("sa", solar)
     stage.manager()
@@ -103,7 +101,7 @@ def test_a_label_of_a_tenant_that_a_template_reads_renders_anew(stage: Stage) ->
 
 
 def test_a_namespace_that_stops_matching_loses_its_objects(stage: Stage) -> None:
-    """10.1.14: a label change of a namespace takes back what the group's selector no longer reaches, and only that."""
+    """Specification 10.1.14."""
     solar = gold(stage, "solar")
     leaving, staying = stage.namespace("sa", solar, stage="dev"), stage.namespace("sb", solar, stage="dev")
     stage.manager()
@@ -123,7 +121,7 @@ def test_a_namespace_that_stops_matching_loses_its_objects(stage: Stage) -> None
 
 
 def test_a_namespace_that_leaves_its_tenant_loses_its_objects(stage: Stage) -> None:
-    """10.1.14: without the tenant's label a namespace is no part of the scope, and its objects go."""
+    """Specification 10.1.14."""
     solar = gold(stage, "solar")
     namespace = stage.namespace("sa", solar)
     stage.manager()
@@ -134,8 +132,8 @@ def test_a_namespace_that_leaves_its_tenant_loses_its_objects(stage: Stage) -> N
     eventually(lambda: stage.items(parent) == {})
 
 
-def test_a_namespace_that_is_made_later_gets_its_objects_at_once(stage: Stage) -> None:
-    """10.1.22: a namespace created after the parent is served by its event: there is no resync to wait for."""
+def test_new_namespace_gets_its_objects_at_once(stage: Stage) -> None:
+    """Specification 10.1.22."""
     solar = gold(stage, "solar")
     first = stage.namespace("sa", solar)
     manager = stage.manager()
@@ -150,8 +148,8 @@ def test_a_namespace_that_is_made_later_gets_its_objects_at_once(stage: Stage) -
     assert f"/namespaces/{later}/" in written[0]
 
 
-def test_a_terminating_namespace_is_left_alone_and_its_item_goes(stage: Stage) -> None:
-    """10.1.4: nothing is written into a namespace that is going away, its item leaves the status, and the parent is fine."""
+def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) -> None:
+    """Specification 10.1.4."""
     solar = gold(stage, "solar")
     going, staying = stage.namespace("going", solar), stage.namespace("staying", solar)
     manager = stage.manager()
@@ -173,7 +171,7 @@ def test_a_terminating_namespace_is_left_alone_and_its_item_goes(stage: Stage) -
 
 
 def test_an_edit_of_the_spec_reaches_every_selected_namespace(stage: Stage) -> None:
-    """10.1.17: changed content is applied everywhere, to the same objects, and a field that is left out goes."""
+    """Specification 10.1.17."""
     solar = gold(stage, "solar")
     namespaces = [stage.namespace(word, solar) for word in ("sa", "sb", "sc")]
     stage.manager()
@@ -188,7 +186,7 @@ def test_an_edit_of_the_spec_reaches_every_selected_namespace(stage: Stage) -> N
 
 
 def test_a_target_that_is_no_longer_rendered_is_removed(stage: Stage) -> None:
-    """10.1.18: what leaves the spec leaves the cluster; reordering the rest changes nothing."""
+    """Specification 10.1.18."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     manager = stage.manager()
     first, second, third = (group(config_map(name, {"a": "1"})) for name in ("one", "two", "three"))
@@ -205,8 +203,8 @@ def test_a_target_that_is_no_longer_rendered_is_removed(stage: Stage) -> None:
     assert writes == ["DELETE"]
 
 
-def test_deleting_the_parent_removes_what_it_created(stage: Stage) -> None:
-    """10.1.18: deletion Remove (pruningOnDelete true) takes the objects along with the parent."""
+def test_deleting_the_parent_deletes_the_created_targets(stage: Stage) -> None:
+    """Specification 10.1.18, `pruningOnDelete: true`."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     parent = stage.global_resource("remove", group(config_map("x")), tenantSelector=plan(stage))
@@ -216,8 +214,8 @@ def test_deleting_the_parent_removes_what_it_created(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_deleting_the_parent_leaves_orphans_without_a_mark(stage: Stage) -> None:
-    """10.1.18: deletion Orphan (pruningOnDelete false) keeps object and content, and no mark of ours stays on it."""
+def test_deleting_the_parent_leaves_orphans_without_copyhold_metadata(stage: Stage) -> None:
+    """Specification 10.1.18, `pruningOnDelete: false`."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     target = config_map("x", {"a": "1"}, labels={"app": "x"})
@@ -233,10 +231,8 @@ def test_deleting_the_parent_leaves_orphans_without_a_mark(stage: Stage) -> None
     assert holders(left) == set()
 
 
-def test_a_target_that_names_a_foreign_namespace_is_invalid(stage: Stage) -> None:
-    """10.1.19: unlike the model, which silently replaces it, a foreign metadata.namespace is Invalid and names both; nothing
-    lands in the foreign namespace, and the namespace's other targets are applied.
-    """
+def test_target_that_names_another_namespace_is_invalid(stage: Stage) -> None:
+    """Specification 10.1.19 silently replaces `metadata.namespace`. Copyhold reports the target as Invalid."""
     namespace, foreign = stage.namespace("sa", gold(stage, "solar")), stage.namespace("foreign")
     stage.manager()
     parent = stage.global_resource(
@@ -258,7 +254,7 @@ def test_a_target_that_names_a_foreign_namespace_is_invalid(stage: Stage) -> Non
 
 
 def test_a_target_and_a_template_of_one_object_are_merged(stage: Stage) -> None:
-    """10.1.20: two sources that render one object with different fields give one object, applied once."""
+    """Specification 10.1.20."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {b: {{ namespace.metadata.name }}}\n"
@@ -271,7 +267,7 @@ def test_a_target_and_a_template_of_one_object_are_merged(stage: Stage) -> None:
 
 
 def test_two_sources_that_disagree_are_an_error_that_names_both(stage: Stage) -> None:
-    """10.1.20: where the fields overlap with different values nothing is applied, and the author learns of both places."""
+    """Specification 10.1.20."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {a: '2'}\n"

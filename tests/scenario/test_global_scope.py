@@ -1,4 +1,4 @@
-"""Scopes of a GlobalTenantResource: what one rendering is for, and where cluster-scoped kinds and namespaces come from."""
+"""The scopes of a GlobalTenantResource, and its cluster-scoped targets."""
 
 import pytest
 
@@ -21,7 +21,7 @@ def selector(stage: Stage) -> Manifest:
 
 
 def test_a_cluster_scoped_target_is_applied_and_removed(stage: Stage) -> None:
-    """10.1.1: a cluster-scoped manifest is applied once, recorded as such, and removed with the parent."""
+    """Specification 10.1.1."""
     stage.manager()
     target = role(stage.name("viewer"))
     parent = stage.global_resource("cluster", group(target), scope="None")
@@ -40,7 +40,7 @@ def test_a_cluster_scoped_target_is_applied_and_removed(stage: Stage) -> None:
 
 
 def test_a_template_may_render_cluster_scoped_objects(stage: Stage) -> None:
-    """10.1.2: what a template renders for a tenant may be cluster-scoped, and goes with the tenant."""
+    """Specification 10.1.2."""
     solar, wind = stage.tenant("solar", of=stage.mark), stage.tenant("wind", of=stage.mark)
     stage.manager()
     text = (
@@ -57,8 +57,8 @@ def test_a_template_may_render_cluster_scoped_objects(stage: Stage) -> None:
     assert stage.read(role(f"of-{solar}"))
 
 
-def test_only_the_account_of_the_parent_may_update_a_cluster_scoped_target(stage: Stage) -> None:
-    """10.1.3: users with every right and the administrator are refused by admission; the account that acts is not."""
+def test_only_the_service_account_of_the_parent_may_update_a_cluster_scoped_target(stage: Stage) -> None:
+    """Specification 10.1.3."""
     stage.manager()
     target = role(stage.name("viewer"))
     parent = stage.global_resource("held", group(target), scope="None")
@@ -76,7 +76,7 @@ def test_only_the_account_of_the_parent_may_update_a_cluster_scoped_target(stage
 
 
 def test_scope_namespace_renders_once_per_namespace(stage: Stage) -> None:
-    """10.1.6: in scope Namespace both `tenant` and `namespace` are there, and the unit of an item is the namespace."""
+    """Specification 10.1.6."""
     tenant = stage.tenant("solar", of=stage.mark)
     first, second = stage.namespace("a", tenant), stage.namespace("b", tenant)
     stage.manager()
@@ -89,7 +89,7 @@ def test_scope_namespace_renders_once_per_namespace(stage: Stage) -> None:
 
 
 def test_scope_tenant_renders_once_per_tenant(stage: Stage) -> None:
-    """10.1.6: in scope Tenant the manifest names its own namespace, and `namespace` is not there."""
+    """Specification 10.1.6."""
     solar, wind = stage.tenant("solar", of=stage.mark), stage.tenant("wind", of=stage.mark)
     stage.namespace("a", solar)
     stage.namespace("b", solar)
@@ -106,7 +106,7 @@ def test_scope_tenant_renders_once_per_tenant(stage: Stage) -> None:
 
 
 def test_scope_none_renders_once(stage: Stage) -> None:
-    """10.1.6: in scope None there is neither tenant nor namespace, and the one rendering has no unit."""
+    """Specification 10.1.6."""
     place = stage.namespace("place")
     stage.manager()
     target = config_map("once", {"seen": "{{ tenant is defined or namespace is defined }}"}, place)
@@ -118,7 +118,6 @@ def test_scope_none_renders_once(stage: Stage) -> None:
 
 
 def test_scope_all_namespaces_reaches_namespaces_with_and_without_tenant(stage: Stage) -> None:
-    """In scope AllNamespaces `tenant` is there where the namespace has one; joining and leaving is seen at once."""
     tenant = stage.tenant("solar")
     owned, free = stage.namespace("owned", tenant, of=stage.mark), stage.namespace("free", of=stage.mark)
     stage.namespace("other")
@@ -141,8 +140,8 @@ def test_scope_all_namespaces_reaches_namespaces_with_and_without_tenant(stage: 
 
 
 @pytest.mark.parametrize("scope", ["Tenant", "None"])
-def test_without_a_namespace_of_its_own_a_target_is_invalid_where_the_scope_implies_none(stage: Stage, scope: str) -> None:
-    """10.1.6: scopes Tenant and None need metadata.namespace for namespaced kinds; its lack is the author's mistake."""
+def test_scopes_tenant_and_none_require_a_namespace_in_the_manifest(stage: Stage, scope: str) -> None:
+    """Specification 10.1.6."""
     stage.tenant("solar", of=stage.mark)
     stage.manager()
     tenants = selector(stage) if scope == "Tenant" else None
@@ -153,8 +152,8 @@ def test_without_a_namespace_of_its_own_a_target_is_invalid_where_the_scope_impl
     assert f"metadata.namespace is missing: set it, because scope {scope} has no default namespace" in stalled["message"]
 
 
-def test_a_target_of_a_changed_scope_moves(stage: Stage) -> None:
-    """10.1.6: what the old scope rendered goes, what the new one renders comes; an object that both render stays."""
+def test_changing_the_scope_replaces_the_targets(stage: Stage) -> None:
+    """Specification 10.1.6."""
     tenant = stage.tenant("solar", of=stage.mark)
     namespace, second = stage.namespace("a", tenant), stage.namespace("b", tenant)
     stage.manager()

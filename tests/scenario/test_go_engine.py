@@ -12,7 +12,7 @@ MIRRORS = """{{- range .settings }}
 
 
 def test_an_empty_context_fails_only_with_missing_key_error(stage: Stage) -> None:
-    """Case 10. With `error` nothing is pruned. With the default `zero`, the template ranges over nothing."""
+    """Case 10."""
     home = stage.namespace("a", stage.tenant(plan=stage.mark))
     source, target = stage.create(config_map("source", {"a": "1"}, home)), config_map("mirror", namespace=home)
     context = {"resources": [{"index": "settings", "apiVersion": "v1", "kind": "ConfigMap", "name": "source"}]}
@@ -31,7 +31,6 @@ def test_an_empty_context_fails_only_with_missing_key_error(stage: Stage) -> Non
 
 
 def test_a_target_and_a_go_template_give_one_object(stage: Stage) -> None:
-    """The rendered namespace is overwritten, and the other strings of the Go group are Jinja2."""
     home = stage.namespace("a", stage.tenant(plan=stage.mark))
     stage.create(config_map(home, {"generated": "2"}, home))
     reference = {"index": "own", "apiVersion": "v1", "kind": "ConfigMap", "name": "{{ namespace.metadata.name }}"}

@@ -15,7 +15,6 @@ def waiting(stage, *targets, spec=None, **policy):
 
 @pytest.mark.essential
 def test_ready_and_dependants_follow_the_health_of_a_deployment(stage):
-    """Watch events drive it, and a reconcile of unchanged targets sends no request."""
     manager, after = stage.manager(), config_map("after", namespace=stage.home)
     parent = waiting(stage, deployment(namespace=stage.home), config_map("plain", namespace=stage.home))
     dependant = stage.global_resource("after", group(after), scope="None", dependsOn=[{"name": stage.name("app")}])
@@ -48,7 +47,6 @@ def test_ready_and_dependants_follow_the_health_of_a_deployment(stage):
 
 
 def test_a_ready_expression_waits_for_a_missing_field(stage):
-    """It implies `wait`, and an edit of the expression takes effect without a change of the target."""
     stage.manager()
     target = config_map("bundle", {"a": "b"}, stage.home)
     parent = waiting(stage, target, readyExpr="object.data.ca != ''", protect=False)
@@ -64,7 +62,6 @@ def test_a_ready_expression_waits_for_a_missing_field(stage):
 
 
 def test_a_target_that_is_created_once_is_still_checked(stage):
-    """Its condition is false from the second reconcile on."""
     stage.manager()
     parent = waiting(stage, deployment(namespace=stage.home), wait=True, condition="object == null")
     report(stage, stage.home, healthy=False)
@@ -96,7 +93,6 @@ def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
 
 @pytest.mark.parametrize("inline", [200, 1], ids=["in the status", "in TargetRecords"])
 def test_the_status_names_the_kinds_whose_health_is_unknown(stage, monkeypatch, inline):
-    """They count as healthy. Neither a restart nor another reconcile writes, and a built-in kind is not named."""
     monkeypatch.setattr("policy.inventory.INLINE", inline)
     served = version("v1", storage=True)
     served["schema"]["openAPIV3Schema"]["x-kubernetes-preserve-unknown-fields"] = True

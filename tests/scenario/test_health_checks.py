@@ -1,4 +1,4 @@
-"""The probes and metrics of a replica that cannot do its work, and the webhook of one that stops."""
+"""The probes and metrics of a failing replica, and the webhook of a stopping one."""
 
 import asyncio
 import ssl
@@ -59,10 +59,9 @@ def _recovers(place: Place, replica: Replica) -> None:
         pytest.param(Fault(403), lambda sent: sent.path.endswith("shard-1"), "leases", "shard-1", id="one Lease"),
     ],
 )
-def test_failing_requests_show_although_the_watches_stay_open(
+def test_failing_requests_fail_a_check_although_the_watches_stay_open(
     place: Place, proxy: FaultProxy, fault: Fault, matches: Callable[[Sent], bool], check: str, cause: str
 ) -> None:
-    """The replica is not restarted, and recovers by itself."""
     replica = _started(place, proxy)
     proxy.rule = lambda sent: fault if matches(sent) else None
     _fails(replica, check, cause)
@@ -71,7 +70,7 @@ def test_failing_requests_show_although_the_watches_stay_open(
 
 
 @pytest.mark.soak
-def test_a_deleted_binding_shows(place: Place, proxy: FaultProxy) -> None:
+def test_deleted_role_binding_fails_a_check(place: Place, proxy: FaultProxy) -> None:
     """The Leases have a binding of their own."""
     replica = _started(place, proxy)
     place.api.delete(ref(f"{RBAC}/v1", "ClusterRoleBinding", "copyhold-manager")).expect(200)
@@ -84,8 +83,7 @@ def test_a_deleted_binding_shows(place: Place, proxy: FaultProxy) -> None:
 
 
 @pytest.mark.soak
-def test_a_watch_that_swallows_events_shows(place: Place, proxy: FaultProxy) -> None:
-    """It is healthy as long as nothing changes."""
+def test_watch_that_drops_events_fails_a_check(place: Place, proxy: FaultProxy) -> None:
     replica = _started(place, proxy)
     proxy.fail(lambda sent: Fault(events=b"", lasts=12) if is_watch(sent) and sent.path == "/api/v1/namespaces" else None)
     lasts(14, lambda: _is_ready(replica))
@@ -101,7 +99,6 @@ def _is_ready(replica: Replica) -> None:
 
 @pytest.mark.soak
 def test_a_broken_kind_of_target_fails_no_check_and_is_listed_again(place: Place, proxy: FaultProxy) -> None:
-    """Its watch receives only errors."""
     proxy.rule = lambda sent: Fault(events=ERROR) if is_watch(sent) and sent.path.endswith("/configmaps") else None
     tenant = place.tenant()
     namespace, replica = place.namespace(tenant), _started(place, proxy)
@@ -117,8 +114,6 @@ def test_a_broken_kind_of_target_fails_no_check_and_is_listed_again(place: Place
 @pytest.mark.e2e
 @pytest.mark.parametrize("check", ["tasks", "workers"])
 async def test_a_bug_fails_the_liveness_probe(place: Place, monkeypatch: pytest.MonkeyPatch, check: str) -> None:
-    """A background task raises, or a reconcile never returns."""
-
     async def bug(*_: Any) -> None:
         if check == "tasks":
             raise KeyError("the content of an object")
@@ -142,7 +137,6 @@ async def test_a_bug_fails_the_liveness_probe(place: Place, monkeypatch: pytest.
 
 @pytest.mark.soak
 def test_a_stopping_replica_releases_its_shards_and_keeps_serving_the_webhook(place: Place, proxy: FaultProxy) -> None:
-    """It no longer keeps connections alive, and exits after the calls have stopped."""
     replica = _started(place, proxy, f"--admission-service={NAMESPACE}/copyhold-admission:443", "--admission-listen=127.0.0.1:0")
     secret = place.api.get(ref("v1", "Secret", "copyhold-admission", NAMESPACE)).expect(200).body
     trust = ssl.create_default_context(cadata=b64decode(secret["data"]["ca.crt"]).decode())

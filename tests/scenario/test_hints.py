@@ -41,7 +41,6 @@ def label(stage: Stage, namespace: str, labels: Manifest) -> None:
 
 
 def test_a_group_serves_namespaces_by_name(stage: Stage) -> None:
-    """A new namespace that matches gets its target, and one that is excluded later loses it."""
     first, _ = stage.namespace("pr-1"), stage.namespace("pr-keep")
     stage.manager(patience=0)
     names = {"include": [stage.name("pr-*")], "exclude": [stage.name("pr-keep")]}
@@ -55,7 +54,6 @@ def test_a_group_serves_namespaces_by_name(stage: Stage) -> None:
 
 
 def test_a_reserved_namespace_is_served_by_exact_name_and_otherwise_reported(stage: Stage) -> None:
-    """The namespace is created after the parent. Each group is judged by itself."""
     reserved = stage.name("kube-prometheus")
     stage.manager()
     parent = stage.global_resource(
@@ -73,7 +71,6 @@ def test_a_reserved_namespace_is_served_by_exact_name_and_otherwise_reported(sta
 
 
 def test_a_tenant_resource_never_serves_a_reserved_namespace(stage: Stage) -> None:
-    """The status follows the namespace into the tenant and out of it, although it is never a unit."""
     tenant = stage.tenant()
     home, reserved = stage.namespace("seat", tenant), stage.namespace("kube-own")
     stage.service_account("runner", home, cluster_admin=True)
@@ -106,7 +103,7 @@ def test_a_permit_template_refuses_a_policy_that_its_snapshot_cannot_record(stag
 
 
 def test_a_permit_template_refuses_an_immediate_group(stage: Stage) -> None:
-    """A permit has no waves. The model and the API server give the same message."""
+    """A permit has no waves."""
     template = ref(VERSION, "ResourcePermitTemplate", "reader", stage.home)
     template["spec"] = {"resources": [group(config_map("x"), policy={"rollout": "Immediate"})]}
     assert "cannot use policy.rollout: Immediate" in stage.api.create(template).expect(422).body["message"]
@@ -115,7 +112,6 @@ def test_a_permit_template_refuses_an_immediate_group(stage: Stage) -> None:
 
 
 def test_the_message_leads_from_an_empty_selection_to_the_first_target(stage: Stage) -> None:
-    """Each step removes one cause, and the message names the next."""
     tenant = stage.tenant()
     stage.manager()
     parent = over_tenants(stage, group(config_map("x"), namespaceSelector={"matchLabels": {"stage": stage.mark}}))
@@ -131,8 +127,7 @@ def test_the_message_leads_from_an_empty_selection_to_the_first_target(stage: St
     says(stage, parent, 1)
 
 
-def test_empty_sources_are_named_until_they_give_something(stage: Stage, server: Access, tmp_path: Path) -> None:
-    """Beside a source that works. A partial reconcile keeps the hints, a restart writes nothing, and the plan has them too."""
+def test_empty_sources_are_reported_until_they_return_objects(stage: Stage, server: Access, tmp_path: Path) -> None:
     tenant = stage.tenant(of=stage.mark)
     stage.namespace("first", tenant)
     source = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home}

@@ -1,4 +1,4 @@
-"""What holds a parent: deletion, cordon, an invalid spec, its account, its dependencies, its scope - in this order."""
+"""What blocks a parent, in this order: deletion, cordon, an invalid spec, the ServiceAccount, dependencies, the scope."""
 
 from policy.account import Accounts
 from tests.support.api import Manifest, eventually
@@ -20,7 +20,7 @@ def place(stage: Stage) -> str:
 
 
 def becomes_held(stage: Stage, parent: Manifest, reason: str) -> Manifest:
-    """Wait until the present generation is held for this reason; answers Ready."""
+    """Wait until the current generation is blocked for this reason. Returns the Ready condition."""
 
     def check() -> Manifest:
         ready = dict(stage.condition(parent))
@@ -30,8 +30,7 @@ def becomes_held(stage: Stage, parent: Manifest, reason: str) -> Manifest:
     return eventually(check)
 
 
-def test_a_dependency_comes_first(stage: Stage) -> None:
-    """dependsOn: a missing and an unready dependency are waited for by name, and their becoming Ready is an event."""
+def test_parent_waits_until_its_dependency_is_ready(stage: Stage) -> None:
     namespace = place(stage)
     stage.create(config_map("taken", {"a": "theirs"}, namespace))
     stage.manager()
@@ -48,8 +47,7 @@ def test_a_dependency_comes_first(stage: Stage) -> None:
     stage.there(config_map("x", namespace=namespace))
 
 
-def test_a_dependency_that_fails_later_stops_further_changes_and_takes_nothing_back(stage: Stage) -> None:
-    """dependsOn: while it is not Ready the dependent's objects stay as they are; its deletion waits for nobody."""
+def test_dependency_that_fails_later_stops_changes_and_prunes_nothing(stage: Stage) -> None:
     namespace = place(stage)
     stage.create(config_map("taken", {"a": "theirs"}, namespace))
     stage.manager()
@@ -67,8 +65,7 @@ def test_a_dependency_that_fails_later_stops_further_changes_and_takes_nothing_b
     assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_dependencies_in_a_circle_are_the_authors_mistake(stage: Stage) -> None:
-    """dependsOn: a cycle is Stalled and spelled out, and breaking it is enough."""
+def test_dependency_cycle_stalls_the_parents(stage: Stage) -> None:
     namespace = place(stage)
     stage.manager()
     names = {word: stage.name(word) for word in ("one", "two")}
@@ -86,8 +83,7 @@ def test_dependencies_in_a_circle_are_the_authors_mistake(stage: Stage) -> None:
         assert stage.condition(parent, "Stalled")["status"] == "False"
 
 
-def test_a_dependency_of_a_tenant_resource_is_looked_for_in_its_own_namespace(stage: Stage) -> None:
-    """dependsOn: the same name in another namespace of the tenant is another parent."""
+def test_dependency_of_a_tenant_resource_is_resolved_in_its_own_namespace(stage: Stage) -> None:
     tenant = stage.tenant("solar")
     own, second = stage.namespace("own", tenant), stage.namespace("second", tenant)
     for namespace in (own, second):
@@ -102,7 +98,6 @@ def test_a_dependency_of_a_tenant_resource_is_looked_for_in_its_own_namespace(st
 
 
 def test_a_cordoned_parent_does_nothing(stage: Stage) -> None:
-    """cordoned: neither edits nor new namespaces nor drift are acted on, an edit is not Ready; uncordoning catches up."""
     tenant = stage.tenant("solar", of=stage.mark)
     namespace = stage.namespace("space", tenant)
     manager = stage.manager()
@@ -131,7 +126,6 @@ def test_a_cordoned_parent_does_nothing(stage: Stage) -> None:
 
 
 def test_a_cordoned_parent_can_be_deleted(stage: Stage) -> None:
-    """cordoned: deletion is the one thing that it does not suspend."""
     namespace = place(stage)
     stage.manager()
     parent = every(stage, "rests", group(config_map("x")))
@@ -142,8 +136,7 @@ def test_a_cordoned_parent_can_be_deleted(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_a_parent_that_is_born_cordoned_starts_when_it_is_released(stage: Stage) -> None:
-    """cordoned: nothing is written to targets before, not even a finalizer."""
+def test_parent_created_cordoned_starts_when_it_is_uncordoned(stage: Stage) -> None:
     namespace = place(stage)
     stage.manager()
     parent = every(stage, "born", group(config_map("x")), cordoned=True)
@@ -155,8 +148,7 @@ def test_a_parent_that_is_born_cordoned_starts_when_it_is_released(stage: Stage)
     assert hold_of(stage.read(config_map("x", namespace=namespace)), parent) == "created"
 
 
-def test_what_holds_a_parent_is_judged_in_order(stage: Stage) -> None:
-    """Cordon, then the spec, then the account, then dependencies: with everything wrong at once the first one is said."""
+def test_first_blocking_reason_is_reported(stage: Stage) -> None:
     namespace = place(stage)
     stage.manager(accounts=Accounts())
     parent = every(stage, "all", group(BROKEN), serviceAccount=None, cordoned=True, dependsOn=[{"name": stage.name("absent")}])
@@ -180,8 +172,7 @@ def test_what_holds_a_parent_is_judged_in_order(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_dependencies_come_before_the_scope(stage: Stage) -> None:
-    """A TenantResource in a namespace of no tenant that also lacks a dependency says the latter first."""
+def test_missing_dependency_is_reported_before_a_missing_tenant(stage: Stage) -> None:
     lone = stage.namespace("lone")
     stage.manager()
     parent = stage.tenant_resource("both", lone, group(config_map("x")), dependsOn=[{"name": stage.name("absent")}])
@@ -197,6 +188,6 @@ def _is(stage: Stage, parent: Manifest, type_: str, status: str) -> Manifest:
 
 
 def _pass_of_another(stage: Stage, manager: RunningController) -> None:
-    """All events so far have been taken in: one that came after them was acted on."""
+    """Wait until all earlier events are processed, by waiting for the result of a later one."""
     stage.ready(stage.global_resource("other", group(config_map("other", {}, stage.home)), scope="None"))
     manager.idle()

@@ -21,7 +21,7 @@ class Solar:
     stage: Stage
 
     def __post_init__(self) -> None:
-        self.older = self.stage.tenant("early")  # of two Tenants of the same second, the first name counts as older
+        self.older = self.stage.tenant("early")  # for Tenants created in the same second, the name decides
         self.tenant = self.stage.tenant("solar")
         self.seat = self.stage.namespace("seat", self.tenant, seat=self.stage.mark)
         self.other = self.stage.namespace("other", self.tenant, other=self.stage.mark)
@@ -69,7 +69,6 @@ Leave = Callable[[Solar], object]
     ],
 )
 def test_the_copies_in_the_former_tenant_are_pruned(solar: Solar, leave: Leave, reason: str, kept: int) -> None:
-    """With a new Tenant, the copy in its own namespace is still wanted."""
     solar.stage.manager(patience=0.05)
     parent = solar.parent("x")
     leave(solar)
@@ -78,7 +77,6 @@ def test_the_copies_in_the_former_tenant_are_pruned(solar: Solar, leave: Leave, 
 
 
 def test_a_dependency_that_is_not_ready_does_not_keep_the_copies(solar: Solar) -> None:
-    """Only the namespace that left is pruned at first. When the own namespace leaves too, the rest follows."""
     stage = solar.stage
     stage.manager(patience=0)
     first = solar.parent("first")
@@ -103,7 +101,6 @@ def test_a_template_error_does_not_keep_the_copies(solar: Solar) -> None:
 
 
 def test_the_delete_budget_applies_and_the_plan_command_agrees(solar: Solar, server: Access, tmp_path: Path) -> None:
-    """Twelve of twelve targets wait for a confirmation."""
     stage = solar.stage
     stage.manager(patience=0)
     parent = solar.parent(*"abcdef")
@@ -119,7 +116,6 @@ def test_the_delete_budget_applies_and_the_plan_command_agrees(solar: Solar, ser
 
 
 def test_a_copy_that_cannot_be_pruned_is_reported(solar: Solar) -> None:
-    """The ServiceAccount may not delete ConfigMaps."""
     stage = solar.stage
     writer = stage.service_account("writer", solar.seat)
     stage.grant(writer, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "create", "patch"]}])

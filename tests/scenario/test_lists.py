@@ -8,7 +8,6 @@ from tests.support.stage import RBAC, Stage, config_map, group
 
 @pytest.mark.essential
 def test_the_items_of_lists_are_applied_and_pruned(stage: Stage) -> None:
-    """A list has no name, and the items of a typed list may omit their kind."""
     stage.manager(patience=0)
     maps = {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": {"name": "a", "namespace": stage.home}}]}
     role = ref(f"{RBAC}/v1", "Role", "b", stage.home)

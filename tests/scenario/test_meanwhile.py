@@ -1,4 +1,4 @@
-"""What changes while a pass runs: the newest state is what stays, and the status says of nothing that it is done before it is."""
+"""Changes during a reconcile: the newest state wins, and the status never reports success early."""
 
 from collections.abc import Callable
 
@@ -14,13 +14,13 @@ COLOUR = "{{ namespace.metadata.labels.colour }}"
 
 
 def edition(number: int) -> Manifest:
-    """A group whose target tells the edition of the parent and the colour of its namespace."""
+    """A group whose target contains the edition of the parent and the colour of its namespace."""
     return group(config_map("x", {"edition": f"no. {number}", "colour": COLOUR}))
 
 
 @pytest.fixture
 def parent(stage: Stage) -> Manifest:
-    """The first edition for the red namespaces a, b and c; d is not of their tenant yet, and no manager runs."""
+    """The first edition for the red namespaces a, b and c. Namespace d is not in the Tenant yet, and no controller runs."""
     tenant = stage.tenant("solar", of=stage.mark)
     for word in "abcd":
         stage.namespace(word, tenant if word != "d" else "", colour="red")
@@ -33,14 +33,13 @@ def applies(number: int) -> Callable[[Call], bool]:
 
 
 def verdicts_too_early(meddling: Interleaved, generation: int) -> set[str]:
-    """What Ready said of a generation, other than Unknown, before the last apply of that edition."""
+    """The Ready values other than Unknown that a generation had before its last apply."""
     conditions = (each for status in meddling.statuses_before(applies(generation)) for each in status.get("conditions", ()))
     ready = (each for each in conditions if each["type"] == "Ready" and each["observedGeneration"] == generation)
     return {each["status"] for each in ready} - {"Unknown"}
 
 
-def test_a_namespace_that_joins_is_served_at_once_and_the_parent_is_not_ready_by_that(stage: Stage, parent: Manifest) -> None:
-    """Design 9: a full pass yields to a namespace that joins, and is still to be finished afterwards."""
+def test_joining_namespace_is_served_at_once_without_making_the_parent_ready(stage: Stage, parent: Manifest) -> None:
     meddling = Interleaved(stage, applies(1), lambda: meddling.label(stage.name("d"), {f"{GROUP}/tenant": stage.name("solar")}))
     meddling.start()
     eventually(lambda: len(stage.items(parent)) == 4 and stage.condition(parent)["status"] == "True")
@@ -49,8 +48,7 @@ def test_a_namespace_that_joins_is_served_at_once_and_the_parent_is_not_ready_by
     assert verdicts_too_early(meddling, 1) == set()
 
 
-def test_what_was_decided_earlier_is_not_written_over_what_is_newer(stage: Stage, parent: Manifest) -> None:
-    """A namespace changes before the pass has come to it: its target ends up with the new value."""
+def test_namespace_changed_during_a_reconcile_gets_the_new_value(stage: Stage, parent: Manifest) -> None:
     meddling = Interleaved(stage, applies(2), lambda: meddling.label(stage.name("c"), {"colour": "green"}))
     meddling.start()
     stage.ready(parent)
@@ -60,8 +58,7 @@ def test_what_was_decided_earlier_is_not_written_over_what_is_newer(stage: Stage
     assert stage.read(config_map("x", namespace=stage.name("c")))["data"] == {"edition": "no. 2", "colour": "green"}
 
 
-def test_a_namespace_that_comes_back_while_its_target_waits_for_removal_has_it_in_the_end(stage: Stage, parent: Manifest) -> None:
-    """The removal that was decided before it came back is not the last word."""
+def test_namespace_that_rejoins_before_the_pruning_has_its_target_in_the_end(stage: Stage, parent: Manifest) -> None:
     meddling = Interleaved(stage, lambda call: call.verb == "delete", lambda: meddling.label(stage.name("b"), {"stays": "yes"}))
     meddling.start()
     stage.ready(parent)
@@ -72,8 +69,9 @@ def test_a_namespace_that_comes_back_while_its_target_waits_for_removal_has_it_i
 
 
 @pytest.mark.parametrize("subresource", ["", "status"], ids=["before the finalizer", "before the status"])
-def test_an_edit_in_the_middle_of_a_pass_is_of_the_next_pass(stage: Stage, parent: Manifest, subresource: str) -> None:
-    """A status speaks of a generation when what that generation says was done, not before."""
+def test_edit_during_a_reconcile_is_reported_only_after_the_next_reconcile(
+    stage: Stage, parent: Manifest, subresource: str
+) -> None:
     meddling = Interleaved(
         stage,
         lambda call: call.writes and (call.name, call.subresource) == (parent["metadata"]["name"], subresource),
@@ -85,8 +83,8 @@ def test_an_edit_in_the_middle_of_a_pass_is_of_the_next_pass(stage: Stage, paren
     assert verdicts_too_early(meddling, 2) == set()
 
 
-def test_a_look_at_one_namespace_does_not_speak_for_an_edit_that_no_watch_has_shown(stage: Stage, parent: Manifest) -> None:
-    """The answer to a status write may be the first to show an edit: the next pass is then over all namespaces."""
+def test_partial_reconcile_does_not_report_an_edit_that_no_watch_has_delivered(stage: Stage, parent: Manifest) -> None:
+    """The response to a status write can be the first sign of an edit. The next reconcile then covers all namespaces."""
     meddling = Interleaved(stage, applies(1), lambda: stage.edit(parent, resources=[edition(2)]))
     meddling.start(lambda cluster: LaggingWatches(cluster, lambda resource, _event: resource.kind == parent["kind"]))
     stage.there(config_map("x", namespace=stage.name("c")))

@@ -42,7 +42,6 @@ def adds(stage: Stage, word: str, *wanted: str, **policy: Any) -> Manifest:
 
 @pytest.mark.parametrize("force", [False, True])
 def test_a_parent_adds_repairs_changes_and_removes_only_its_entries(stage: Stage, force: bool) -> None:
-    """The tenant's entries survive each step, even with `force`."""
     set_by_tenant(stage, "hers")
     manager = stage.manager()
     parent = adds(stage, "pull", "platform", force=force)
@@ -58,7 +57,6 @@ def test_a_parent_adds_repairs_changes_and_removes_only_its_entries(stage: Stage
 
 
 def test_an_entry_that_was_there_before_stays(stage: Stage) -> None:
-    """The tenant's entry is equal to the parent's, and the parent is the only owner of the list at the end."""
     set_by_tenant(stage, "platform")
     stage.manager()
     parent = adds(stage, "pull", "platform", "mirror")
@@ -69,7 +67,6 @@ def test_an_entry_that_was_there_before_stays(stage: Stage) -> None:
 
 
 def test_an_entry_of_two_parents_stays_until_the_last_one_is_deleted(stage: Stage) -> None:
-    """Each parent also removes the entry that only it has added."""
     stage.manager()
     first, second = adds(stage, "first", "a", "both", protect=True), adds(stage, "second", "both", "b", protect=True)
     assert names(stage) == ["a", "both", "b"]
@@ -116,7 +113,7 @@ def test_an_entry_that_is_added_between_the_read_and_the_apply_is_kept(stage: St
 
 
 def test_entries_are_recognised_with_the_defaults_of_the_server(stage: Stage) -> None:
-    """The server adds `apiGroup` to a subject. The subject is neither added twice nor left behind."""
+    """The server adds `apiGroup` to a subject."""
 
     def binding(*users: str) -> Manifest:
         role = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"}
@@ -136,8 +133,6 @@ def test_entries_are_recognised_with_the_defaults_of_the_server(stage: Stage) ->
 
 
 def test_field_protection_leaves_a_merged_list_open(stage: Stage) -> None:
-    """A user may edit the list, but no other applied field along with it. A removed entry returns."""
-
     def web(*keys: str, image: str = "web:1") -> Manifest:
         spec = {
             "containers": [{"name": "web", "image": image}],

@@ -33,7 +33,6 @@ READS = {"context": {"resources": [{"index": "s", "apiVersion": "v1", "kind": "S
     ],
 )
 def test_a_missing_service_account_is_reported_until_it_exists(stage: Stage, fields: Manifest) -> None:
-    """After that, the missing permission is reported."""
     stage.manager()
     parent = in_home(stage, group(config_map("x"), **fields), serviceAccount={"name": "runer", "namespace": stage.home})
     assert f"ServiceAccount {stage.home}/runer does not exist: did you mean `runner`?" in failure(stage, parent)
@@ -46,7 +45,6 @@ def test_a_missing_service_account_is_reported_until_it_exists(stage: Stage, fie
 
 @pytest.mark.soak
 def test_a_missing_namespace_of_the_service_account_is_reported(stage: Stage) -> None:
-    """The ServiceAccount cannot be created before it."""
     stage.manager()
     parent = in_home(stage, group(config_map("x")), serviceAccount={"name": "runner", "namespace": stage.name("absent")})
     assert f"because namespace {stage.name('absent')} does not exist" in failure(stage, parent)
@@ -54,7 +52,6 @@ def test_a_missing_namespace_of_the_service_account_is_reported(stage: Stage) ->
 
 @pytest.mark.soak
 def test_one_denial_in_five_namespaces_is_reported_once(stage: Stage) -> None:
-    """With the number of targets."""
     tenant = stage.tenant()
     names = [stage.namespace(f"n{number}", tenant) for number in range(5)]
     account = stage.service_account("weak")
@@ -100,6 +97,5 @@ def test_one_denial_in_five_namespaces_is_reported_once(stage: Stage) -> None:
     ],
 )
 def test_a_mistake_is_reported_at_its_field_path(stage: Stage, spec: Manifest, expected: str) -> None:
-    """Every source uses the same notation."""
     stage.manager()
     assert expected.replace("HOME", stage.home) in failure(stage, in_home(stage, spec))

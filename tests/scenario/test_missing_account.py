@@ -29,7 +29,6 @@ def deployed(stage: Stage, *targets: Manifest, **fields) -> tuple[Manifest, Iden
 def test_a_parent_is_deleted_after_the_grace_period_and_the_reported_commands_unlock_its_targets(
     stage: Stage, server: Access, tmp_path: Path, deleted: str
 ) -> None:
-    """The controller cannot even read the PodTemplate without the ServiceAccount."""
     manager = stage.manager()
     pod = {"template": {"spec": {"containers": [{"name": "x", "image": "x"}]}}}
     targets = config_map("settings", {"a": "1"}, stage.home), ref("v1", "PodTemplate", "pod", stage.home) | pod
@@ -79,7 +78,6 @@ def test_one_command_deletes_the_created_targets_and_unlocks_the_adopted_ones(
 
 
 def test_a_service_account_without_its_binding_keeps_the_parent_waiting(stage: Stage) -> None:
-    """The time for which it was missing before it came back does not count, and a new binding lets the parent prune."""
     manager = stage.manager()
     target = config_map("settings", {"a": "1"}, stage.home)
     parent, account = deployed(stage, target)

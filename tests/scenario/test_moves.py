@@ -23,7 +23,6 @@ def lagging(stage):
 @pytest.mark.essential
 @pytest.mark.parametrize("how", ["edit", "delete"])
 def test_a_generated_password_moves_with_its_content(stage, how):
-    """The new parent deletes it in the end."""
     it = Edits(stage)
     old = it.parent("a", group(PASSWORD, policy=ONCE))
     before = stage.read(it.at(PASSWORD))
@@ -38,7 +37,6 @@ def test_a_generated_password_moves_with_its_content(stage, how):
 @pytest.mark.soak
 @pytest.mark.parametrize("policy", [{}, ONCE], ids=["plain", "conditional"])
 def test_targets_in_400_namespaces_move_to_a_parent_on_another_replica(private_stage, policy):
-    """The old parent is edited first."""
     stage = private_stage
     tenant, selector = stage.tenant(of=stage.mark), {"matchLabels": {"of": stage.mark}}
     for at in range(400):
@@ -63,7 +61,6 @@ def test_targets_in_400_namespaces_move_to_a_parent_on_another_replica(private_s
 
 @pytest.mark.essential
 def test_a_parent_that_no_watch_has_shown_keeps_its_target(stage):
-    """Its template does not even contain the name."""
     it, unseen = lagging(stage)
     old = it.parent("a", group(OLD))
     unseen.add(stage.name("b"))
@@ -73,7 +70,6 @@ def test_a_parent_that_no_watch_has_shown_keeps_its_target(stage):
 
 
 def test_a_parent_that_fails_to_render_keeps_the_data_that_it_names(stage):
-    """It keeps access only briefly. Removing the target from it ends the wait."""
     it = Edits(stage)
     old = it.parent("a", group(OLD, OTHER, BINDING))
     new = it.parent("b", group(OLD, BINDING, context=MISSING), ready="False")
@@ -95,8 +91,7 @@ def test_a_parent_that_fails_to_render_keeps_the_data_that_it_names(stage):
         pytest.param(OLD, ["get", "patch", "create"], ONCE, True, id="it could create it"),
     ],
 )
-def test_a_tenant_keeps_only_an_object_that_it_could_create(stage, target, verbs, policy, kept):
-    """The platform's parent is deleted."""
+def test_parent_of_a_tenant_keeps_only_an_object_that_it_could_create(stage, target, verbs, policy, kept):
     it = Edits(stage)
     old = it.parent("a", group(target))
     rules = [{"apiGroups": ["", RBAC], "resources": ["configmaps", "rolebindings"], "verbs": verbs}]
@@ -109,7 +104,6 @@ def test_a_tenant_keeps_only_an_object_that_it_could_create(stage, target, verbs
 
 @pytest.mark.essential
 def test_a_secret_that_two_parents_copy_follows_its_source(stage):
-    """A field of another client is still a conflict."""
     it, source = Edits(stage), stage.create(ref("v1", "Secret", "pull", stage.home) | {"data": {".token": "MQ=="}})
     item = {"apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "name": "pull"}
     copying = {"namespacedItems": [item], "policy": {"protect": False}}
@@ -138,7 +132,6 @@ def test_a_target_is_not_created_again_for_a_parent_whose_deletion_was_missed(st
 
 
 def test_nothing_is_deleted_for_a_spec_whose_edit_was_missed(stage):
-    """The parent has been cordoned when the namespace leaves."""
     it, unseen = lagging(stage)
     parent = it.parent("a", group(OLD))
     it.manager.watches("", "ConfigMap")
@@ -151,7 +144,6 @@ def test_nothing_is_deleted_for_a_spec_whose_edit_was_missed(stage):
 
 
 def test_a_cordoned_parent_is_ready_only_with_the_spec_that_it_applied(stage):
-    """Its dependant waits until the edit is reverted."""
     it = Edits(stage)
     parent = it.parent("a", group(OLD))
     assert it.edit(parent, group(OLD), cordoned=True) == "reconciled 1 target"
@@ -163,7 +155,6 @@ def test_a_cordoned_parent_is_ready_only_with_the_spec_that_it_applied(stage):
 
 
 def test_a_dependency_does_not_stop_the_pruning_of_a_namespace_that_has_left(stage):
-    """In the other namespace, the edit still waits."""
     it = Edits(stage)
     staying = stage.namespace("staying", it.tenant)
     parent = it.parent("a", group(OLD))

@@ -20,8 +20,7 @@ def mistakes(stage: Stage) -> list[Manifest]:
 
 
 @pytest.mark.parametrize("corrected", [True, False], ids=["corrected", "deleted"])
-def test_targets_that_were_never_created_are_forgotten(stage: Stage, corrected: bool) -> None:
-    """No name changes the path of a request, either."""
+def test_targets_that_were_never_created_leave_the_inventory(stage: Stage, corrected: bool) -> None:
     manager = stage.manager()
     stage.grant(stage.service_account("limited"), [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}])
     account, good = {"name": "limited", "namespace": stage.home}, config_map("good", namespace=stage.home)

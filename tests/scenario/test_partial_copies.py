@@ -24,7 +24,6 @@ def source(stage):
 
 @pytest.mark.essential
 def test_a_copy_has_another_name_and_fewer_keys(stage, source):
-    """The copy follows its source, and a new name replaces the old one."""
     team = stage.namespace("team")
     spaces, only_ca = [team, stage.home], {"keys": ["ca.crt"]}
     stage.manager()
@@ -46,7 +45,6 @@ def test_a_copy_has_another_name_and_fewer_keys(stage, source):
 
 @pytest.mark.e2e
 def test_a_missing_key_is_reported(stage, source):
-    """An optional key is removed from the copy. A required one keeps the copy as it is."""
     team = stage.namespace("team")
     copy, keys = ref("v1", "Secret", "tls", team), {"keys": ["ca.crt", "tls.crt"]}
     gap = f"namespacedItems[0].keys: Secret {stage.home}/tls has no key ca.crt"
@@ -67,7 +65,6 @@ def test_a_missing_key_is_reported(stage, source):
 
 @pytest.mark.e2e
 def test_an_empty_name_prunes_nothing(stage, source):
-    """The copy does not fall back to the name of the source."""
     team = stage.namespace("team")
     stage.manager()
     parent = stage.global_resource("ca", copying(stage, [team], **{"as": "ca"}), scope="AllNamespaces")
@@ -79,7 +76,6 @@ def test_an_empty_name_prunes_nothing(stage, source):
 
 @pytest.mark.e2e
 def test_the_keys_of_a_config_map_include_binary_ones(stage):
-    """One list selects from both maps."""
     team = stage.namespace("team")
     stage.create(config_map("tls", {"a": "1", "b": "2"}, stage.home) | {"binaryData": {"c": "Mw==", "d": "NA=="}})
     stage.manager()
@@ -98,8 +94,7 @@ def test_the_keys_of_a_config_map_include_binary_ones(stage):
         ({"kind": "Secret", "name": "tls", "keys": []}, "at least 1"),
     ],
 )
-def test_the_api_server_refuses_an_entry_that_makes_no_sense(stage, item, message):
-    """The rules are in the CRD."""
+def test_api_server_refuses_an_invalid_entry(stage, item, message):
     spec = {"resources": [group(namespacedItems=[{"apiVersion": "v1"} | item])]}
     reply = stage.api.create(ref(VERSION, "GlobalTenantResource", stage.name("x")) | {"spec": spec}).expect(422)
     assert message in reply.body["message"]

@@ -29,7 +29,6 @@ def webhook(name, **client):
 
 
 def test_only_the_ca_bundle_of_a_webhook_can_be_written(stage):
-    """It may be absent or empty in the manifest. One that the manifest sets stays protected."""
     hooks = [webhook("absent"), webhook("empty", caBundle=""), webhook("set", caBundle=FIRST)]
     target = ref("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", stage.name("hook")) | {"webhooks": hooks}
     parent = protected(stage, target)
@@ -64,7 +63,6 @@ def test_the_empty_keys_of_a_tls_secret_can_be_filled_and_renewed(stage, protect
 
 @pytest.mark.e2e
 def test_a_tls_secret_with_a_certificate_has_no_placeholder(stage):
-    """A tenant cannot add a CA to a copy."""
     target = ref("v1", "Secret", "tls", stage.home) | {"type": "kubernetes.io/tls"}
     protected(stage, target | {"data": {"tls.crt": FIRST, "tls.key": FIRST, "ca.crt": ""}})
     for key in ("ca.crt", "tls.crt"):
@@ -74,7 +72,7 @@ def test_a_tls_secret_with_a_certificate_has_no_placeholder(stage):
 @pytest.mark.e2e
 @pytest.mark.parametrize(("inject", "status"), [("true", 200), ("false", 403)])
 def test_a_ca_is_injected_only_into_a_config_map_that_asks_for_it(stage, inject, status):
-    """OpenShift's service CA does that."""
+    """OpenShift's service CA injects bundles in this way."""
     target = config_map("ca", None, stage.home, annotations={"service.beta.openshift.io/inject-cabundle": inject})
     parent = protected(stage, target)
     stage.api.merge_patch(target, {"data": {"service-ca.crt": "ca"}}).expect(status)
@@ -84,7 +82,6 @@ def test_a_ca_is_injected_only_into_a_config_map_that_asks_for_it(stage, inject,
 
 @pytest.mark.e2e
 def test_the_ca_bundle_of_a_crd_can_be_written(stage):
-    """The path leads through optional fields."""
     names = {"plural": "things", "kind": "Thing"}
     version = {"name": "v1", "served": False, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
     hook = {"conversionReviewVersions": ["v1"], "clientConfig": webhook("convert")["clientConfig"]}

@@ -1,11 +1,8 @@
-"""A policy for each group, and how its targets are given back (10.3.1, 5, 6, 8, 11).
+"""The policy of each group, and how targets are deleted or released (10.3.1, 5, 6, 8, 11).
 
-Of the acceptance list 10.3, `test_conditions.py` keeps 3, 4, 9, 12 and 13, and `test_protection.py` keeps 2 and 10. Left out:
-the migration of old-style specs in 1 (that API is not ours: the field never existed), 7 (permits have tests of their own), 14
-(our Tenant has no rules about metadata) and 15 (compiled conditions are a cache inside of processes that hold nothing else, and
-there is no command that resets it).
-
-Where our words differ: the marks travel inside the payload of the parent, so there is no lifecycle manager beside it (11).
+`test_conditions.py` covers 10.3.3, 4, 9, 12 and 13, `test_protection.py` covers 2 and 10, and the permit tests cover 7. These
+parts do not apply to Copyhold: the migration of old specs in 1, Tenant rules for metadata in 14, and resetting the condition
+cache in 15. Unlike in 11, one field manager owns both the content and the metadata.
 """
 
 import pytest
@@ -32,7 +29,7 @@ def here(stage: Stage, name: str, **data: str) -> Manifest:
 
 
 def test_each_group_has_its_own_policy(stage: Stage) -> None:
-    """10.3.1: groups of one parent are created, adopted, protected, held by a condition and given back each by its own policy."""
+    """Specification 10.3.1."""
     adopted = stage.create(here(stage, "adopted", theirs="1"))
     foreign = stage.create(here(stage, "foreign", theirs="1"))
     manager = stage.manager()
@@ -75,8 +72,8 @@ def test_each_group_has_its_own_policy(stage: Stage) -> None:
 
 @pytest.mark.parametrize("whole", [pytest.param(False, id="the group goes"), pytest.param(True, id="the parent goes")])
 @pytest.mark.essential
-def test_what_is_created_or_adopted_is_removed_or_orphaned(stage: Stage, whole: bool) -> None:
-    """10.3.5: by the policy in memory; Orphan leaves the content and drops marks and record, Remove deletes or gives back."""
+def test_created_and_adopted_targets_are_removed_or_orphaned_by_policy(stage: Stage, whole: bool) -> None:
+    """Specification 10.3.5."""
     before = {name: stage.create(here(stage, name, theirs="1")) for name in ("adopted-remove", "adopted-orphan")}
     stage.manager()
     groups = [
@@ -108,8 +105,8 @@ def test_what_is_created_or_adopted_is_removed_or_orphaned(stage: Stage, whole: 
         assert holders(live) == set()
 
 
-def test_an_orphan_is_free_and_belongs_to_nobody(stage: Stage) -> None:
-    """10.3.5: an ordinary user edits and deletes it, and for the next parent under Owner it is Foreign."""
+def test_orphan_is_unprotected_and_unmanaged(stage: Stage) -> None:
+    """Specification 10.3.5."""
     stage.manager()
     parent = once(stage, "leaves", group(here(stage, "x", ours="1"), policy=ORPHAN))
     stage.ready(parent)
@@ -126,8 +123,8 @@ def test_an_orphan_is_free_and_belongs_to_nobody(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("deletion", ["Remove", "Orphan"])
-def test_the_last_of_two_parents_takes_the_shared_marks_along(stage: Stage, deletion: str) -> None:
-    """10.3.6: while a cordoned parent holds an adopted object, the other one's end leaves protection; its own end strips it."""
+def test_last_of_two_parents_removes_the_shared_metadata(stage: Stage, deletion: str) -> None:
+    """Specification 10.3.6."""
     foreign = stage.create(here(stage, "x", theirs="1"))
     stage.manager()
     policy = {**MERGE, "deletion": deletion}
@@ -157,8 +154,8 @@ def test_the_last_of_two_parents_takes_the_shared_marks_along(stage: Stage, dele
     assert last["metadata"]["uid"] == foreign["metadata"]["uid"]
 
 
-def test_protection_goes_with_the_last_parent_that_protects(stage: Stage) -> None:
-    """10.3.6: when the protecting parent leaves, the other one's marks stay and the object is open."""
+def test_protection_ends_with_the_last_protecting_parent(stage: Stage) -> None:
+    """Specification 10.3.6."""
     stage.manager()
     open_ = once(stage, "open", group(here(stage, "x", a="1"), policy={"protect": False}))
     stage.ready(open_)
@@ -195,8 +192,8 @@ def refuse_bad(stage: Stage) -> None:
     eventually(lambda: stage.api.create(here(stage, "probe", bad="1"), dryRun="All").status == 422)
 
 
-def test_a_change_that_is_refused_does_not_change_the_policy_in_memory(stage: Stage) -> None:
-    """10.3.8: after a refused apply the item keeps the policy of the last success; on a first apply it has the new one."""
+def test_refused_change_does_not_change_the_recorded_policy(stage: Stage) -> None:
+    """Specification 10.3.8."""
     refuse_bad(stage)
     stage.manager()
     parent = once(stage, "refused", group(here(stage, "x", good="1"), policy=ORPHAN))
@@ -217,8 +214,8 @@ def test_a_change_that_is_refused_does_not_change_the_policy_in_memory(stage: St
     assert stage.api.get(here(stage, "x")).status == 200
 
 
-def test_content_and_marks_belong_to_the_manager_of_the_parent(stage: Stage) -> None:
-    """10.3.11: one field manager per parent owns content and marks alike; there is no second one for the marks."""
+def test_one_field_manager_owns_content_and_metadata(stage: Stage) -> None:
+    """Specification 10.3.11."""
     stage.manager()
     parent = once(stage, "owns", group(here(stage, "x", a="1")))
     stage.ready(parent)
@@ -248,8 +245,8 @@ DEPLOYMENT = {
 }
 
 
-def test_a_release_that_would_leave_something_invalid_becomes_an_orphan(stage: Stage) -> None:
-    """10.3.5: an adopted Deployment whose selector only we own stays as it is (422 on giving it back), and its marks go."""
+def test_target_is_orphaned_if_a_release_would_make_it_invalid(stage: Stage) -> None:
+    """Specification 10.3.5. Only Copyhold owns the selector of the adopted Deployment, so the release fails with 422."""
     web = ref("apps/v1", "Deployment", "web", stage.home) | DEPLOYMENT
     foreign = stage.api.apply(web, manager="theirs").expect(201).body
     stage.manager()
@@ -266,8 +263,8 @@ def test_a_release_that_would_leave_something_invalid_becomes_an_orphan(stage: S
     assert holders(left) == set()
 
 
-def test_whoever_of_two_relatives_leaves_last_removes(stage: Stage) -> None:
-    """10.3.5: also when the first creator left long ago: the joiner counts as a creator too."""
+def test_last_of_two_parents_deletes_the_shared_target(stage: Stage) -> None:
+    """Specification 10.3.5. A parent that joins a created target also counts as its creator."""
     manager = stage.manager()
     first = once(stage, "first", group(here(stage, "x", a="1")))
     stage.ready(first)
@@ -282,8 +279,8 @@ def test_whoever_of_two_relatives_leaves_last_removes(stage: Stage) -> None:
     assert stage.api.get(here(stage, "x")).status == 404
 
 
-def test_two_relatives_that_leave_at_once_leave_nothing(stage: Stage) -> None:
-    """10.3.5: leaving carries the resourceVersion on which it was decided, so never do both believe that the other one stays."""
+def test_two_parents_deleted_at_once_leak_no_shared_target(stage: Stage) -> None:
+    """Specification 10.3.5. Each release has a resourceVersion precondition, so the parents cannot both rely on the other."""
     stage.manager(workers=4)
     names = [f"x{number}" for number in range(6)]
     parents = [once(stage, word, group(*(here(stage, name, a="1") for name in names))) for word in ("one", "two", "three")]
@@ -298,8 +295,8 @@ def test_two_relatives_that_leave_at_once_leave_nothing(stage: Stage) -> None:
     assert [name for name in names if stage.api.get(here(stage, name)).status != 404] == []
 
 
-def test_deletion_switched_in_the_spec_decides_how_a_target_is_given_back(stage: Stage) -> None:
-    """10.3.5: an edit from Remove to Orphan reaches memory with the next pass, without another write to the target."""
+def test_edited_deletion_policy_decides_how_a_target_is_cleaned_up(stage: Stage) -> None:
+    """Specification 10.3.5."""
     manager = stage.manager()
     parent = once(stage, "turns", group(here(stage, "x", a="1")))
     stage.ready(parent)
@@ -313,8 +310,8 @@ def test_deletion_switched_in_the_spec_decides_how_a_target_is_given_back(stage:
     assert (left["data"], marks(left)) == ({"a": "1"}, set())
 
 
-def test_a_target_that_cannot_be_looked_at_is_looked_at_again(stage: Stage) -> None:
-    """10.3.5: at the end of a parent a read that fails is no absence and no reason to wait for ever: it is tried again soon."""
+def test_failed_read_during_cleanup_is_retried(stage: Stage) -> None:
+    """Specification 10.3.5."""
     manager = stage.manager()
     parent = once(stage, "ends", group(here(stage, "x", a="1"), policy={"protect": False}))
     stage.ready(parent)

@@ -1,4 +1,4 @@
-"""The YAML of the page about resource policies and apply conditions (seed 003), as it is printed there."""
+"""The YAML examples of the specification's page about resource policies and apply conditions."""
 
 from typing import Any
 
@@ -46,7 +46,6 @@ def given(stage: Stage, groups: list[Any]) -> tuple[Manifest, str]:
 
 
 def test_the_group_of_the_page_is_applied_under_its_policy(stage: Stage) -> None:
-    """Created, protected, and removed at the end."""
     stage.manager()
     parent, home = given(stage, yaml.safe_load(GROUP)["resources"])
     stage.ready(parent)
@@ -67,8 +66,7 @@ def test_the_group_of_the_page_is_applied_under_its_policy(stage: Stage) -> None
         pytest.param(ROTATED, "2999-01-01T00:00:00Z", "1", id="not again, when it was just now"),
     ],
 )
-def test_the_conditions_of_the_page_decide(stage: Stage, printed: str, age: str | None, text: str) -> None:
-    """A target is created, and written again or left, as the page says of each."""
+def test_conditions_of_the_page_behave_as_documented(stage: Stage, printed: str, age: str | None, text: str) -> None:
     manager = stage.manager()
     notes = {"annotations": {"keys.example.org/rotated-at": age}} if age else {}
 

@@ -1,4 +1,4 @@
-"""One replica as a process: probes, metrics, logs, idleness, restarts, errors at the start, and an API server that goes away."""
+"""One replica as a process: probes, metrics, logs, idle load, restarts, startup errors and API server outages."""
 
 import base64
 import json
@@ -32,7 +32,7 @@ def settings_of(place: Place, *texts: str) -> Manifest:
     tenant = place.tenant()
     place.namespace(tenant)
     parent = place.parent(tenant, group(*(config_map(f"settings-{n}", {"text": text}) for n, text in enumerate(texts))))
-    eventually(lambda: len(place.targets(parent)) == len(texts))  # Ready it may be before its namespace is known
+    eventually(lambda: len(place.targets(parent)) == len(texts))  # the parent can be Ready before its namespace is known
     place.ready(parent)
     return parent
 
@@ -40,8 +40,7 @@ def settings_of(place: Place, *texts: str) -> Manifest:
 # Probes, metrics, logs.
 
 
-def test_a_replica_is_ready_when_everything_has_been_seen_and_says_before_what_is_missing(place: Place) -> None:
-    """/readyz is 503 and names what has not been seen; /healthz is 200 all the time."""
+def test_readiness_probe_names_the_unsynced_caches_until_the_replica_is_ready(place: Place) -> None:
     place.end()
     proxy = Proxy(place.server.access)
     policies = proxy.hold(lambda sent: "/validatingadmissionpolicies/" in sent.path)
@@ -61,8 +60,7 @@ def test_a_replica_is_ready_when_everything_has_been_seen_and_says_before_what_i
     assert replica.probe("/secrets")[0] == 404
 
 
-def test_the_metrics_are_prometheus_text_and_count_what_was_done(place: Place, lone: Replica) -> None:
-    """/metrics parses, every family is ours or the process's, and requests, passes, targets and Leases are counted."""
+def test_metrics_are_valid_prometheus_text_and_count_the_work(place: Place, lone: Replica) -> None:
     before = {
         "applies": lone.metric("copyhold_requests_total", verb="PATCH", resource="configmaps", code="201"),
         "ready": lone.metric("copyhold_targets", kind="ConfigMap", state="ready"),
@@ -84,8 +82,7 @@ def test_the_metrics_are_prometheus_text_and_count_what_was_done(place: Place, l
     assert f'name="{name}"' not in lone.probe("/metrics")[1]
 
 
-def test_the_log_is_one_json_object_a_line_and_no_secret_is_in_it(place: Place) -> None:
-    """At debug too, and also when the server refuses a Secret and says why in its own words."""
+def test_log_has_one_json_object_per_line_and_no_secret(place: Place) -> None:
     place.end()
     replica = place.replica("--log-level", "debug")
     tenant = place.tenant()
@@ -112,10 +109,8 @@ def test_the_log_is_one_json_object_a_line_and_no_secret_is_in_it(place: Place) 
 # Writing nothing.
 
 
-def test_a_replica_with_nothing_to_do_writes_nothing_but_its_leases_and_reads_nothing_but_those(
-    place: Place, lone: Replica
-) -> None:
-    """Idle means: no write but the Leases. Only the health check `api` polls."""
+def test_idle_replica_reads_and_writes_only_leases(place: Place, lone: Replica) -> None:
+    """Apart from the Leases, only the health check `api` polls."""
     parent = settings_of(place, "a", "b")
     eventually(lambda: lone.metric("copyhold_queue_depth") == 0)
     _quiet(lone)
@@ -130,7 +125,7 @@ def test_a_replica_with_nothing_to_do_writes_nothing_but_its_leases_and_reads_no
 
 @pytest.mark.soak
 def test_a_restart_over_unchanged_targets_writes_nothing_but_leases(place: Place) -> None:
-    """10.7: what was applied is recognised by its records: no apply, no status, no policy, no Event is written again."""
+    """Specification 10.7."""
     place.end()
     first = place.alive(1)[0]
     parents = [settings_of(place, "a", "b", "c"), settings_of(place, "d")]
@@ -153,7 +148,7 @@ def _periodic(sent: Sent) -> bool:
 
 
 def _quiet(replica: Replica) -> None:
-    """Wait until nothing but Leases has gone by for a second."""
+    """Wait until the replica has sent only Lease requests for one second."""
 
     def others() -> int:
         return sum(not _periodic(sent) for sent in replica.proxy.sent)
@@ -166,12 +161,11 @@ def _quiet(replica: Replica) -> None:
     eventually(still)
 
 
-# Errors at the start.
+# Startup errors.
 
 
 @pytest.mark.soak
-def test_without_our_kinds_a_replica_says_how_to_install_them_and_ends(place: Place) -> None:
-    """One line with the remedy, and exit code 1."""
+def test_replica_without_crds_explains_how_to_install_them_and_exits(place: Place) -> None:
     place.end()
     definition = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"targetrecords.{GROUP}")
     place.api.delete(definition).expect(200)
@@ -189,8 +183,7 @@ def test_without_our_kinds_a_replica_says_how_to_install_them_and_ends(place: Pl
     assert "copyhold crds | kubectl apply --server-side -f -" in said["message"]
 
 
-def test_a_port_that_is_taken_is_named_and_not_called_a_defect(place: Place) -> None:
-    """One line with the address and the option, and exit code 1."""
+def test_port_in_use_is_reported_as_a_user_error(place: Place) -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         taken.listen()
@@ -210,7 +203,6 @@ def test_a_port_that_is_taken_is_named_and_not_called_a_defect(place: Place) -> 
     ],
 )
 def test_a_kubeconfig_that_cannot_be_used_is_named(tmp_path: Path, file: str, text: str | None, words: tuple[str, ...]) -> None:
-    """One line with the file, and exit code 1."""
     path = tmp_path / file
     if text is not None:
         path.write_text(text)
@@ -221,8 +213,7 @@ def test_a_kubeconfig_that_cannot_be_used_is_named(tmp_path: Path, file: str, te
 
 
 @pytest.mark.soak
-def test_a_server_that_is_not_there_and_one_that_does_not_know_us_are_told_apart(place: Place) -> None:
-    """One line with the address or with the refusal, and exit code 1."""
+def test_unreachable_server_and_rejected_credentials_have_different_messages(place: Place) -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{unused.getsockname()[1]}"
@@ -238,13 +229,13 @@ def test_a_server_that_is_not_there_and_one_that_does_not_know_us_are_told_apart
     assert "credentials" in said["message"]
 
 
-# The API server goes away.
+# API server outages.
 
 
 @pytest.mark.parametrize("how", ["paused", "restarted"])
 @pytest.mark.soak
-def test_a_replica_recovers_from_an_api_server_that_was_away_and_removes_nothing(place: Place, lone: Replica, how: str) -> None:
-    """10.2: longer than a Lease, or with all connections and watches cut: it goes on by itself, and what is there stays."""
+def test_replica_recovers_from_an_api_server_outage_and_deletes_nothing(place: Place, lone: Replica, how: str) -> None:
+    """Specification 10.2."""
     parent = settings_of(place, "a", "b")
     before = place.targets(parent)
     since = len(lone.proxy.sent)
@@ -281,8 +272,7 @@ def _answers(place: Place, url: str) -> bool:
 # Admission policies.
 
 
-def test_policies_that_somebody_deletes_or_weakens_are_put_back_by_the_event(place: Place, lone: Replica) -> None:
-    """No resync is waited for: the watch shows it."""
+def test_deleted_or_weakened_admission_policies_are_restored_without_a_resync(place: Place, lone: Replica) -> None:
     policy = ref(ADMISSION, "ValidatingAdmissionPolicy", "copyhold-protection")
     binding = ref(ADMISSION, "ValidatingAdmissionPolicyBinding", "copyhold-protection")
     right = {manifest["kind"]: place.api.get(manifest).expect(200).body["spec"] for manifest in (policy, binding)}
@@ -306,7 +296,7 @@ def test_policies_that_somebody_deletes_or_weakens_are_put_back_by_the_event(pla
 
 @pytest.mark.soak
 def test_targets_stay_protected_while_no_replica_runs(place: Place, lone: Replica) -> None:
-    """10.4: the policy is the server's: an administrator is refused, and what the manager wrote stays as it is."""
+    """Specification 10.4."""
     parent = settings_of(place, "a")
     (target,) = place.targets(parent).values()
     target |= {"apiVersion": "v1", "kind": "ConfigMap"}

@@ -1,4 +1,4 @@
-"""The six promises of the design, each kept by a named test, and what happens to single requests. All at once: test_sweep."""
+"""Tests for each of the six guarantees and for faults of single requests. `test_sweep.py` tests all of them together."""
 
 import asyncio
 from collections.abc import Callable, Iterator
@@ -25,7 +25,7 @@ CORE = "configmaps"
 
 @dataclass
 class Wire:
-    """What lies between the managers of a test and the server: one Faulty for each life of a manager."""
+    """The fault injectors between the test's controllers and the server: one `Faulty` for each controller start."""
 
     judge: Judge = lambda _call: None
     lives: list[Faulty] = field(default_factory=list)
@@ -38,24 +38,24 @@ class Wire:
 
     @property
     def calls(self) -> list[Call]:
-        """All requests of all lives, in order."""
+        """All requests of all controller starts, in order."""
         return [call for life in self.lives for call in life.calls]
 
 
 class Blind(Faulty):
-    """Knows our own kinds only, while the wire says so: as when discovery fails for every other group."""
+    """Simulates a discovery failure for all API groups except Copyhold's, while the wire enables it."""
 
     def __init__(self, wire: Wire, inner: ApiCluster) -> None:
         super().__init__(inner, lambda call: wire.judge(call))
         self._wire = wire
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """Unavailable for what is not ours."""
+        """Unavailable for other API groups."""
         self._look(api_version)
         return await super().resource(api_version, kind)
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """Unavailable for what is not ours."""
+        """Unavailable for other API groups."""
         self._look(group)
         return await super().any_version(group, kind)
 
@@ -75,7 +75,7 @@ class Blind(Faulty):
 
 
 def wired(stage: Stage, judge: Judge = lambda _call: None) -> tuple[RunningController, Wire]:
-    """A manager that runs until the end of the test, and what lies between it and the server."""
+    """A controller that runs until the end of the test, and its fault injectors."""
     wire = Wire(judge)
     return stage.wrapped_manager(wire), wire
 
@@ -86,22 +86,21 @@ def tenant_space(stage: Stage) -> str:
 
 
 def parent_of(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
-    """A GlobalTenantResource over the tenant of this test, without a resync: only events drive."""
+    """A GlobalTenantResource for this test's Tenant, without a resync."""
     return stage.global_resource(
         word, *groups, tenantSelector={"matchLabels": {"of": stage.mark}}, **{"resyncPeriod": "0s"} | spec
     )
 
 
 def place(item: Manifest) -> str:
-    """How a processed item and a request name an object."""
+    """The identifier of an object in a processed item and in a request."""
     return f"{item.get('namespace', '')}/{item['name']}"
 
 
-# 1. A finalizer stands before the first write.
+# 1. The finalizer is added before the first write.
 
 
-def test_a_finalizer_stands_before_the_first_write(stage: Stage) -> None:
-    """Promise 1: at the moment of each write to a target the parent in the server has our finalizer, and it got that first."""
+def test_finalizer_is_added_before_the_first_write(stage: Stage) -> None:
     space = tenant_space(stage)
     seen: list[bool] = []
 
@@ -122,11 +121,10 @@ def test_a_finalizer_stands_before_the_first_write(stage: Stage) -> None:
     assert sorted(call.name for call in wire.calls if call.namespace == space and call.creates) == ["x", "y", "z"]
 
 
-# 2. Remembered before made, forgotten only when gone.
+# 2. A target is recorded before it is created, and until it is deleted.
 
 
-def test_what_is_created_is_remembered_before(stage: Stage) -> None:
-    """Promise 2: when a create is sent, the server has its record already."""
+def test_target_is_recorded_before_it_is_created(stage: Stage) -> None:
     space = tenant_space(stage)
     remembered: dict[str, bool] = {}
 
@@ -142,8 +140,7 @@ def test_what_is_created_is_remembered_before(stage: Stage) -> None:
     assert remembered == {f"{space}/{name}": True for name in ("x", "y", "z")}
 
 
-def test_what_is_created_is_remembered_before_in_shards_too(stage: Stage) -> None:
-    """Promise 2: with more targets than a status holds, their TargetRecords are there before the first of them."""
+def test_target_records_are_written_before_the_targets_are_created(stage: Stage) -> None:
     space = tenant_space(stage)
     remembered: dict[str, bool] = {}
 
@@ -175,8 +172,7 @@ def _in_shards(stage: Stage, parent: Manifest) -> set[str]:
     return {f"{key.namespace}/{key.name}" for shard in found for key in decode(shard)}
 
 
-def test_what_is_not_gone_is_not_forgotten(stage: Stage) -> None:
-    """Promise 2: while something else's finalizer keeps a target, parent and record stay; when it is gone, both go."""
+def test_target_stays_recorded_until_it_is_deleted(stage: Stage) -> None:
     space = tenant_space(stage)
     letting_go: list[int] = []
 
@@ -198,7 +194,7 @@ def test_what_is_not_gone_is_not_forgotten(stage: Stage) -> None:
     assert letting_go == [404]
 
 
-# 3. Not rendered is not the same as not wanted.
+# 3. A render failure prunes nothing.
 
 
 def _broken_template(_stage: Stage) -> Manifest:
@@ -236,7 +232,6 @@ BROKEN = [
 
 @pytest.mark.parametrize("broken", BROKEN)
 def test_a_source_that_fails_removes_nothing(stage: Stage, broken: Callable[[Stage], Manifest]) -> None:
-    """Promise 3: what an edit drops stays while another source fails, what can be rendered is applied, and deletion works."""
     space = tenant_space(stage)
     manager, _ = wired(stage)
     parent = parent_of(stage, "fails", group(config_map("stays", {"v": "1"})), group(config_map("dropped")))
@@ -257,7 +252,6 @@ def test_a_source_that_fails_removes_nothing(stage: Stage, broken: Callable[[Sta
 
 
 def test_a_selection_that_fails_removes_nothing(private_stage: Stage) -> None:
-    """Promise 3: a TenantResource whose Tenant cannot be read keeps everything, and can be taken down."""
     stage = private_stage  # an invalid Tenant stops the pruning of all parents on its server
     tenant = stage.tenant("solar")
     home, other = stage.namespace("seat", tenant), stage.namespace("other", tenant)
@@ -276,11 +270,10 @@ def test_a_selection_that_fails_removes_nothing(private_stage: Stage) -> None:
         stage.gone(config_map("x", namespace=space))
 
 
-# 4. Only what is provably ours is written or removed.
+# 4. Only objects with proven ownership are written or deleted.
 
 
-def test_forged_marks_prove_nothing(stage: Stage) -> None:
-    """Promise 4: an object that bears all our marks, and not our entry in managedFields, is never written and never removed."""
+def test_object_with_forged_labels_is_neither_written_nor_deleted(stage: Stage) -> None:
     space = tenant_space(stage)
     parent = parent_of(stage, "robbed", group(config_map("x", {"v": "1"}), policy={"protect": False}))
     uid = parent["metadata"]["uid"]
@@ -296,8 +289,7 @@ def test_forged_marks_prove_nothing(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
-def test_a_replacement_with_forged_marks_is_nobodys_target(stage: Stage, restart: bool) -> None:
-    """Promise 4: a copy with Copyhold's labels is neither written nor removed. Only an administrator can copy the origin too."""
+def test_replacement_with_forged_labels_is_neither_written_nor_deleted(stage: Stage, restart: bool) -> None:
     space = tenant_space(stage)
     manager, _ = wired(stage)
     parent = parent_of(stage, "replaced", group(config_map("x", {"v": "1"}), policy={"protect": False}))
@@ -322,8 +314,7 @@ def test_a_replacement_with_forged_marks_is_nobodys_target(stage: Stage, restart
     assert stage.read(copied) == copied
 
 
-def test_an_object_that_was_replaced_while_its_parent_goes_stays(stage: Stage) -> None:
-    """Promise 4: the UID of a removal is that of the object we made; a namesake that came since is left alone."""
+def test_object_replaced_during_the_deletion_of_its_parent_stays(stage: Stage) -> None:
     space = tenant_space(stage)
     manager, _ = wired(stage)
     parent = parent_of(stage, "late", group(config_map("x"), policy={"protect": False}))
@@ -337,7 +328,7 @@ def test_an_object_that_was_replaced_while_its_parent_goes_stays(stage: Stage) -
     assert stage.read(theirs) == theirs
 
 
-# 5. Taking down needs only memory.
+# 5. Cleanup needs only the inventory.
 
 
 def _broken_condition(_stage: Stage) -> Manifest:
@@ -346,8 +337,7 @@ def _broken_condition(_stage: Stage) -> Manifest:
 
 @pytest.mark.parametrize("broken", [*BROKEN, pytest.param(_broken_condition, id="condition")])
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
-def test_taking_down_needs_no_source(stage: Stage, broken: Callable[[Stage], Manifest], restart: bool) -> None:
-    """Promise 5: no template, no context, no condition and no discovery of other kinds is needed, with a cold memory neither."""
+def test_cleanup_needs_no_template_context_or_condition(stage: Stage, broken: Callable[[Stage], Manifest], restart: bool) -> None:
     space = tenant_space(stage)
     manager, wire = wired(stage)
     parent = parent_of(stage, "down", group(config_map("x")), group(config_map("y"), policy={"deletion": "Orphan"}))
@@ -368,7 +358,7 @@ def test_taking_down_needs_no_source(stage: Stage, broken: Callable[[Stage], Man
 
 @pytest.fixture
 def widgets(stage: Stage) -> Iterator[Callable[[], Manifest]]:
-    """A kind of this test's own: call it to make it, delete what it answers to take it away."""
+    """A function that creates a CRD for this test and returns it."""
     names = {"kind": "Widget", "plural": "widgets", "singular": "widget", "listKind": "WidgetList"}
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
@@ -396,8 +386,7 @@ def widget(stage: Stage, name: str = "w") -> Manifest:
 
 
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
-def test_a_kind_that_is_gone_takes_its_objects_along(stage: Stage, widgets: Callable[[], Manifest], restart: bool) -> None:
-    """Promise 5: with the CustomResourceDefinition its objects are gone, and the parent can be taken down, cold memory or not."""
+def test_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stage, widgets: Callable[[], Manifest], restart: bool) -> None:
     space = tenant_space(stage)
     definition = widgets()
     manager, _ = wired(stage)
@@ -413,8 +402,7 @@ def test_a_kind_that_is_gone_takes_its_objects_along(stage: Stage, widgets: Call
     stage.gone(config_map("x", namespace=space))
 
 
-def test_a_kind_is_not_taken_for_gone_while_discovery_cannot_tell(stage: Stage, widgets: Callable[[], Manifest]) -> None:
-    """Promise 5: what discovery does not know because it fails stays in memory; the others go, and later so does this one."""
+def test_discovery_failure_is_not_treated_as_a_deleted_kind(stage: Stage, widgets: Callable[[], Manifest]) -> None:
     space = tenant_space(stage)
     definition = widgets()
     manager, wire = wired(stage)
@@ -431,12 +419,11 @@ def test_a_kind_is_not_taken_for_gone_while_discovery_cannot_tell(stage: Stage, 
     stage.gone(parent, timeout=40)
 
 
-# 6. Same input, same plan; a second run is all Skip and writes nothing.
+# 6. The same input gives the same plan, so a second run writes nothing.
 
 
 @pytest.mark.parametrize("sources", ["targets", "copies and context"])
 def test_a_second_run_writes_nothing(stage: Stage, sources: str) -> None:
-    """Promise 6: after a restart, and again after the next, the same input leads to no write at all."""
     tenant_space(stage)
     stage.create(config_map("source", {"v": "1"}, stage.home))
     source = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "source"}
@@ -464,11 +451,10 @@ def test_a_second_run_writes_nothing(stage: Stage, sources: str) -> None:
         assert [str(call) for call in wire.lives[-1].writes] == []
 
 
-# Single requests: what else may happen to them.
+# Other faults of single requests.
 
 
-def test_a_server_that_names_a_time_is_obeyed(stage: Stage) -> None:
-    """429 with Retry-After: the target is tried again after that time and not before it."""
+def test_retry_after_is_respected(stage: Stage) -> None:
     space = tenant_space(stage)
     times: list[float] = []
 
@@ -493,8 +479,7 @@ def test_a_server_that_names_a_time_is_obeyed(stage: Stage) -> None:
         pytest.param(Expired("too old resource version"), id="410"),
     ],
 )
-def test_what_happens_while_no_watch_runs_is_seen_afterwards(stage: Stage, problem: Problem) -> None:
-    """All watches end at once: drift, an edit and a new namespace of that moment are noticed, and nothing is made twice."""
+def test_changes_during_a_watch_outage_are_applied_afterwards(stage: Stage, problem: Problem) -> None:
     tenant = stage.tenant("solar", of=stage.mark)
     space = stage.namespace("space", tenant)
     manager, wire = wired(stage)
@@ -518,8 +503,7 @@ def test_what_happens_while_no_watch_runs_is_seen_afterwards(stage: Stage, probl
 
 
 @pytest.mark.parametrize("end", ["dropped", "deleted"])
-def test_a_create_that_lands_late_is_taken_back(stage: Stage, end: str) -> None:
-    """A create without an answer lands when its target is no longer wanted: its record has waited for it, and it is removed."""
+def test_late_create_of_an_unwanted_target_is_pruned(stage: Stage, end: str) -> None:
     space = tenant_space(stage)
     gate: list[asyncio.Event] = []
 
@@ -557,7 +541,6 @@ def test_a_create_that_lands_late_is_taken_back(stage: Stage, end: str) -> None:
 
 @pytest.mark.parametrize("verb", ["apply", "delete", "json_patch", "merge_patch"])
 def test_a_write_that_was_never_sent_is_sent_again(stage: Stage, verb: str) -> None:
-    """The first write of each sort fails before it is carried out, and the end is the same."""
     space = tenant_space(stage)
     seen: list[Call] = []
 

@@ -1,6 +1,6 @@
-"""Who may write and delete what a parent protects, asked through a parent's whole life (10.3.2, 10; 10.3.7 is for permits).
+"""Who may write and delete protected targets during the life of a parent (10.3.2 and 10.3.10).
 
-Which single requests pass is tried row by row in `tests/manager/admission/test_protection.py`; here the manager sets the marks.
+`tests/manager/admission/test_protection.py` tests single requests. Here, the controller sets the metadata.
 """
 
 import pytest
@@ -39,12 +39,12 @@ def someone(stage: Stage, word: str = "alice", group: str = "", resource: str = 
 
 
 def as_account(stage: Stage, account: Identity) -> Api:
-    """The server as a ServiceAccount, without the manager's extra."""
+    """A client that impersonates a ServiceAccount without the controller's extra."""
     return stage.api.as_user(account.user)
 
 
 def powerful(stage: Stage, word: str) -> Identity:
-    """An account that may do anything to ConfigMaps of the stage."""
+    """A ServiceAccount with all permissions on the ConfigMaps of the stage."""
     account = stage.service_account(word)
     stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}], stage.home)
     return account
@@ -57,8 +57,8 @@ def named(account: Identity) -> Manifest:
 
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 @pytest.mark.essential
-def test_a_tenant_owner_cannot_change_or_delete_what_is_protected(stage: Stage, origin: str) -> None:
-    """10.3.2: updates and deletion of created and adopted targets are refused with holder and remedy; the account passes."""
+def test_tenant_owner_cannot_change_or_delete_a_protected_target(stage: Stage, origin: str) -> None:
+    """Specification 10.3.2."""
     alice = someone(stage)
     if origin == "adopted":
         stage.create(here(stage, "x", theirs="1"))
@@ -89,7 +89,7 @@ def test_a_tenant_owner_cannot_change_or_delete_what_is_protected(stage: Stage, 
 
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 def test_without_protection_a_tenant_owner_may_change_and_delete(stage: Stage, origin: str) -> None:
-    """10.3.2: `protect: false` lets updates and deletion through."""
+    """Specification 10.3.2."""
     alice = someone(stage)
     if origin == "adopted":
         stage.create(here(stage, "x", theirs="1"))
@@ -106,8 +106,8 @@ def test_without_protection_a_tenant_owner_may_change_and_delete(stage: Stage, o
     assert again["data"] == {"a": "1"}
 
 
-def test_protection_is_in_force_while_the_manager_is_down(stage: Stage) -> None:
-    """10.3.2: the API server itself refuses, from the very write that creates the target, and a restart finds nothing to do."""
+def test_protection_works_while_the_controller_is_down(stage: Stage) -> None:
+    """Specification 10.3.2."""
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "guards", group(here(stage, "x", a="1")))
@@ -126,8 +126,8 @@ def test_protection_is_in_force_while_the_manager_is_down(stage: Stage) -> None:
     assert [sent for sent in manager.writes_since(mark) if "/configmaps/" in sent.path] == []
 
 
-def test_a_recreated_object_trusts_nobody_who_was_named_before(stage: Stage) -> None:
-    """10.3.10: what was deleted and made anew is not ours, and when another account holds it, the former one is refused."""
+def test_recreated_object_refuses_the_former_service_account(stage: Stage) -> None:
+    """Specification 10.3.10."""
     alice = someone(stage)
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     manager = stage.manager()
@@ -153,8 +153,8 @@ def test_a_recreated_object_trusts_nobody_who_was_named_before(stage: Stage) -> 
     assert stage.read(mine)["metadata"]["uid"] == mine["metadata"]["uid"]
 
 
-def test_a_new_account_takes_the_place_of_the_former_one(stage: Stage) -> None:
-    """10.3.10: when a parent's account changes, the mark names the new one and the former is refused."""
+def test_new_service_account_replaces_the_former_one(stage: Stage) -> None:
+    """Specification 10.3.10."""
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     stage.manager()
     parent = once(stage, "moves", group(here(stage, "x", a="1")), serviceAccount=named(former))
@@ -170,8 +170,8 @@ def test_a_new_account_takes_the_place_of_the_former_one(stage: Stage) -> None:
     as_account(stage, latter).merge_patch(live, {"data": {"c": "4"}}).expect(200)
 
 
-def test_both_accounts_of_two_parents_write_what_they_share(stage: Stage) -> None:
-    """10.3.10: parents of different accounts may hold one object; each account is named beside the other."""
+def test_service_accounts_of_both_parents_can_write_a_shared_target(stage: Stage) -> None:
+    """Specification 10.3.10."""
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     stage.manager()
     parents = [
@@ -187,8 +187,8 @@ def test_both_accounts_of_two_parents_write_what_they_share(stage: Stage) -> Non
     as_account(stage, latter).merge_patch(here(stage, "x"), {"data": {"c": "1"}}).expect(200)
 
 
-def test_protection_switched_off_and_on_is_followed_by_the_marks(stage: Stage) -> None:
-    """10.3.4: no protection outlives the switch, whoever had set it, and content is untouched by switching."""
+def test_metadata_follows_when_protection_is_turned_off_and_on(stage: Stage) -> None:
+    """Specification 10.3.4."""
     alice = someone(stage)
     stage.manager()
     parent = once(stage, "switches", group(here(stage, "x", a="1")))
@@ -204,8 +204,8 @@ def test_protection_switched_off_and_on_is_followed_by_the_marks(stage: Stage) -
         alice.merge_patch(live, {"data": {"hers": "1"}}, dryRun="All").expect(403 if protect else 200)
 
 
-def test_the_endpoint_slices_of_a_protected_service_are_free(stage: Stage) -> None:
-    """10.3.10: the endpoint controller copies labels; without a `target` annotation that means the slice they bind nobody."""
+def test_endpoint_slices_of_a_protected_service_are_not_protected(stage: Stage) -> None:
+    """Specification 10.3.10. The EndpointSlice controller copies the labels, but no `target` annotation names the slice."""
     alice = someone(stage, group="discovery.k8s.io", resource="endpointslices")
     manager = stage.manager()
     service = ref("v1", "Service", "web", stage.home)

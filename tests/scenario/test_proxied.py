@@ -34,7 +34,6 @@ def proxy(place: Place) -> Iterator[FaultProxy]:
 
 @pytest.mark.parametrize("fault", [Fault(404, "text"), Fault(403), Fault(200, "json")], ids=["404", "403", "200"])
 def test_changes_during_an_outage_are_applied_after_it(place: Place, proxy: FaultProxy, fault: Fault) -> None:
-    """The watches continue, and no page makes the controller forget a target."""
     tenant = place.tenant()
     namespace = place.namespace(tenant)
     replica = place.replica(proxy=proxy)
@@ -56,7 +55,6 @@ def test_changes_during_an_outage_are_applied_after_it(place: Place, proxy: Faul
 
 
 def test_a_replica_without_watches_is_not_ready_and_releases_its_shards(place: Place, proxy: FaultProxy) -> None:
-    """Lists and Leases work all the time."""
     replica = place.replica(*SHORT_LEASES, proxy=proxy)
     replica.ready()
     place.settled(replica)
@@ -70,7 +68,6 @@ def test_a_replica_without_watches_is_not_ready_and_releases_its_shards(place: P
 
 
 def test_the_start_survives_a_failure_of_each_request(place: Place, proxy: FaultProxy) -> None:
-    """The first requests for each resource fail, more often than the client retries. The log has each warning once."""
     requests = Counter[tuple[str, str]]()
 
     def once(sent: Sent) -> Fault:
@@ -101,7 +98,6 @@ def test_a_delayed_start_answers_the_probes_and_ends_on_sigterm(place: Place, pr
 
 
 def test_a_command_retries_a_429_and_shows_a_warning_once(place: Place, proxy: FaultProxy) -> None:
-    """The warning goes to stderr, as in kubectl."""
     throttle = first(3, Fault(429, headers="Retry-After: 0\r\n"))
     proxy.rule = lambda sent: throttle(sent) or Fault(headers='Warning: 299 - "this cluster is old"\r\n')
     kubeconfig = place.kubeconfig(server=proxy.url, token=place.server.access.token)

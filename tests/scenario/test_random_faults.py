@@ -118,7 +118,6 @@ class Users:
 
 
 def test_two_replicas_converge_after_random_faults_and_leak_nothing(place: Place) -> None:
-    """The faults begin before the replicas start, and stop after the last change."""
     proxies = [FaultProxy(place.server.access, at_random(2 * SEED + number)) for number in range(2)]
     replicas = [place.replica(*SERVING, proxy=proxy) for proxy in proxies]
     for replica in replicas:

@@ -47,8 +47,8 @@ def recovers(stage: Stage, parent: Manifest) -> None:
 
 
 @pytest.mark.essential
-def test_a_missing_service_account_and_then_a_renamed_target(stage: Stage, follow: Follow) -> None:
-    """The output for the edited file alone does not cover the old target. The status says so, and its remedy works."""
+def test_remedy_works_for_a_missing_service_account_and_a_renamed_target(stage: Stage, follow: Follow) -> None:
+    """The output for the edited file alone does not cover the old target."""
     old, new = (config_map(name, namespace=stage.home) for name in ("old", "new"))
     parent = parent_of(stage, group(old))
     follow(denial(stage, parent, "does not exist"), parent)
@@ -65,7 +65,7 @@ def test_a_missing_service_account_and_then_a_renamed_target(stage: Stage, follo
 
 
 @pytest.mark.essential
-def test_roles_and_bindings(stage: Stage, follow: Follow) -> None:
+def test_remedy_works_for_roles_and_bindings(stage: Stage, follow: Follow) -> None:
     """In an apply, the server honours resourceNames for create, bind and escalate. Pruning needs none of these verbs."""
     rule = {"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}
     roles = [
@@ -92,8 +92,7 @@ def test_roles_and_bindings(stage: Stage, follow: Follow) -> None:
     stage.delete(parent)
 
 
-def test_a_source_and_a_computed_kind(stage: Stage, follow: Follow) -> None:
-    """The status shows the kind once the source can be read."""
+def test_remedy_works_for_a_source_and_a_computed_kind(stage: Stage, follow: Follow) -> None:
     stage.create(config_map("source", {"kind": "Secret"}, stage.home))
     source = {"index": "s", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "source"}
     target = ref("v1", "{{ context.s[0].data.kind }}", "x", stage.home)
@@ -105,8 +104,7 @@ def test_a_source_and_a_computed_kind(stage: Stage, follow: Follow) -> None:
     stage.delete(parent)
 
 
-def test_a_kind_that_the_controller_may_not_watch(stage: Stage, follow: Follow) -> None:
-    """The cluster tells the plural."""
+def test_remedy_works_for_a_kind_that_the_controller_may_not_watch(stage: Stage, follow: Follow) -> None:
     install(stage, definition(stage, version()))
     parent = stage.global_resource("app", group(widget(stage, "w", {"a": "1"}, stage.home)), scope="None")
     assert not follow(eventually(lambda: stage.condition(parent, "WatchForbidden"))["message"], parent).warnings
@@ -118,8 +116,7 @@ def test_a_kind_that_the_controller_may_not_watch(stage: Stage, follow: Follow) 
     eventually(watched, timeout=60)
 
 
-def test_a_tenant_resource_in_each_namespace_of_its_tenant(stage: Stage, follow: Follow) -> None:
-    """The cluster tells the namespaces."""
+def test_remedy_covers_each_namespace_of_a_tenant_resource(stage: Stage, follow: Follow) -> None:
     tenant = stage.tenant()
     home, other = (stage.namespace(word, tenant) for word in ("a", "b"))
     parent = stage.tenant_resource("app", home, group(config_map("x")), serviceAccount={"name": "absent"})

@@ -20,8 +20,7 @@ def deny(name, direction="Ingress"):
 
 
 @pytest.mark.essential
-def test_a_refused_rename_keeps_only_what_was_withdrawn_with_it(stage):
-    """A restart forgets nothing, and a namespace that leaves does not wait."""
+def test_refused_rename_keeps_only_the_targets_removed_by_the_same_edit(stage):
     it, typo = Edits(stage), deny("deny-all") | {"spec": {"podSelektor": {}}}
     parent = it.parent("a", group(deny("deny"), BINDING))
     message = it.edit(parent, group(typo, BINDING), ready="False")
@@ -35,7 +34,6 @@ def test_a_refused_rename_keeps_only_what_was_withdrawn_with_it(stage):
 
 @pytest.mark.essential
 def test_a_mounted_config_map_stays_until_the_deployment_is_healthy(stage):
-    """The Deployment is first refused, and then applied."""
     it, wait = Edits(stage), {"wait": True}
     parent = it.parent("a", group(config_map("config-1"), deployment()))
     it.edit(parent, group(config_map("config-2"), deployment() | {"spek": {}}), ready="False")
@@ -50,7 +48,6 @@ def test_a_mounted_config_map_stays_until_the_deployment_is_healthy(stage):
 @pytest.mark.essential
 @pytest.mark.parametrize(("value", "kept"), [("1", False), ("2", True)])
 def test_a_tenants_conflict_keeps_no_access_alive(stage, value, kept):
-    """If the conflicting target changes too, only objects that grant nothing wait for it."""
     it = Edits(stage)
     parent = it.parent("a", group(OLD, OTHER, BINDING, policy=OPEN))
     stage.api.merge_patch(it.at(OLD), {"data": {"v": "theirs"}}).expect(200)
@@ -60,7 +57,7 @@ def test_a_tenants_conflict_keeps_no_access_alive(stage, value, kept):
 
 
 @pytest.mark.e2e
-def test_a_replacement_that_failed_during_an_error_of_rendering_is_awaited(stage):
+def test_removal_waits_for_a_replacement_that_failed_during_a_render_error(stage):
     """The removal is planned only after that error, but it belongs to the same change."""
     it = Edits(stage)
     parent = it.parent("a", group(OLD), group(OTHER))
@@ -85,8 +82,7 @@ def test_the_confirmation_frees_a_node_port_for_the_replacement(stage):
 
 
 @pytest.mark.usefixtures("small_batches")
-def test_a_hash_named_config_map_changes_again_and_again_within_the_budget(stage):
-    """Removing it without a replacement is still blocked."""
+def test_repeated_changes_of_a_hash_named_config_map_stay_within_the_budget(stage):
     it = Edits(stage)
     for at in range(11):
         stage.namespace(f"n{at}", it.tenant)
@@ -99,7 +95,6 @@ def test_a_hash_named_config_map_changes_again_and_again_within_the_budget(stage
 
 @pytest.mark.essential
 def test_recreate_spares_an_orphan_target_and_the_remedy_works(stage):
-    """A confirmation of an earlier mistake does not count for the next one."""
     it = Edits(stage)
     parent = it.parent("a", claim("slow"))
     uid = it.uid(CLAIM)
@@ -121,7 +116,7 @@ def test_recreate_spares_an_orphan_target_and_the_remedy_works(stage):
 @pytest.mark.essential
 @pytest.mark.parametrize("server", ["realserver"], indirect=True, ids=["real"])
 def test_recreate_works_where_the_old_object_fills_a_quota(stage, server):
-    """A claim that would not fit afterwards is not deleted. The test does the work of the quota controller."""
+    """The test does the work of the quota controller."""
     it, hard = Edits(stage), {"persistentvolumeclaims": "1", "requests.storage": "1Gi"}
     parent = it.parent("a", claim("slow"))
     quota = stage.create(ref("v1", "ResourceQuota", "full", it.space) | {"spec": {"hard": hard}})
@@ -139,7 +134,6 @@ def test_recreate_works_where_the_old_object_fills_a_quota(stage, server):
 @pytest.mark.essential
 @pytest.mark.parametrize("state", ["stopped", "conflict", "dependency", "unrendered", "deselected"])
 def test_a_change_to_orphan_counts_in_every_state(stage, state):
-    """The target of the other group is still deleted."""
     it = Edits(stage)
     parent = it.parent("a", group(OLD, policy=OPEN), group(OTHER))
     if state == "stopped":
@@ -158,7 +152,6 @@ def test_a_change_to_orphan_counts_in_every_state(stage, state):
 
 @pytest.mark.e2e
 def test_plan_predicts_what_is_kept_and_the_confirmation(stage, server, tmp_path):
-    """The annotation from the plan can be applied together with the change."""
     it = Edits(stage)
     parent = it.parent("a", group(OLD), claim("slow"))
     it.parent("b", group(OLD), cordoned=True, ready="False")

@@ -1,4 +1,4 @@
-"""Several replicas as processes: they share the parents, take over from each other, and fence off who comes back too late."""
+"""Several replicas as processes share the parents, take over from each other, and undo the late writes of a former leader."""
 
 import json
 import random
@@ -24,7 +24,6 @@ def space(place: Place) -> tuple[str, str]:
 
 
 def uid(parent: Manifest) -> str:
-    """The UID of an object."""
     text: str = parent["metadata"]["uid"]
     return text
 
@@ -35,7 +34,7 @@ def shard(parent: Manifest) -> str:
 
 
 def parents_everywhere(place: Place, tenant: str, *groups: Manifest) -> list[Manifest]:
-    """Parents of the same groups, at least one in every shard; the names of their targets end in a number of their own."""
+    """Parents with the same groups, at least one in every shard. Each has its own number in the names of its targets."""
     made: list[Manifest] = []
     while len({shard(parent) for parent in made}) < SHARDS:
         made.append(place.parent(tenant, group(config_map(f"shared-{len(made)}", {"number": f"n{len(made)}"}))))
@@ -43,7 +42,7 @@ def parents_everywhere(place: Place, tenant: str, *groups: Manifest) -> list[Man
 
 
 def applied_for(proxy: Proxy) -> set[str]:
-    """The field managers in whose name a replica has applied targets."""
+    """The field managers with which a replica has applied targets."""
     applies = (sent for sent in proxy.sent if sent.method == "PATCH" and "/configmaps/" in sent.path)
     return {parse_qs(sent.query)["fieldManager"][0] for sent in applies}
 
@@ -61,7 +60,7 @@ def given_back(replica: Replica, since: int) -> set[str]:
 
 @pytest.mark.e2e
 def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Place, space: tuple[str, str]) -> None:
-    """10.2: two replicas share the parents; each target is applied once, by the replica that holds its parent's Lease."""
+    """Specification 10.2."""
     first, second = place.alive(2)
     held = {replica.name: place.shards(replica) for replica in (first, second)}
     assert sorted(map(len, held.values())) == [2, 2]
@@ -78,8 +77,8 @@ def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Pl
 
 
 @pytest.mark.e2e
-def test_what_a_killed_replica_had_is_taken_over_and_finished(place: Place, space: tuple[str, str]) -> None:
-    """10.2: kill -9 in the middle of a cold fan-out: the other gets the shards, and nothing is missing."""
+def test_work_of_a_killed_replica_is_taken_over_and_finished(place: Place, space: tuple[str, str]) -> None:
+    """Specification 10.2."""
     victim, heir = place.alive(2)
     shards = place.shards(victim)
     names = {f"{space[1]}/{word}-{n}" for word in ("one", "two") for n in range(30)}
@@ -96,8 +95,8 @@ def test_what_a_killed_replica_had_is_taken_over_and_finished(place: Place, spac
     place.drop(*made)
 
 
-def test_a_replica_that_is_told_to_go_hands_over_at_once(place: Place, space: tuple[str, str]) -> None:
-    """10.2: SIGTERM: its Leases are given back, so that the other waits for none to run out, and the process ends with 0."""
+def test_replica_releases_its_leases_on_sigterm(place: Place, space: tuple[str, str]) -> None:
+    """Specification 10.2."""
     leaver, heir = place.alive(2)
     shards = place.shards(leaver)
     parent = mine(place, space[0], shards, lambda word: [config_map(word, {"text": "x"})])("before")
@@ -122,7 +121,10 @@ def test_a_replica_that_is_told_to_go_hands_over_at_once(place: Place, space: tu
 
 
 def mine(place: Place, tenant: str, shards: set[str], targets: Callable[[str], list[Manifest]]) -> Callable[[str], Manifest]:
-    """A maker of parents that fall into these shards. They are made cordoned, and only one that does is let go."""
+    """A function that creates a parent in these shards.
+
+    Candidates are created cordoned, and only a matching one is uncordoned.
+    """
 
     def make(word: str) -> Manifest:
         while True:
@@ -142,12 +144,12 @@ def applying(name: str, text: str = "") -> Callable[[Sent], bool]:
 
 
 def reporting(word: str, text: str) -> Callable[[Sent], bool]:
-    """A write of a status with this text in it, of a parent that is named after the word and need not exist yet."""
+    """Matches a status write with this text, for the parent named after `word`. The parent need not exist yet."""
     return lambda sent: f"/{word}-" in sent.path and sent.path.endswith("/status") and text.encode() in sent.body
 
 
 def too_late(replica: Replica, since: int) -> list[Sent]:
-    """What a replica wrote after `since` and before it had a Lease again, except deletions of what it made too late."""
+    """The writes of a replica after `since` and before it had a Lease again, except the deletions of its own late creates."""
     found: list[Sent] = []
     for sent in replica.proxy.sent[since:]:
         if sent.lease and sent.method in ("POST", "PUT") and "copyhold-shard-" in sent.path + sent.body.decode():
@@ -160,10 +162,8 @@ def too_late(replica: Replica, since: int) -> list[Sent]:
 
 
 @pytest.mark.soak
-def test_what_a_paused_leader_had_sent_does_not_stay_when_it_lands_after_the_takeover(
-    place: Place, space: tuple[str, str]
-) -> None:
-    """10.2: a leader is stopped while writes are on their way; meanwhile they have become wrong, and then they arrive."""
+def test_late_writes_of_a_paused_leader_are_undone_after_the_takeover(place: Place, space: tuple[str, str]) -> None:
+    """Specification 10.2."""
     tenant, namespace = space
     paused, heir = place.alive(2)
     shards = place.shards(paused)
@@ -190,7 +190,7 @@ def test_what_a_paused_leader_had_sent_does_not_stay_when_it_lands_after_the_tak
     place.edit(told, group(config_map("told-0", {"text": "v2"})))
     taken_over(place, heir, shards)
     place.ready(less, changed, told)
-    # Now they land, one after the other; the server takes what it can take.
+    # Now the delayed writes arrive one after the other. The server accepts some of them.
     landed = [held.release().status for held in late]
     assert landed[-1] == 409
     since = len(paused.proxy.sent)
@@ -218,10 +218,10 @@ def test_what_a_paused_leader_had_sent_does_not_stay_when_it_lands_after_the_tak
 
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.soak
-def test_a_leader_that_is_paused_at_a_random_moment_of_a_cold_fan_out_leaves_nothing_wrong(
+def test_leader_paused_at_a_random_moment_of_a_fan_out_leaves_no_wrong_target(
     place: Place, space: tuple[str, str], seed: int
 ) -> None:
-    """10.2: whenever it is stopped, what it does after it wakes does not stay; the other has finished the work."""
+    """Specification 10.2."""
     tenant, namespace = space
     paused, heir = place.alive(2)
     shards = place.shards(paused)
@@ -231,7 +231,7 @@ def test_a_leader_that_is_paused_at_a_random_moment_of_a_cold_fan_out_leaves_not
     lasts(random.Random(seed).random() / 2, lambda: None)
     paused.pause()
     since = len(paused.proxy.sent)
-    kept = range(0, 20, 2)  # the other half goes: the delete budget lets that pass
+    kept = range(0, 20, 2)  # the other half is pruned, which fits the delete budget
     for word, parent in parents.items():
         place.edit(parent, group(*(config_map(f"{word}-{n}", {"text": "v2"}) for n in kept)))
     taken_over(place, heir, shards)

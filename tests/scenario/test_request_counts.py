@@ -1,4 +1,4 @@
-"""The requests that the main job costs. Unlike times, these counts are the same on every machine."""
+"""The number of API requests for the main use cases. Unlike times, these counts are the same on every machine."""
 
 from collections import Counter
 
@@ -33,7 +33,6 @@ def settings(count):
 
 
 def test_a_target_costs_one_request_when_it_changes_and_none_otherwise(stage):
-    """The fan-out to four namespaces, an edit of one target, a resync and the deletion. No target is ever read."""
     it, targets = observed(stage), settings(10)
     requests(it)
     parent = fleet(stage, it.manager, group(*targets, policy=OPEN)).parent
@@ -52,7 +51,6 @@ def test_a_target_costs_one_request_when_it_changes_and_none_otherwise(stage):
 
 
 def test_a_large_inventory_is_written_before_and_after_a_batch(stage):
-    """An edit writes it once, and a resync does not."""
     it, targets = observed(stage), settings(60)
     requests(it)
     parent = fleet(stage, it.manager, group(*targets, policy=OPEN)).parent
@@ -68,7 +66,6 @@ def test_a_large_inventory_is_written_before_and_after_a_batch(stage):
 
 
 def test_a_rotated_secret_is_read_once_for_all_its_copies(stage):
-    """Each copy costs one apply."""
     source = stage.create(ref("v1", "Secret", "token", stage.home) | {"stringData": {"token": "old"}})
     copies = [{"apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "name": "token"}]
     it = observed(stage)

@@ -68,7 +68,6 @@ class Backup:
 
 @pytest.mark.parametrize(("parent_first", "entries"), [(False, True), (False, False), (True, True), (True, False)])
 def test_a_restored_parent_takes_over_its_restored_targets(stage: Stage, parent_first: bool, entries: bool) -> None:
-    """In any order and with or without managedFields, the content stays, and later edits and the deletion work."""
     backup = Backup(stage)
     if parent_first:
         parent = restore(stage.api, backup.parent, entries=entries)
@@ -122,8 +121,7 @@ def test_managed_fields_that_are_restored_during_the_takeover_leave_no_trace(sta
         assert not [key for key in marks(live) if backup.parent["metadata"]["uid"] in key]
 
 
-def test_a_restored_parent_creates_what_no_restore_brings(stage: Stage) -> None:
-    """The wait for a missing target ends after a minute."""
+def test_restored_parent_creates_the_targets_that_are_not_restored(stage: Stage) -> None:
     backup = Backup(stage)
     parent = restore(stage.api, backup.parent)
     stage.ready(parent, "False")
@@ -134,7 +132,6 @@ def test_a_restored_parent_creates_what_no_restore_brings(stage: Stage) -> None:
 
 
 def test_another_parent_does_not_take_over_a_restored_target(stage: Stage) -> None:
-    """The ServiceAccount is the same, but the name of the parent is not."""
     backup = Backup(stage)
     restore(stage.api, backup.settings)
     other = stage.tenant_resource("other", backup.space, backup.groups(a="1")[1])
@@ -143,7 +140,6 @@ def test_another_parent_does_not_take_over_a_restored_target(stage: Stage) -> No
 
 
 def test_a_user_cannot_restore_or_forge_a_target(stage: Stage) -> None:
-    """A user with all permissions in the namespace cannot make a parent take over an object."""
     backup = Backup(stage)
     alice = user(stage, backup.space)
     forged = config_map("settings", {}, backup.space, annotations=backup.settings["metadata"]["annotations"])
@@ -176,7 +172,6 @@ def test_a_protected_target_of_the_first_release_is_taken_over_by_its_service_ac
 
 @pytest.mark.soak
 def test_a_parent_that_was_never_deleted_takes_over_its_restored_target(stage: Stage) -> None:
-    """The parent has the same UID, and the object has a new one."""
     manager = stage.manager()
     secret = ref("v1", "Secret", "db", stage.home)
     parent = stage.global_resource("db", group(PASSWORD | secret, policy=ONCE), scope="None")
@@ -202,7 +197,6 @@ def _applied_after_a_wipe(api: Api, target: Manifest) -> None:
 def test_a_target_with_wiped_managed_fields_stays_managed(
     stage: Stage, damage: Callable[[Api, Manifest], None], creation: str
 ) -> None:
-    """A changed value does not conflict, and a dropped field is removed."""
     target, policy = config_map("x", {}, stage.home), {"protect": False, "creation": creation}
     if creation == "Merge":
         stage.create(target)
@@ -308,7 +302,7 @@ def test_a_restored_target_with_field_protection_is_locked_until_it_is_taken_ove
 
 @pytest.mark.soak
 def test_the_defaults_of_a_wiped_deployment_block_no_later_edit(stage: Stage) -> None:
-    """After the wipe they have an owner, which they did not have before."""
+    """After the wipe, the defaulted fields have an owner, which they did not have before."""
 
     def web(*names: str, **spec: object) -> Manifest:
         pod = {

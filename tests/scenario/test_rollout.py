@@ -22,7 +22,6 @@ def _both_planners(request):
 
 @pytest.mark.essential
 def test_a_failed_first_batch_leaves_the_other_45_namespaces_as_they_were(stage):
-    """One change is refused and one never becomes healthy. The revert writes only to the first batch."""
     fleet, manager = running(stage, 50, version("1"), batchSize="100%")
 
     def others():
@@ -47,7 +46,6 @@ def test_a_failed_first_batch_leaves_the_other_45_namespaces_as_they_were(stage)
 
 @pytest.mark.usefixtures("_both_planners")
 def test_the_first_apply_waits_for_health_and_the_interval(stage):
-    """Waiting sends no request, and a restart continues the same interval."""
     fleet, manager = Rollouts(stage, 4), stage.manager()
     parent = fleet.create(version("1"), group(deployment(), policy={"wait": True}), canary=CANARY, batchSize=2, interval="1h")
     shows(stage, parent, "Progressing", "wave 1 of 3; waiting for 1 target")
@@ -72,7 +70,6 @@ def test_the_first_apply_waits_for_health_and_the_interval(stage):
 
 @pytest.mark.usefixtures("_both_planners")
 def test_only_the_change_waits_during_a_halt(stage):
-    """Other targets are repaired, namespaces join and leave, and the parent can be deleted."""
     old = config_map("old", {"v": "1"})
     fleet, manager = running(stage, 4, version("1", OTHER, old), batchSize=1)
     fleet.change(version("bad", OTHER))
@@ -93,7 +90,6 @@ def test_only_the_change_waits_during_a_halt(stage):
 
 
 def test_the_annotation_in_the_message_resumes_a_halt(stage):
-    """The failed namespace stays reported, in the metrics too. A cordon does not end the halt."""
     fleet, manager = running(stage, 3, version("1"), batchSize=1)
     foreign = stage.create(config_map("other", {"v": "mine"}, fleet.spaces[0]))
     fleet.change(version("2", OTHER))
@@ -117,7 +113,6 @@ def test_the_annotation_in_the_message_resumes_a_halt(stage):
 
 
 def test_a_change_of_a_shared_source_is_rolled_out(stage, monkeypatch):
-    """A drift repair that reads the source before its watch event arrives does not bypass the waves."""
     source = config_map("app", {"v": "1"}, stage.home)
     stage.create(source)
     fleet, manager = running(stage, 3, copy_of(source), canary=CANARY)
@@ -135,7 +130,6 @@ def test_a_change_of_a_shared_source_is_rolled_out(stage, monkeypatch):
 
 
 def test_a_new_namespace_that_changes_a_shared_source_does_not_end_a_halt(stage):
-    """The context lists the namespaces, but the targets do not depend on it."""
     query = {"index": "all", "apiVersion": "v1", "kind": "Namespace", "selector": {"matchLabels": {"listed": stage.mark}}}
     context = {"context": {"resources": [query]}}
     fleet, manager = running(stage, 2, version("1") | context)
@@ -160,7 +154,6 @@ def test_a_change_of_one_namespace_starts_no_rollout(stage):
 
 @pytest.mark.usefixtures("_both_planners")
 def test_one_confirmation_covers_the_removals_of_all_waves(stage):
-    """Small waves do not evade the delete budget."""
     fleet, manager = running(stage, 3, version("1", *(config_map(f"old{at}", {"v": "1"}) for at in range(4))), batchSize=1)
     fleet.change(version("1"), interval="2h")
     digest = shows(stage, fleet.parent, "Failed", "12 of 15")["conditions"][-1]["message"].rpartition("=")[2]
@@ -187,7 +180,6 @@ def test_a_shared_target_is_created_with_the_first_wave_and_pruned_with_the_last
 
 
 def test_a_tenant_resource_applies_the_rest_when_its_rollout_is_removed(stage):
-    """Before that, it recovers from a missing permission, and keeps its waves while its spec is invalid."""
     fleet = Rollouts(stage, 2)
     stage.manager()
     rollout = {"interval": "1h", "canary": {"matchLabels": {"stage": "typo"}}}
@@ -203,7 +195,6 @@ def test_a_tenant_resource_applies_the_rest_when_its_rollout_is_removed(stage):
 
 
 def test_scope_tenant_rolls_out_tenant_by_tenant(stage):
-    """The canary selector matches the labels of Tenants."""
     tenants = [stage.tenant(word, of=stage.mark, stage=word) for word in ("alpha", "dev")]
     stage.manager()
     broken = group(config_map("{{ tenant.metadata.name }}", {"v": "{{ tenant.spec.absent }}"}, stage.home))

@@ -27,7 +27,6 @@ def run(server, tmp_path):
 
 
 def test_the_commands_follow_a_rollout(stage, run):
-    """It completes, is still running at the timeout, and halts."""
     fleet, manager, name = Rollouts(stage, 3), stage.manager(), stage.name("app")
     fleet.create(version("1"), batchSize=2, interval="100ms")
     done = run("rollout", "status", name)
@@ -51,7 +50,6 @@ def test_the_commands_follow_a_rollout(stage, run):
 
 @pytest.mark.essential
 def test_the_commands_steer_a_rollout(stage, run):
-    """Each refusal is followed by its remedy."""
     fleet, manager, name = Rollouts(stage, 3), stage.manager(), stage.name("app")
 
     def says(words: str, code: int, text: str) -> str:
@@ -109,7 +107,7 @@ async def test_a_command_does_not_annotate_another_parent_of_the_same_name(stage
 
 
 async def test_a_promotion_of_an_earlier_change_fails_and_a_revert_can_skip_the_waves(stage, server, tmp_path):
-    """The change is replaced between the command's read and its patch. The new one halts."""
+    """The change is replaced between the command's read and its patch."""
     fleet, manager = Rollouts(stage, 3), stage.manager()
     fleet.create(version("1"), batchSize=1, interval="1h")
     shows(stage, fleet.parent, "Progressing", "spec.rollout.interval")
@@ -140,7 +138,6 @@ async def test_a_promotion_of_an_earlier_change_fails_and_a_revert_can_skip_the_
     ],
 )
 def test_the_status_shows_the_stage_and_no_outdated_state(rollout, annotations, line):
-    """The Ready message about a tolerated failure does not name the stage."""
     condition = {"type": "Ready", "status": "False", "reason": "Failed", "message": "the cause"}
     progress = {"phase": "Progressing", "wave": 1, "total": 2, "pending": ["b"]} | rollout
     manifest = {
@@ -165,7 +162,6 @@ def test_the_status_shows_the_stage_and_no_outdated_state(rollout, annotations, 
     ],
 )
 def test_the_status_decides_whether_the_command_ends(ready, phase, other, code):
-    """It goes on while the controller has not seen an edit, and while failures are within `maxFailures`."""
     condition = dict(zip(("status", "reason"), ready.split(), strict=True), type="Ready", message="")
     status = {"observedGeneration": 1, "conditions": [condition], "rollout": {"phase": phase}}
     manifest = {"metadata": {"generation": 1}, "status": status} | other
@@ -174,7 +170,6 @@ def test_the_status_decides_whether_the_command_ends(ready, phase, other, code):
 
 @pytest.mark.e2e
 def test_the_command_in_the_status_promotes_a_tenant_resource(stage, run):
-    """The command names the namespace. A manual first stage applies nothing before its promotion."""
     fleet = Rollouts(stage, 2)
     stage.service_account("default", fleet.spaces[0], cluster_admin=True)
     stage.manager()

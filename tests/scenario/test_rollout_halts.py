@@ -1,4 +1,4 @@
-"""What ends a halted rollout, and what goes on during it."""
+"""What ends a halted rollout, and what continues during the halt."""
 
 from base64 import b64decode
 
@@ -40,7 +40,7 @@ class Halted:
         self.fleet.change(*self.groups("web:2"))
         eventually(lambda: self.images() == "1 1 2")
         report(stage, self.canary, healthy=False)
-        later(self.manager, minutes=10)  # a failure in the second of the apply may be the previous one
+        later(self.manager, minutes=10)  # a failure in the same second as the apply may be an old one
         shows(stage, self.parent, "RolloutHalted")
 
     def groups(self, image, *extra):
@@ -84,7 +84,6 @@ class Halted:
 
 @pytest.mark.essential
 def test_a_rotated_secret_does_not_end_a_halt(stage):
-    """The canary is up for a moment. The fix then carries the Secret with it, and `Immediate` never waits."""
     halt = Halted(stage)
     report(stage, halt.canary)
     shows(stage, halt.parent, "RolloutHalted", "have recovered")
@@ -106,7 +105,6 @@ def test_a_rotated_secret_does_not_end_a_halt(stage):
 
 @pytest.mark.essential
 def test_a_replaced_owner_loses_access_during_a_halt(stage):
-    """The rollout also withdraws a RoleBinding. That one waits, also after a restart, and a missing target is reported."""
     halt = Halted(stage, binding("old"))
     halt.manager.stop()
     tenant = ref("copyhold.dev/v1alpha1", "Tenant", halt.fleet.tenant)
@@ -164,7 +162,6 @@ EVENTS = (_another_target, _another_group_first, _only_the_canary_is_reverted, _
 @pytest.mark.e2e
 @pytest.mark.parametrize("event", [*EVENTS, _the_canary_leaves, _the_parent_is_labelled])
 def test_no_other_event_ends_a_halt(stage, event):
-    """The canary still fails at the event, and recovers afterwards. A revert ends the halt."""
     halt = Halted(stage)
     event(halt)
     halt.stays()
@@ -188,7 +185,6 @@ def test_no_other_event_ends_a_halt(stage, event):
     ids=["a policy", "a template", "a label", "readyExpr", "Immediate"],
 )
 def test_each_kind_of_fix_ends_a_halt(stage, broken, fixed):
-    """The waiting namespaces need not get other content."""
     fleet, manager = running(stage, 2, version("1"), canary=CANARY)
     stage.create(config_map("taken", namespace=fleet.spaces[1]))
     fleet.change(broken)
@@ -202,7 +198,6 @@ def test_each_kind_of_fix_ends_a_halt(stage, broken, fixed):
 
 @pytest.mark.essential
 def test_a_tolerated_conflict_does_not_overtake_the_canary(stage):
-    """It is still retried, so it ends as soon as the other object is deleted."""
     fleet, _ = running(stage, 3, version("1"), canary=CANARY, maxFailures=1, batchSize=1)
     foreign, other = stage.create(config_map("other", {"v": "mine"}, fleet.spaces[1])), group(config_map("other", {"v": "1"}))
     fleet.change(version("1"), other)
@@ -244,7 +239,6 @@ def test_a_namespace_that_leaves_after_a_restore_is_pruned_before_its_wave(stage
 
 
 def test_a_shared_target_of_a_tenant_that_has_left_is_pruned_at_once(stage):
-    """Another change of a shared target waits for the halt."""
     fleet, manager = Rollouts(stage, 2), stage.manager(patience=0.01)
     leaving = stage.tenant("wind", of=stage.mark)
     for word in ("w1", "w2"):

@@ -17,7 +17,7 @@ from tests.support.stage import config_map
 
 
 def difference(fleet, phase, wave, values):
-    """What is missing until the rollout rests in this wave. At rest, the namespaces must have exactly these values."""
+    """What is still missing before the rollout waits in this wave. The namespaces must then have exactly these values."""
     live = fleet.stage.read(fleet.parent)
     status = live.get("status") or {}
     rollout = status.get("rollout") or {}
@@ -30,7 +30,7 @@ def difference(fleet, phase, wave, values):
 
 
 def sweep(stage, numbers, fault, *, writes_only):
-    """Play a bad change and its fix with the fault at each of these requests. Returns how often it struck."""
+    """Run a bad change and its fix with the fault at each of these requests. Returns the number of injected faults."""
     fleet, clock = Rollouts(stage, 3), [datetime.now(UTC)]
     fleet.create(version("1"), canary={"matchLabels": {"stage": "dev"}}, batchSize=1)
 
@@ -80,7 +80,6 @@ def sweep(stage, numbers, fault, *, writes_only):
 @pytest.mark.soak
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_a_fault_at_any_request_changes_no_wave(stage, fault, writes_only):
-    """Every request is taken, on both servers."""
     assert sweep(stage, count(1), fault, writes_only=writes_only) > 15
 
 

@@ -44,7 +44,6 @@ class Widgets:
 
 @pytest.mark.essential
 def test_a_wave_is_read_again_before_the_next_one_starts(stage):
-    """The failure comes during the interval, and no watch reports it."""
     made = Widgets(stage, interval="1h")
     made.report("True", phase="Running")
     shows(stage, made.parent, "Progressing", "interval")
@@ -57,8 +56,7 @@ def test_a_wave_is_read_again_before_the_next_one_starts(stage):
 
 
 @pytest.mark.essential
-def test_a_status_from_before_the_apply_is_no_verdict(stage):
-    """An old Ready does not pass the wave, and an old failure does not halt its fix. A silent controller delays it briefly."""
+def test_status_from_before_the_apply_neither_passes_nor_halts_a_wave(stage):
     made = Widgets(stage)
     shows(stage, made.parent, "Progressing", "a status that is newer than the apply")
     made.report("False", phase="Degraded")
@@ -85,7 +83,6 @@ def pods(stage, space, ready):
 
 @pytest.mark.essential
 def test_a_canary_that_loses_its_pods_stops_the_rollout_and_a_scale_up_does_not(stage):
-    """The timeout counts from when a namespace became unhealthy."""
     fleet, manager = Rollouts(stage, 3), stage.manager()
     parent = fleet.create(version("1"), group(deployment(), policy={"wait": True}), canary=CANARY, batchSize=1, interval="1h")
     canary = fleet.spaces[2]
@@ -112,7 +109,6 @@ def test_a_canary_that_loses_its_pods_stops_the_rollout_and_a_scale_up_does_not(
 
 @pytest.mark.essential
 def test_a_source_that_changes_within_every_interval_reaches_every_namespace(stage):
-    """Each version that leaves the canary has been healthy there for the interval. An Immediate copy of it never waits."""
     source = stage.create(config_map("app", {"v": "0"}, stage.home))
     query = {"index": "app", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "app"}
     prompt = group(config_map("prompt", {"v": "{{ context.app[0].data.v }}"}), context={"resources": [query]})
@@ -135,8 +131,7 @@ def test_a_source_that_changes_within_every_interval_reaches_every_namespace(sta
 
 
 @pytest.mark.essential
-def test_stages_a_pause_and_a_promotion_with_annotations(stage):
-    """Repairs and new namespaces go on during the pause."""
+def test_stages_pause_and_are_promoted_with_annotations(stage):
     fleet, manager = running(stage, 3, version("1"), group(config_map("other", {"v": "1"}), policy={"protect": False}))
     stages = [
         {"name": "staging", "selector": {"matchLabels": {"stage": "dev"}}},

@@ -1,7 +1,7 @@
-"""Objects that somebody else made, or that several parents hold (10.1.7, 8, 12; 10.2.8, 9, 12, 18).
+"""Unmanaged objects, and objects that several parents share (10.1.7, 8, 12; 10.2.8, 9, 12, 18).
 
-`settings.adopt` of the model is `policy.creation: Merge` here, `settings.force` is `policy.force`, and `managed-by` is the label
-`copyhold.dev/managed` with one label per parent beside it.
+In Copyhold, the specification's `settings.adopt` is `policy.creation: Merge`, and `settings.force` is `policy.force`. Its
+`managed-by` is the label `copyhold.dev/managed`, plus one label for each parent.
 """
 
 from tests.support.api import Manifest, eventually
@@ -12,7 +12,7 @@ MERGE = {"creation": "Merge"}
 
 
 def place(stage: Stage) -> str:
-    """A namespace of a tenant of this test whose `default` account may do everything."""
+    """A namespace of this test's Tenant, whose `default` ServiceAccount has all permissions."""
     namespace = stage.namespace("space", stage.tenant("solar", of=stage.mark))
     stage.grant(stage.service_account("default", namespace), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
     return namespace
@@ -23,8 +23,8 @@ def every(stage: Stage, word: str, *groups: Manifest, **spec: object) -> Manifes
     return stage.global_resource(word, *groups, tenantSelector={"matchLabels": {"of": stage.mark}}, **spec)
 
 
-def test_two_global_resources_leave_a_foreign_object_as_it_is(stage: Stage) -> None:
-    """10.1.7: with adoption off both parents fail with "applying of", and neither content nor labels change."""
+def test_two_global_resources_leave_an_unmanaged_object_unchanged(stage: Stage) -> None:
+    """Specification 10.1.7."""
     namespace = place(stage)
     before = stage.create(config_map("x", {"mine": "1"}, namespace, labels={"app": "theirs"}))
     manager = stage.manager()
@@ -45,8 +45,8 @@ def test_two_global_resources_leave_a_foreign_object_as_it_is(stage: Stage) -> N
     assert stage.read(before) == before
 
 
-def test_a_foreign_object_with_another_value_is_foreign_before_it_is_a_conflict_of_fields(stage: Stage) -> None:
-    """10.1.7: whether an object may be adopted is said before whose field it is, at the first look and without flapping."""
+def test_unmanaged_object_is_reported_as_foreign_and_not_as_a_field_conflict(stage: Stage) -> None:
+    """Specification 10.1.7."""
     namespace = place(stage)
     before = stage.create(config_map("x", {"a": "theirs"}, namespace))
     manager = stage.manager()
@@ -58,8 +58,8 @@ def test_a_foreign_object_with_another_value_is_foreign_before_it_is_a_conflict_
     assert stage.read(before) == before
 
 
-def test_a_foreign_object_that_goes_makes_room_at_once(stage: Stage) -> None:
-    """10.1.7: what a conflict waits for is watched: the deletion of the foreign object is followed by our creation."""
+def test_target_is_created_as_soon_as_the_unmanaged_object_is_deleted(stage: Stage) -> None:
+    """Specification 10.1.7."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"mine": "1"}, namespace))
     stage.manager()
@@ -72,8 +72,8 @@ def test_a_foreign_object_that_goes_makes_room_at_once(stage: Stage) -> None:
     assert hold_of(live, parent) == "created"
 
 
-def test_adoption_keeps_foreign_keys_and_gives_them_back_alone(stage: Stage) -> None:
-    """10.1.12: off fails; on succeeds, keeps foreign keys, and taking back leaves the object as it was before."""
+def test_adoption_and_release_keep_the_unmanaged_keys(stage: Stage) -> None:
+    """Specification 10.1.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace, labels={"app": "theirs"}))
     stage.manager()
@@ -95,8 +95,8 @@ def test_adoption_keeps_foreign_keys_and_gives_them_back_alone(stage: Stage) -> 
     assert marks(left) == set()
 
 
-def test_owner_after_merge_keeps_what_was_adopted(stage: Stage) -> None:
-    """10.1.12: switching from Merge back to Owner neither fails nor turns adopted into created."""
+def test_switching_from_merge_to_owner_keeps_a_target_adopted(stage: Stage) -> None:
+    """Specification 10.1.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace))
     stage.manager()
@@ -112,7 +112,7 @@ def test_owner_after_merge_keeps_what_was_adopted(stage: Stage) -> None:
 
 
 def test_a_second_parent_with_another_value_fails_and_the_first_value_stays(stage: Stage) -> None:
-    """10.1.8: without force the second parent reports field and holder, the first stays Ready, and the marks stay."""
+    """Specification 10.1.8."""
     namespace = place(stage)
     stage.manager()
     first = every(stage, "first", group(config_map("x", {"a": "1"})))
@@ -138,7 +138,7 @@ def test_a_second_parent_with_another_value_fails_and_the_first_value_stays(stag
 
 
 def test_two_tenant_resources_with_different_keys_share_one_object(stage: Stage) -> None:
-    """10.2.8: what a relative created passes Owner: both are Ready and share the object; the last one removes it."""
+    """Specification 10.2.8."""
     namespace = place(stage)
     stage.manager()
     first = stage.tenant_resource("first", namespace, group(config_map("x", {"a": "1"})))
@@ -161,8 +161,8 @@ def test_two_tenant_resources_with_different_keys_share_one_object(stage: Stage)
     assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_a_tenant_resource_and_a_global_one_are_kin(stage: Stage) -> None:
-    """10.2.8: the two kinds are one family: what the one created the other may join, and the object stays while one holds it."""
+def test_tenant_resource_and_global_resource_can_share_a_created_target(stage: Stage) -> None:
+    """Specification 10.2.8."""
     namespace = place(stage)
     stage.manager()
     wide = every(stage, "wide", group(config_map("x", {"a": "1"})))
@@ -180,7 +180,7 @@ def test_a_tenant_resource_and_a_global_one_are_kin(stage: Stage) -> None:
 
 
 def test_two_tenant_resources_with_the_same_key_conflict(stage: Stage) -> None:
-    """10.2.9: without force the second fails and the first value stays."""
+    """Specification 10.2.9."""
     namespace = place(stage)
     stage.manager()
     first = stage.tenant_resource("first", namespace, group(config_map("x", {"a": "1"})))
@@ -193,10 +193,8 @@ def test_two_tenant_resources_with_the_same_key_conflict(stage: Stage) -> None:
     stage.ready(first)
 
 
-def test_with_force_the_second_tenant_resource_wins_and_the_first_says_so(stage: Stage) -> None:
-    """10.2.9: the second takes the key and is Ready. The model reports the first as Ready until its next resync; ours sees the
-    lost field as an event and reports it at once, without a fight.
-    """
+def test_with_force_the_second_tenant_resource_wins_and_the_first_reports_it(stage: Stage) -> None:
+    """In specification 10.2.9, the first parent stays Ready until its next resync. Copyhold reports the conflict at once."""
     namespace = place(stage)
     manager = stage.manager()
     first = stage.tenant_resource("first", namespace, group(config_map("x", {"a": "1"})), resyncPeriod="0s")
@@ -220,7 +218,7 @@ def test_with_force_the_second_tenant_resource_wins_and_the_first_says_so(stage:
 
 
 def test_two_tenant_resources_adopt_one_object_and_leave_each_others_keys(stage: Stage) -> None:
-    """10.2.12: both adopt with different keys and co-manage the object; the one that goes takes its own keys only."""
+    """Specification 10.2.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace))
     stage.manager()
@@ -244,8 +242,8 @@ def test_two_tenant_resources_adopt_one_object_and_leave_each_others_keys(stage:
     assert marks(stage.read(foreign)) == set()
 
 
-def test_a_tenant_resource_adopts_only_when_told_to(stage: Stage) -> None:
-    """10.2.18: adoption off fails and changes nothing, on succeeds."""
+def test_tenant_resource_adopts_only_with_creation_merge(stage: Stage) -> None:
+    """Specification 10.2.18."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace))
     stage.manager()
@@ -258,8 +256,8 @@ def test_a_tenant_resource_adopts_only_when_told_to(stage: Stage) -> None:
     assert stage.read(foreign)["data"] == {"theirs": "1", "ours": "1"}
 
 
-def test_a_value_that_somebody_else_holds_is_taken_only_by_force(stage: Stage) -> None:
-    """10.1.12: adopting with another value for a foreign key is FieldTaken, and force takes it."""
+def test_field_of_another_field_manager_is_taken_only_with_force(stage: Stage) -> None:
+    """Specification 10.1.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"a": "theirs"}, namespace))
     stage.manager()

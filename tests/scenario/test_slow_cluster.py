@@ -29,8 +29,7 @@ def tenant(place: Place) -> Iterator[str]:
     place.end()
 
 
-def test_slow_writes_cost_no_shard_and_an_idle_replica_sends_little(place: Place, tenant: str) -> None:
-    """Each write takes 0.8 seconds. In a minute, a replica with all shards sends at most 60 Lease writes and 20 reads."""
+def test_slow_writes_lose_no_shard_and_an_idle_replica_sends_few_requests(place: Place, tenant: str) -> None:
     proxy = Proxy(place.server.access)
     proxy.delay = lambda sent: 0.8 if sent.writes else 0.0
     replica = place.replica(proxy=proxy)
@@ -51,7 +50,7 @@ def test_slow_writes_cost_no_shard_and_an_idle_replica_sends_little(place: Place
 
 
 def test_a_write_may_take_longer_than_a_lease_lasts(place: Place, tenant: str) -> None:
-    """As behind a slow admission webhook: the target is created by the first request."""
+    """This happens behind a slow admission webhook."""
     proxy = Proxy(place.server.access)
     proxy.delay = lambda sent: 31.0 if sent.method == "PATCH" and sent.path.endswith("/configmaps/slow") else 0.0
     place.settled(place.replica(*SHORT_LEASES, proxy=proxy))
@@ -63,7 +62,6 @@ def test_a_write_may_take_longer_than_a_lease_lasts(place: Place, tenant: str) -
 
 
 def test_a_replica_whose_watches_are_down_is_not_ready_and_releases_its_shards(place: Place, tenant: str) -> None:
-    """Its Lease requests still work. It takes its share again when the watches are back."""
     blind, other = place.alive(2)
     blind.proxy.refuse(lambda sent: sent.method == "GET" and not sent.lease)
     eventually(lambda: "has been down" in blind.probe("/readyz")[1])  # the check `api` may fail first

@@ -1,4 +1,4 @@
-"""Copies and context of a GlobalTenantResource: read anywhere, followed by event, missing only when it is certain (10.1.21)."""
+"""The copies and the context of a GlobalTenantResource: reading, watching and missing sources (10.1.21)."""
 
 import pytest
 
@@ -16,7 +16,7 @@ def spaces(stage: Stage, *words: str) -> list[str]:
 
 
 def every(stage: Stage, word: str, *groups: Manifest, **spec: object) -> Manifest:
-    """A GlobalTenantResource over the tenant of this test, without a resync: only events drive."""
+    """A GlobalTenantResource for this test's Tenant, without a resync."""
     return stage.global_resource(
         word, *groups, tenantSelector={"matchLabels": {"of": stage.mark}}, **{"resyncPeriod": "0s"} | spec
     )
@@ -28,7 +28,6 @@ def reading(*references: Manifest) -> Manifest:
 
 
 def test_context_may_come_from_a_namespace_outside_the_tenant(stage: Stage) -> None:
-    """10.1.21: the administrator's parent reads anywhere its account may, by name and by selector."""
     (namespace,) = spaces(stage, "space")
     for name in ("one", "two"):
         stage.create(config_map(name, {"value": name}, stage.home, labels={"share": stage.mark}))
@@ -51,8 +50,7 @@ def test_context_may_come_from_a_namespace_outside_the_tenant(stage: Stage) -> N
     assert stage.read(config_map("x", namespace=namespace))["data"] == {"one": "one", "all": "one,two", "none": "0"}
 
 
-def test_a_change_of_context_renders_anew(stage: Stage) -> None:
-    """10.1.21: changed, new and deleted context objects reach the targets by event, without an edit or a resync."""
+def test_change_of_the_context_renders_the_targets_again(stage: Stage) -> None:
     (namespace,) = spaces(stage, "space")
     first = stage.create(config_map("first", {"value": "1"}, stage.home, labels={"share": stage.mark}))
     stage.manager()
@@ -77,7 +75,6 @@ def test_a_change_of_context_renders_anew(stage: Stage) -> None:
 
 @pytest.mark.essential
 def test_a_copy_follows_its_source(stage: Stage) -> None:
-    """Copies are made in every namespace but their own, follow each edit of the source by event, and go with it."""
     one, two = spaces(stage, "one", "two")
     source = stage.create(config_map("x", {"a": "1"}, one, labels={"app": "x"}, annotations={"note": "kept"}))
     stage.manager()
@@ -102,7 +99,6 @@ def test_a_copy_follows_its_source(stage: Stage) -> None:
 
 
 def test_copies_of_secrets_follow_and_keep_their_type(stage: Stage) -> None:
-    """The commonest source: a Secret by selector, with metadata added for each namespace."""
     (namespace,) = spaces(stage, "space")
     secret = ref("v1", "Secret", "pull", stage.home) | {"type": "example.com/token", "data": {"token": "b25l"}}
     secret["metadata"]["labels"] = {"share": stage.mark}
@@ -121,8 +117,7 @@ def test_copies_of_secrets_follow_and_keep_their_type(stage: Stage) -> None:
     stage.becomes(ref("v1", "Secret", "pull", namespace), lambda live: live["data"] == {"token": "dHdv"})
 
 
-def test_a_missing_source_that_is_not_optional_blocks_until_it_is_there(stage: Stage) -> None:
-    """`optional: false`: the parent says which object is missing, and its creation is enough to go on."""
+def test_missing_required_source_blocks_the_parent_until_it_exists(stage: Stage) -> None:
     (namespace,) = spaces(stage, "space")
     stage.manager()
     copies = [CONFIG | {"namespace": stage.home, "name": "source", "optional": False}]
@@ -137,8 +132,7 @@ def test_a_missing_source_that_is_not_optional_blocks_until_it_is_there(stage: S
     assert stage.read(config_map("source", namespace=namespace))["data"] == {"a": "1"}
 
 
-def test_a_source_that_goes_missing_takes_nothing_along_when_it_is_not_optional(stage: Stage) -> None:
-    """`optional: false`: a source that cannot be had is not the same as one that is not wanted: the copy stays."""
+def test_copy_stays_when_its_required_source_is_deleted(stage: Stage) -> None:
     (namespace,) = spaces(stage, "space")
     source = stage.create(config_map("source", {"a": "1"}, stage.home))
     manager = stage.manager()
@@ -158,8 +152,7 @@ def test_a_source_that_goes_missing_takes_nothing_along_when_it_is_not_optional(
         assert stage.api.get(config_map(name, namespace=namespace)).status == 404
 
 
-def test_a_missing_optional_source_is_told_and_does_no_harm(stage: Stage) -> None:
-    """`optional: true`, the default: nothing is copied, the parent is Ready, and an Event says what was left out."""
+def test_missing_optional_source_causes_an_event_and_the_parent_is_ready(stage: Stage) -> None:
     (namespace,) = spaces(stage, "space")
     manager = stage.manager()
     parent = every(stage, "may", group(namespacedItems=[CONFIG | {"namespace": stage.home, "name": "source"}]))
@@ -174,8 +167,7 @@ def test_a_missing_optional_source_is_told_and_does_no_harm(stage: Stage) -> Non
     stage.there(config_map("source", namespace=namespace))
 
 
-def test_a_reference_may_follow_tenant_and_namespace(stage: Stage) -> None:
-    """10.1.21: name, namespace and selector of a reference are templates over tenant, namespace and parent."""
+def test_reference_may_use_tenant_and_namespace_variables(stage: Stage) -> None:
     one, two = spaces(stage, "one", "two")
     for namespace in (one, two):
         stage.create(config_map(f"for-{namespace}", {"is": namespace}, stage.home))
@@ -191,7 +183,7 @@ def test_a_reference_may_follow_tenant_and_namespace(stage: Stage) -> None:
 
 
 @pytest.mark.soak
-def test_more_sources_than_watches_are_all_followed(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_all_sources_are_watched_although_they_exceed_the_watch_limit(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     """Three sources and two watches: the second watch covers all namespaces."""
     monkeypatch.setattr("manager.controller.source_watches.OWN_WATCHES", 1)
     manager = stage.manager(streams=2)

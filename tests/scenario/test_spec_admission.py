@@ -64,7 +64,6 @@ def _run(work: Any) -> Manifest:
 
 @pytest.mark.usefixtures("webhook")
 def test_a_new_spec_that_does_not_compile_is_refused(stage: Stage) -> None:
-    """For each kind that has groups, the message names the field. With `engine: none`, the same text is accepted."""
     for kind in KINDS:
         for field, resources in BAD.items():
             assert f"spec.resources[0].{field}" in stage.api.create(manifest(stage, kind, resources)).expect(422).message
@@ -72,7 +71,6 @@ def test_a_new_spec_that_does_not_compile_is_refused(stage: Stage) -> None:
 
 
 def test_a_stored_error_blocks_only_a_change_of_the_spec(stage: Stage, stored: Manifest, webhook: ThreadedWebhook) -> None:
-    """The API server does not even call the webhook for metadata, finalizers or deletion."""
     stage.api.merge_patch(stored, {"spec": {"resources": [BAD["template"]]}}).expect(422)
     webhook.seen.clear()
     stage.api.merge_patch(stored, {"metadata": {"finalizers": ["example.org/keep"], "labels": {"a": "b"}}}).expect(200)
@@ -83,7 +81,6 @@ def test_a_stored_error_blocks_only_a_change_of_the_spec(stage: Stage, stored: M
 
 
 def test_during_an_outage_the_status_reports_the_error(stage: Stage, webhook: ThreadedWebhook) -> None:
-    """The webhook fails open."""
     webhook.stop()
     parent = stage.create(manifest(stage, "GlobalTenantResource", group(RULE)))
     stage.manager()

@@ -21,7 +21,6 @@ class Held:
         return getattr(self._inner, name)
 
     async def watch(self, resource: Resource, *where: str, **how: Any) -> AsyncIterator[Event]:
-        """The events of the wrapped cluster."""
         if resource.kind == self._kind:
             await self._released.wait()
         async for event in self._inner.watch(resource, *where, **how):

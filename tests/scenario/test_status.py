@@ -1,4 +1,4 @@
-"""What a parent shows: its status field by field, what wakes it, and what is told as Events."""
+"""The status fields of a parent, the changes that trigger a reconcile, and its Events."""
 
 import re
 
@@ -15,8 +15,7 @@ def every(stage: Stage, word: str, *groups: Manifest, **spec: object) -> Manifes
     return stage.global_resource(word, *groups, tenantSelector={"matchLabels": {"of": stage.mark}}, **spec)
 
 
-def test_the_status_holds_account_tenants_size_and_one_item_per_target(stage: Stage) -> None:
-    """The whole status of a parent that is Ready: nothing is missing and nothing else is there."""
+def test_status_has_the_service_account_tenants_size_and_one_item_per_target(stage: Stage) -> None:
     solar, wind = stage.tenant("solar", of=stage.mark), stage.tenant("wind", of=stage.mark)
     namespace = stage.namespace("space", solar)
     stage.manager()
@@ -68,7 +67,6 @@ def test_the_status_holds_account_tenants_size_and_one_item_per_target(stage: St
 
 
 def test_items_are_in_order_and_counted(stage: Stage) -> None:
-    """Two looks at one state give one status: items are sorted by identity, and `size` counts them."""
     tenant = stage.tenant("solar", of=stage.mark)
     namespaces = sorted(stage.namespace(word, tenant) for word in ("b", "a", "c"))
     stage.manager()
@@ -78,8 +76,7 @@ def test_items_are_in_order_and_counted(stage: Stage) -> None:
     assert stage.read(parent)["status"]["size"] == 6
 
 
-def test_a_scope_without_any_namespace_is_ready_with_nothing(stage: Stage) -> None:
-    """A selector that matches nobody is no error."""
+def test_parent_without_namespaces_is_ready_with_no_targets(stage: Stage) -> None:
     stage.manager()
     parent = every(stage, "empty", group(config_map("x")))
     assert stage.ready(parent)["message"].startswith("reconciled 0 targets; ")
@@ -90,7 +87,6 @@ def test_a_scope_without_any_namespace_is_ready_with_nothing(stage: Stage) -> No
 
 
 def test_a_condition_keeps_its_time_while_its_status_is_the_same(stage: Stage) -> None:
-    """An edit that succeeds again changes generation and not the transition of conditions that did not flip."""
     stage.namespace("space", stage.tenant("solar", of=stage.mark))
     manager = stage.manager()
     parent = every(stage, "steady", group(config_map("x", {"a": "1"})))
@@ -105,12 +101,11 @@ def test_a_condition_keeps_its_time_while_its_status_is_the_same(stage: Stage) -
 
 
 def _told_its_tenant(manager: RunningController, stage: Stage) -> None:
-    """Wait until the manager has written the Tenant's status: a loop of its own does that, for which `idle` does not wait."""
+    """Wait until the controller has written the Tenant's status. A separate loop writes it, and `idle` does not wait for that."""
     eventually(lambda: any(sent.writes and sent.path.endswith(f"/tenants/{stage.name('solar')}/status") for sent in manager.sent))
 
 
 def test_a_parent_that_is_ready_writes_nothing(stage: Stage) -> None:
-    """Idle is silent: no write and no read, and a restart over unchanged targets writes nothing either."""
     tenant = stage.tenant("solar", of=stage.mark)
     for word in ("a", "b", "c"):
         stage.namespace(word, tenant)
@@ -126,8 +121,7 @@ def test_a_parent_that_is_ready_writes_nothing(stage: Stage) -> None:
     assert stage.read(parent) == before
 
 
-def test_an_edit_of_an_annotation_starts_a_pass(stage: Stage) -> None:
-    """Whoever wants a look now edits an annotation of the parent; our own status writes start none."""
+def test_editing_an_annotation_triggers_a_reconcile(stage: Stage) -> None:
     stage.namespace("space", stage.tenant("solar", of=stage.mark))
     stage.create(config_map("facts", {"a": "1"}, stage.home))
     manager = stage.manager()
@@ -144,7 +138,7 @@ def test_an_edit_of_an_annotation_starts_a_pass(stage: Stage) -> None:
         return looks()
 
     stage.ready(parent)
-    # One more look follows when the watch on the source is there.
+    # One more reconcile follows when the watch on the source has started.
     eventually(lambda: settled() == settled() and looks() >= 2)
     before = settled()
     stage.api.merge_patch(parent, {"metadata": {"annotations": {"tests.invalid/look": "now"}}}).expect(200)
@@ -153,7 +147,6 @@ def test_an_edit_of_an_annotation_starts_a_pass(stage: Stage) -> None:
 
 
 def test_the_resync_compares_and_writes_nothing(stage: Stage) -> None:
-    """resyncPeriod is a safety net: everything is looked at again after it, and what is right is not written."""
     stage.namespace("space", stage.tenant("solar", of=stage.mark))
     stage.create(config_map("facts", {"a": "1"}, stage.home))
     manager = stage.manager()
@@ -170,8 +163,7 @@ def test_the_resync_compares_and_writes_nothing(stage: Stage) -> None:
     assert manager.writes_since(mark) == []
 
 
-def test_a_change_of_state_is_told_once(stage: Stage) -> None:
-    """Events: becoming Ready and failing are told with reason and message; looking again tells nothing."""
+def test_change_of_state_emits_one_event(stage: Stage) -> None:
     namespace = stage.namespace("space", stage.tenant("solar", of=stage.mark))
     stage.create(config_map("taken", {"a": "theirs"}, namespace))
     manager = stage.manager()
@@ -193,7 +185,6 @@ def test_a_change_of_state_is_told_once(stage: Stage) -> None:
 
 
 def test_a_tenant_shows_its_namespaces(stage: Stage) -> None:
-    """A Tenant's own status lists its namespaces, and follows them."""
     stage.manager()
     tenant = stage.tenant("solar")
     one, two = stage.namespace("one", tenant), stage.namespace("two", tenant)

@@ -49,7 +49,7 @@ def warned(manager: RunningController, reason: str) -> bool:
 
 @pytest.mark.soak
 def test_a_parent_close_to_the_limit_of_etcd_is_served(stage: Stage) -> None:
-    """Its annotations count too. With its 100 items in the status, it would exceed 1.5 MiB."""
+    """With 100 items in its status, the parent and its annotations would exceed 1.5 MiB."""
     stage.manager()
     targets = [config_map(f"part-{number}", {"text": "x" * 13_000}, stage.home) for number in range(100)]
     account = {"name": stage.account.name, "namespace": stage.home}
@@ -72,7 +72,6 @@ def test_the_inventory_leaves_a_status_that_the_server_finds_too_large(stage: St
 
 
 def test_a_refused_inventory_is_reported_in_a_minimal_status_and_nothing_is_created(stage: Stage) -> None:
-    """Not in a later reconcile either. The parent recovers when the status is accepted again."""
     manager = stage.wrapped_manager(cluster := Refusing(lambda status: "size" in status))
     parent, target = small(stage)
     assert stage.ready(parent, "False")["reason"] == "StatusNotWritten"
@@ -88,7 +87,6 @@ def test_a_refused_inventory_is_reported_in_a_minimal_status_and_nothing_is_crea
     "problem", [Forbidden("denied by a webhook"), pytest.param(Unavailable("500", retry_after=0.01), id="Unavailable")]
 )
 def test_an_event_reports_that_no_status_can_be_written(stage: Stage, problem: Problem) -> None:
-    """A transient failure is reported when it lasts."""
     manager = stage.wrapped_manager(Refusing(lambda _status: True, problem))
     _, target = small(stage)
     eventually(lambda: warned(manager, "StatusNotWritten"))
@@ -96,7 +94,6 @@ def test_an_event_reports_that_no_status_can_be_written(stage: Stage, problem: P
 
 
 def test_a_tenant_reports_a_refused_status(stage: Stage) -> None:
-    """Templates share this code."""
     manager = stage.wrapped_manager(Refusing(lambda status: "namespaces" in status))
     tenant = ref(VERSION, "Tenant", stage.tenant())
     assert (

@@ -1,7 +1,7 @@
-"""Whatever happens to any one request, the world ends up the same: a manager killed anywhere, an answer lost anywhere.
+"""The cluster reaches the same final state after a controller crash or a lost response at any request.
 
-On the embedded server a run takes every request; on the real one, which is far slower, every `STRIDE`-th, beginning elsewhere
-for each fault. COPYHOLD_STRIDE=1 takes all of them there too.
+The embedded server tests every request. The slower real server tests every `STRIDE`-th request, with another offset for each
+fault. COPYHOLD_STRIDE=1 tests all requests there too.
 """
 
 import asyncio
@@ -28,14 +28,14 @@ from tests.support.stage import Stage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "5"))
 LANES = 6
-"""Tellings of the story side by side: enough that their waiting overlaps."""
+"""The number of scenarios that run in parallel, so that their waits overlap."""
 
 Story: TypeAlias = Any
 """A `CrashScenario` or a `PolicyScenario`. Each has its own type of chapters."""
 
 
 async def tell(story: Story, player: Restarter, once: Once) -> None:
-    """The whole story under one fault: after each chapter the world is as it must be, and then there is nothing left to write."""
+    """Run the scenario with one fault. Check the state after each chapter, and that another run writes nothing."""
     player.judge = once
     await player.begin()
     try:
@@ -52,7 +52,7 @@ async def tell(story: Story, player: Restarter, once: Once) -> None:
 
 
 async def sweep(stories: list[Story], access: Access, numbers: Iterator[int], fault: Fault, *, writes_only: bool) -> int:
-    """Tell the story with the fault at the request of each number, until it has fewer. Answers how many."""
+    """Run the scenario with the fault at each numbered request in turn. Returns the number of injected faults."""
 
     async def lane(story: Story, renderer: Renderer) -> int:
         stage = story.stage
@@ -71,7 +71,7 @@ async def sweep(stories: list[Story], access: Access, numbers: Iterator[int], fa
 
 @pytest.fixture
 def stories(api: Api, manager_access: Access, crds: object, policies: object, scenario: type[Story]) -> Iterator[list[Story]]:
-    """A few places in which the story can be told side by side."""
+    """Scenarios that can run in parallel."""
     with ExitStack() as stack:
         made = []
         for _ in range(LANES):
@@ -84,10 +84,9 @@ def stories(api: Api, manager_access: Access, crds: object, policies: object, sc
 @pytest.mark.soak
 @pytest.mark.parametrize("scenario", [CrashScenario, PolicyScenario])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
-def test_whatever_one_request_meets_the_world_ends_up_the_same(
+def test_cluster_reaches_the_same_state_after_a_fault_at_any_request(
     stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool, request: pytest.FixtureRequest
 ) -> None:
-    """All promises at once: nothing leaks, nothing foreign is touched, and a further run is silent."""
     stride = STRIDE if request.node.callspec.params["server"] == "realserver" else 1
     first = 1 + [param.values[0] for param in FAULTS].index(fault) % stride
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

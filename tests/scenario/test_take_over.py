@@ -18,7 +18,6 @@ def content(stage, target):
 
 @pytest.mark.essential
 def test_a_copy_of_another_tool_follows_its_source_and_is_pruned(stage):
-    """It loses the keys that the source has revoked, before and after the takeover. A key of a third client stays."""
     team = stage.namespace("team")
     source = stage.create(config_map("pull", {"a": "new", "b": "1"}, stage.home))
     copy = config_map("pull", {"a": "old", "b": "1", "revoked": "1"}, team, annotations={REFLECTS: "x/pull", "note": "stays"})
@@ -43,8 +42,7 @@ def test_a_copy_of_another_tool_follows_its_source_and_is_pruned(stage):
 
 @pytest.mark.e2e
 @pytest.mark.essential
-def test_a_workload_of_helm_loses_what_the_parent_stops_rendering(stage):
-    """The old tool shared a container and a variable. It also outlives its former owner."""
+def test_helm_workload_loses_the_fields_that_the_parent_stops_rendering(stage):
     plain, full = deployment(namespace=stage.home), deployment(namespace=stage.home)
     containers = full["spec"]["template"]["spec"]["containers"]
     containers[0]["env"] = [{"name": "DEBUG", "value": "1"}]
@@ -73,7 +71,6 @@ def test_a_workload_of_helm_loses_what_the_parent_stops_rendering(stage):
 
 @pytest.mark.e2e
 def test_an_adopted_object_is_taken_over_by_an_edit(stage):
-    """A key that is not applied stays, and a share that the old tool takes again ends again."""
     target = config_map("x", {"a": "1", "b": "1"}, stage.home)
     stage.create(config_map("x", {"a": "1", "b": "1", "generated": "1"}, stage.home))
     stage.manager()
@@ -91,7 +88,6 @@ def test_an_adopted_object_is_taken_over_by_an_edit(stage):
 
 @pytest.mark.e2e
 def test_nothing_is_taken_from_another_parent(stage):
-    """The remedy lets the takeover continue. A parent that shares a created object forces nothing."""
     first, second = config_map("x", {"a": "first"}, stage.home), config_map("x", {"a": "second"}, stage.home)
     uid = stage.create(first)["metadata"]["uid"]
     stage.manager()
@@ -113,7 +109,6 @@ def test_nothing_is_taken_from_another_parent(stage):
 
 @pytest.mark.e2e
 def test_a_refused_takeover_leaves_the_object_with_its_tool(stage):
-    """The parent does not delete it either."""
     old = stage.create(config_map("x", {"a": "1"}, stage.home, annotations={REFLECTS: "x/x"}) | {"immutable": True})
     stage.manager()
     parent = stage.global_resource("x", group(config_map("x", {"a": "2"}, stage.home), policy=TAKE), scope="None")
@@ -124,7 +119,6 @@ def test_a_refused_takeover_leaves_the_object_with_its_tool(stage):
 
 @pytest.mark.e2e
 def test_a_placeholder_does_not_overwrite_a_certificate(stage):
-    """The takeover is forced, but not for the keys that the manifest leaves empty."""
     secret = ref("v1", "Secret", "tls", stage.home) | {"type": "kubernetes.io/tls"}
     issued = stage.create(secret | {"data": {"tls.crt": "YQ==", "tls.key": "Yg=="}})
     stage.manager()
@@ -134,7 +128,7 @@ def test_a_placeholder_does_not_overwrite_a_certificate(stage):
 
 @pytest.mark.e2e
 def test_a_selected_namespace_is_not_taken_over(stage):
-    """It would be deleted with all its objects when it leaves the scope."""
+    """The namespace would be deleted with all its objects when it leaves the scope."""
     team = stage.namespace("team")
     stage.manager()
     labelling = group(ref("v1", "Namespace", "{{ namespace.metadata.name }}"), namespaceNames={"include": [team]}, policy=TAKE)
@@ -145,7 +139,6 @@ def test_a_selected_namespace_is_not_taken_over(stage):
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_a_permit_template_cannot_take_over(stage):
-    """The rule is in the CRD."""
     spec = {"resources": [group(config_map("x"), policy=TAKE)]}
     reply = stage.api.create(ref(VERSION, "ResourcePermitTemplate", "x", stage.home) | {"spec": spec}).expect(422)
     assert "cannot use creation: TakeOver" in reply.body["message"]

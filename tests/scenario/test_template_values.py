@@ -1,4 +1,4 @@
-"""The labels of a namespace arrive unchanged in the targets of a `template`, and the user learns of a wrong type."""
+"""Namespace labels arrive unchanged in the targets of a `template`, and a wrong type is reported."""
 
 from typing import Any
 
@@ -41,7 +41,6 @@ def in_namespace(name: str, template: str) -> dict[str, Any]:
 
 @pytest.mark.essential
 def test_labels_arrive_as_text_and_a_zero_is_reported(stage: Stage) -> None:
-    """The warning ends when the value is corrected."""
     space = stage.namespace("dev", port="8080", size="10Gi")
     stage.manager(patience=0)
     parent = stage.global_resource("values", **in_namespace(space, SETTINGS))
@@ -70,7 +69,6 @@ def test_the_remedy_for_a_string_in_a_field_of_another_type_works(stage: Stage) 
 
 @pytest.mark.parametrize("command", ["render", "plan"])
 def test_the_commands_print_the_warning(command: str) -> None:
-    """It is a note, and not an error."""
     result = call(NAMESPACE + PARENT.replace("metadata.name }}", "metadata.name | int }}"), command)
     assert result.exit_code != 1, result.output
     assert "targets[0].data.a, line 1: in namespace shop, `int` returned 0" in " ".join(result.output.split())

@@ -1,4 +1,4 @@
-"""Who acts for a TenantResource, what it lacks, and who else may write what it holds (10.2.14-16)."""
+"""The ServiceAccount of a TenantResource, its missing permissions, and the protection of its targets (10.2.14-16)."""
 
 from apis.intent import Identity
 from tests.support.api import Manifest, eventually
@@ -18,15 +18,15 @@ def place(stage: Stage, *words: str) -> list[str]:
 
 
 def account(stage: Stage, word: str, namespace: str, *rules: list[Manifest]) -> Identity:
-    """An account in a namespace with these rights in it."""
+    """A ServiceAccount with these permissions in its own namespace."""
     identity = stage.service_account(word, namespace)
     for rule in rules:
         stage.grant(identity, rule, namespace)
     return identity
 
 
-def test_the_default_account_is_that_of_the_namespace(stage: Stage) -> None:
-    """10.2.14: without serviceAccount `default` of the namespace acts; an override and its removal show in the status."""
+def test_default_service_account_of_the_namespace_is_impersonated(stage: Stage) -> None:
+    """Specification 10.2.14."""
     (home,) = place(stage, "own")
     for word in ("default", "other"):
         account(stage, word, home, ALL)
@@ -48,8 +48,8 @@ def test_the_default_account_is_that_of_the_namespace(stage: Stage) -> None:
     acts("default")
 
 
-def test_the_account_of_one_namespace_needs_rights_in_the_others(stage: Stage) -> None:
-    """10.2.14: the account's rights decide, per namespace: what it may not reach fails, the rest is applied."""
+def test_service_account_needs_permissions_in_each_namespace(stage: Stage) -> None:
+    """Specification 10.2.14."""
     home, second = place(stage, "own", "second")
     identity = account(stage, "default", home, ALL)
     stage.manager()
@@ -62,8 +62,8 @@ def test_the_account_of_one_namespace_needs_rights_in_the_others(stage: Stage) -
     stage.there(config_map("x", namespace=second))
 
 
-def test_without_rights_a_target_fails(stage: Stage) -> None:
-    """10.2.15: an account without any right applies nothing, and the item names account and verb."""
+def test_target_fails_without_permissions(stage: Stage) -> None:
+    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     account(stage, "default", home)
     stage.manager()
@@ -74,8 +74,8 @@ def test_without_rights_a_target_fails(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=home)).status == 404
 
 
-def test_without_read_the_context_fails(stage: Stage) -> None:
-    """10.2.15: an account that may apply and not read renders nothing from context."""
+def test_context_fails_without_read_permission(stage: Stage) -> None:
+    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     account(stage, "default", home, APPLY, TAKE_BACK)
     stage.create(config_map("facts", {"a": "1"}, home))
@@ -88,8 +88,8 @@ def test_without_read_the_context_fails(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=home)).status == 404
 
 
-def test_without_read_the_copies_fail(stage: Stage) -> None:
-    """10.2.15: an account that may apply and not read copies nothing."""
+def test_copies_fail_without_read_permission(stage: Stage) -> None:
+    """Specification 10.2.15."""
     home, second = place(stage, "own", "second")
     identity = account(stage, "default", home, APPLY, TAKE_BACK)
     for rule in (APPLY, TAKE_BACK):
@@ -107,8 +107,8 @@ def test_without_read_the_copies_fail(stage: Stage) -> None:
     assert stage.read(config_map("source", namespace=second))["data"] == {"a": "1"}
 
 
-def test_without_delete_the_prune_fails(stage: Stage) -> None:
-    """10.2.15: what may not be removed stays, with its item and the finalizer, until it may."""
+def test_pruning_fails_without_delete_permission(stage: Stage) -> None:
+    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     identity = account(stage, "default", home, APPLY)
     stage.manager()
@@ -128,8 +128,8 @@ def test_without_delete_the_prune_fails(stage: Stage) -> None:
     assert stage.api.get(config_map("y", namespace=home)).status == 404
 
 
-def test_only_the_account_that_acts_may_write_what_was_created(stage: Stage) -> None:
-    """10.2.16: the tenant's owner with every right is refused, so is another account; the one that acts passes."""
+def test_only_the_impersonated_service_account_may_write_a_created_target(stage: Stage) -> None:
+    """Specification 10.2.16."""
     (home,) = place(stage, "own")
     acting, other = account(stage, "default", home, ALL), account(stage, "other", home, ALL)
     stage.grant_user("alice", ALL, home)
@@ -147,8 +147,8 @@ def test_only_the_account_that_acts_may_write_what_was_created(stage: Stage) -> 
     assert stage.read(target)["data"] == {"a": "1", "b": "2"}
 
 
-def test_an_account_that_is_made_later_is_waited_for(stage: Stage) -> None:
-    """10.2.15: rights come by binding, before or after the parent: a refusal is tried again without an edit."""
+def test_parent_recovers_when_its_service_account_is_created_later(stage: Stage) -> None:
+    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     stage.manager()
     parent = stage.tenant_resource("late", home, group(config_map("x")), serviceAccount={"name": "late"}, resyncPeriod="0s")

@@ -1,9 +1,7 @@
-"""A TenantResource gives each namespace of its own tenant its objects: the tenant of the namespace that it lives in.
+"""A TenantResource creates objects in each namespace of the Tenant that its own namespace belongs to.
 
-The acceptance list 10.2 (specs: capsule) is kept by this file and by `test_tenant_accounts.py` (who acts, who may write),
-`test_tenant_sources.py` (copies and context) and `test_shared_targets.py` (10.2.8, 9, 12, 18). Row 13, objects that bear the
-label of an older implementation, has no test: there is no older implementation of ours, and marks of another product prove
-nothing here.
+Section 10.2 of the Capsule specification is covered by this file, `test_tenant_accounts.py`, `test_tenant_sources.py` and
+`test_shared_targets.py`. Row 13 is about the labels of an older implementation, which Copyhold does not have.
 """
 
 import pytest
@@ -14,7 +12,7 @@ from tests.support.stage import RBAC, Stage, config_map, group
 
 
 def place(stage: Stage, *words: str) -> list[str]:
-    """Namespaces of one tenant, the `default` account of the first of which may do everything."""
+    """Namespaces of one Tenant. The `default` ServiceAccount of the first has all permissions."""
     tenant = stage.tenant("solar")
     namespaces = [stage.namespace(word, tenant) for word in words]
     stage.grant(stage.service_account("default", namespaces[0]), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
@@ -22,8 +20,8 @@ def place(stage: Stage, *words: str) -> list[str]:
 
 
 @pytest.mark.essential
-def test_the_tenant_is_that_of_its_namespace(stage: Stage) -> None:
-    """10.2.4: all namespaces of the tenant are reached, its own too, and no namespace of another tenant."""
+def test_targets_are_created_in_all_namespaces_of_its_own_tenant(stage: Stage) -> None:
+    """Specification 10.2.4."""
     home, second = place(stage, "own", "second")
     other = stage.namespace("other", stage.tenant("wind"))
     stage.manager()
@@ -36,7 +34,7 @@ def test_the_tenant_is_that_of_its_namespace(stage: Stage) -> None:
 
 
 def test_templates_see_tenant_namespace_and_parent(stage: Stage) -> None:
-    """10.2.4: a template reads labels of the namespace and owners of the tenant, for each namespace anew."""
+    """Specification 10.2.4."""
     tenant = stage.tenant("solar", plan="gold")
     home, dev = stage.namespace("own", tenant, stage="ops"), stage.namespace("dev", tenant, stage="dev")
     stage.grant(stage.service_account("default", home), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
@@ -61,8 +59,8 @@ def test_templates_see_tenant_namespace_and_parent(stage: Stage) -> None:
     stage.becomes(config_map("x", namespace=dev), lambda live: live["data"]["stage"] == "prod")
 
 
-def test_without_a_tenant_there_is_nothing_to_do_until_there_is_one(stage: Stage) -> None:
-    """10.2.4: in a namespace of no tenant the parent says NoTenant, and a label is enough to go on."""
+def test_parent_reports_no_tenant_until_its_namespace_joins_one(stage: Stage) -> None:
+    """Specification 10.2.4."""
     home = stage.namespace("own")
     tenant = stage.tenant("solar")
     stage.grant(stage.service_account("default", home), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
@@ -79,7 +77,7 @@ def test_without_a_tenant_there_is_nothing_to_do_until_there_is_one(stage: Stage
 
 @pytest.mark.parametrize("source", ["targets", "template"])
 def test_a_cluster_scoped_target_is_refused(stage: Stage, source: str) -> None:
-    """10.2.1: a cluster-scoped kind, from a target or a template, is refused with the "cluster-scoped kind" text."""
+    """Specification 10.2.1."""
     (home,) = place(stage, "own")
     stage.manager()
     target = ref(f"{RBAC}/v1", "ClusterRole", stage.name("role")) | {"rules": []}
@@ -96,7 +94,7 @@ def test_a_cluster_scoped_target_is_refused(stage: Stage, source: str) -> None:
 
 
 def test_a_cluster_scoped_kind_cannot_be_copied(stage: Stage) -> None:
-    """10.2.1: the same for a reference in namespacedItems."""
+    """Specification 10.2.1."""
     (home,) = place(stage, "own")
     stage.manager()
     parent = stage.tenant_resource("wide", home, group(namespacedItems=[{"apiVersion": "v1", "kind": "Namespace", "name": home}]))
@@ -106,8 +104,8 @@ def test_a_cluster_scoped_kind_cannot_be_copied(stage: Stage) -> None:
     assert "spec.resources[0].namespacedItems[0]: cluster-scoped kind v1/Namespace is not allowed" in stalled["message"]
 
 
-def test_a_terminating_namespace_is_skipped_and_its_item_goes(stage: Stage) -> None:
-    """10.2.2: a namespace of the tenant that is going away gets nothing, and leaves the status without an error."""
+def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) -> None:
+    """Specification 10.2.2."""
     home, going = place(stage, "own", "going")
     pinned = stage.api.create(config_map("pin", namespace=going, finalizers=["tests.invalid/pin"])).expect(201).body
     stage.api.delete(ref("v1", "Namespace", going)).expect(200)
@@ -120,10 +118,8 @@ def test_a_terminating_namespace_is_skipped_and_its_item_goes(stage: Stage) -> N
 
 
 @pytest.mark.parametrize("source", ["targets", "template"])
-def test_a_target_in_a_foreign_namespace_is_invalid(stage: Stage, source: str) -> None:
-    """10.2.5: unlike the model, which places it in the iterated namespace, a foreign metadata.namespace is Invalid, naming both;
-    the foreign namespace stays empty.
-    """
+def test_target_that_names_another_namespace_is_invalid(stage: Stage, source: str) -> None:
+    """Specification 10.2.5 moves such a target into the current namespace. Copyhold reports it as Invalid."""
     (home,) = place(stage, "own")
     foreign = stage.namespace("foreign", stage.tenant("wind"))
     stage.manager()
@@ -139,8 +135,8 @@ def test_a_target_in_a_foreign_namespace_is_invalid(stage: Stage, source: str) -
         assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_a_target_in_a_foreign_namespace_that_was_right_before_is_not_removed(stage: Stage) -> None:
-    """10.2.5: what cannot be rendered any more is kept as it is: not rendered is not the same as not wanted."""
+def test_existing_target_is_not_pruned_when_its_manifest_names_another_namespace(stage: Stage) -> None:
+    """Specification 10.2.5."""
     (home,) = place(stage, "own")
     stage.manager()
     parent = stage.tenant_resource("keeps", home, group(config_map("x"), config_map("y")))
@@ -154,8 +150,8 @@ def test_a_target_in_a_foreign_namespace_that_was_right_before_is_not_removed(st
     stage.gone(config_map("y", namespace=home))
 
 
-def test_create_update_and_prune(stage: Stage) -> None:
-    """10.2.11: the life of targets: made, changed in place, and taken back one by one and all together."""
+def test_targets_are_created_updated_and_pruned(stage: Stage) -> None:
+    """Specification 10.2.11."""
     home, second = place(stage, "own", "second")
     stage.manager()
     parent = stage.tenant_resource("cycle", home, group(config_map("x", {"a": "1"}), config_map("y", {"a": "1"})))
@@ -174,7 +170,7 @@ def test_create_update_and_prune(stage: Stage) -> None:
 
 
 def test_a_target_and_a_template_of_one_object_merge_their_keys(stage: Stage) -> None:
-    """10.2.11 and 10.2.19: keys that do not conflict come together in one object; what one source drops goes, the rest stays."""
+    """Specification 10.2.11 and 10.2.19."""
     (home,) = place(stage, "own")
     stage.manager()
     target = config_map("x", {"a": "1"})
@@ -192,8 +188,8 @@ def test_a_target_and_a_template_of_one_object_merge_their_keys(stage: Stage) ->
     assert "from" not in left["metadata"]["labels"]
 
 
-def test_an_orphan_stays_when_its_parent_goes(stage: Stage) -> None:
-    """10.2.17: with deletion Orphan (pruningOnDelete false) the objects stay and `managed` disappears, with every other mark."""
+def test_orphan_stays_when_its_parent_is_deleted(stage: Stage) -> None:
+    """Specification 10.2.17, `pruningOnDelete: false`."""
     (home,) = place(stage, "own")
     stage.manager()
     policy = {"deletion": "Orphan"}
@@ -213,8 +209,8 @@ def test_an_orphan_stays_when_its_parent_goes(stage: Stage) -> None:
     assert "Foreign" in stage.ready(again, "False")["message"]
 
 
-def test_two_tenants_do_not_see_each_other(stage: Stage) -> None:
-    """10.2.4: parents of the same name in two tenants hold two sets of objects; the end of one leaves the other."""
+def test_parents_with_one_name_in_two_tenants_are_independent(stage: Stage) -> None:
+    """Specification 10.2.4."""
     (home,) = place(stage, "own")
     other = stage.namespace("other", stage.tenant("wind"))
     stage.grant(stage.service_account("default", other), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])

@@ -9,7 +9,7 @@ CONFIG = {"apiVersion": "v1", "kind": "ConfigMap"}
 
 
 def place(stage: Stage, *words: str) -> list[str]:
-    """Namespaces of one tenant, the `default` account of the first of which may do everything."""
+    """Namespaces of one Tenant. The `default` ServiceAccount of the first has all permissions."""
     tenant = stage.tenant("solar")
     namespaces = [stage.namespace(word, tenant) for word in words]
     stage.grant(stage.service_account("default", namespaces[0]), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
@@ -26,7 +26,7 @@ FACTS = config_map("x", {"a": "{{ context.facts | map(attribute='data.a') | join
 
 @pytest.mark.parametrize("source", ["context", "copies"])
 def test_a_reference_outside_the_tenant_is_invalid(stage: Stage, source: str) -> None:
-    """10.2.7: context and copies from outside the tenant fail with the cross-namespace text, whatever the account may read."""
+    """Specification 10.2.7."""
     (own,) = place(stage, "own")
     foreign = stage.namespace("foreign", stage.tenant("wind"))
     stage.create(config_map("facts", {"a": "secret"}, foreign))
@@ -49,7 +49,7 @@ def test_a_reference_outside_the_tenant_is_invalid(stage: Stage, source: str) ->
 
 
 def test_a_reference_whose_namespace_renders_to_one_outside_the_tenant_is_invalid(stage: Stage) -> None:
-    """10.2.3: the template of a namespace is judged by what it renders to, and only where it renders to something foreign."""
+    """Specification 10.2.3."""
     own, second = place(stage, "own", "second")
     foreign = stage.namespace("foreign", stage.tenant("wind"))
     stage.create(config_map("facts", {"a": "1"}, own))
@@ -66,7 +66,7 @@ def test_a_reference_whose_namespace_renders_to_one_outside_the_tenant_is_invali
 
 
 def test_context_with_a_namespace_is_the_same_for_every_target(stage: Stage) -> None:
-    """10.2.6: an explicit namespace gives the same data in every namespace."""
+    """Specification 10.2.6."""
     own, second = place(stage, "own", "second")
     for namespace, value in ((own, "1"), (second, "2")):
         stage.create(config_map("facts", {"a": value}, namespace))
@@ -76,8 +76,8 @@ def test_context_with_a_namespace_is_the_same_for_every_target(stage: Stage) -> 
     assert [stage.read(config_map("x", namespace=namespace))["data"]["a"] for namespace in (own, second)] == ["1", "1"]
 
 
-def test_context_without_a_namespace_is_that_of_the_target(stage: Stage) -> None:
-    """10.2.6: without a namespace the context is taken from the iterated one, and its change concerns that one alone."""
+def test_context_without_a_namespace_is_read_from_the_namespace_of_the_target(stage: Stage) -> None:
+    """Specification 10.2.6."""
     own, second = place(stage, "own", "second")
     for namespace, value in ((own, "1"), (second, "2")):
         stage.create(config_map("facts", {"a": value}, namespace))
@@ -94,7 +94,7 @@ def test_context_without_a_namespace_is_that_of_the_target(stage: Stage) -> None
 
 
 def test_a_copy_loses_the_labels_by_which_it_was_selected(stage: Stage) -> None:
-    """10.2.10: the labels of the selector are left out, so that a copy is not selected in its turn; the others stay."""
+    """Specification 10.2.10. Otherwise the selector would match the copy too."""
     own, second = place(stage, "own", "second")
     labels = {"share": "yes", "app": "x"}
     stage.create(config_map("source", {"a": "1"}, own, labels=labels))
@@ -113,7 +113,7 @@ def test_a_copy_loses_the_labels_by_which_it_was_selected(stage: Stage) -> None:
 
 
 def test_copies_default_to_the_namespace_of_the_parent(stage: Stage) -> None:
-    """10.2.7: without a namespace, copies come from the parent's own; another namespace of the tenant may be named."""
+    """Specification 10.2.7."""
     own, second, third = place(stage, "own", "second", "third")
     stage.create(config_map("mine", {"a": "1"}, own))
     stage.create(config_map("other", {"a": "2"}, second))

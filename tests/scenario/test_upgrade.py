@@ -7,7 +7,6 @@ from tests.support.stage import Stage, config_map, group
 
 
 def test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade(stage: Stage) -> None:
-    """It prunes one that leaves afterwards, and the other after an edit."""
     tenant, manager = stage.tenant(team=stage.mark), stage.manager()
     early, late = (stage.namespace(word, tenant) for word in ("early", "late"))
     parent = stage.global_resource("app", group(config_map("a")), tenantSelector={"matchLabels": {"team": stage.mark}})
@@ -30,7 +29,7 @@ def test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade(stage: 
 @pytest.mark.soak
 @pytest.mark.parametrize("excluded", [False, True], ids=["any edit", "exclude"])
 def test_a_system_namespace_stays_closed_until_an_edit(stage: Stage, excluded: bool) -> None:
-    """Release 0.1.0 skipped it. To remove the only name from the selector would select all namespaces."""
+    """Release 0.1.0 skipped system namespaces. Removing the only name from the selector would select all namespaces."""
     system, manager = stage.namespace("kube-own"), stage.manager()
     selecting = group(config_map("a"), namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": system}})
     manager.stop()

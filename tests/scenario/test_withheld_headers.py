@@ -12,7 +12,6 @@ pytestmark = pytest.mark.soak
 
 
 def test_a_replica_starts_and_recovers_from_an_outage(place: Place) -> None:
-    """Most watches receive no event during the test."""
     place.end()
     replica = place.replica(*SHORT_LEASES, proxy=WithholdingProxy(place.server.access))
     try:

@@ -1,4 +1,4 @@
-"""Clusters that something happens to on the way: a process that dies at a chosen write, somebody who is quicker than a delete."""
+"""Cluster wrappers that inject faults: a crash at a chosen write, and another client's write just before a delete."""
 
 import asyncio
 import threading
@@ -12,9 +12,9 @@ REQUESTS = WRITES | {"get", "list", "get_raw"}
 
 
 class Mortal:
-    """A cluster whose manager dies at its `last` write: before it is sent, or after it was carried out and before the answer.
+    """Simulates a controller crash at write number `last`, before it is sent or before its response arrives.
 
-    From then on nothing is sent and nothing is answered, as with a process that was killed.
+    After the crash, no request is sent and no response is returned.
     """
 
     def __init__(self, cluster: ApiCluster, last: int, *, carried_out: bool) -> None:
@@ -44,7 +44,7 @@ class Mortal:
 
 
 class Overtaken:
-    """A cluster in which `first` happens right before each delete of a target is sent."""
+    """Calls `first` just before each delete request for a target."""
 
     def __init__(self, cluster: ApiCluster, first: Callable[[str], None]) -> None:
         self._cluster = cluster
@@ -54,6 +54,5 @@ class Overtaken:
         return getattr(self._cluster, name)
 
     async def delete(self, resource: Any, namespace: str, name: str, **keywords: Any) -> bool:
-        """The delete, overtaken."""
         self._first(name)
         return await self._cluster.delete(resource, namespace, name, **keywords)

@@ -1,4 +1,4 @@
-"""What several cases ask of a running manager: another look at a parent, and whether it wrote anything."""
+"""Helpers that trigger a reconcile in a running controller and inspect the result."""
 
 from typing import Any
 
@@ -10,11 +10,11 @@ from tests.support.names import fresh
 from tests.support.stage import Stage
 
 OPEN = {"protect": False}
-"""A policy under which the test's other writers reach the targets; protection has tests of its own."""
+"""Turns protection off, so that other clients in the test can write the targets."""
 
 
 def look_again(stage: Stage, manager: RunningController, parent: Manifest) -> None:
-    """Have the manager make one more full pass over a parent, and wait until it is through."""
+    """Trigger a full reconcile of a parent, and wait for its end."""
     uid, word = parent["metadata"]["uid"], fresh("look")
     stage.api.merge_patch(parent, {"metadata": {"annotations": {"tests/look": word}}}).expect(200)
 
@@ -27,14 +27,14 @@ def look_again(stage: Stage, manager: RunningController, parent: Manifest) -> No
 
 
 def writes_of_another_look(stage: Stage, manager: RunningController, parent: Manifest) -> list[Sent]:
-    """What one more full pass writes."""
+    """The writes of one more full reconcile."""
     mark = manager.so_far()
     look_again(stage, manager, parent)
     return manager.writes_since(mark)
 
 
 def appointments(manager: RunningController, parent: Manifest) -> list[str]:
-    """What the queue will look at again by the clock, once nothing is to do: units, and `*` for the whole parent."""
+    """The units that are scheduled for later once the queue is idle; `*` means the whole parent."""
     uid = parent["metadata"]["uid"]
 
     async def ask(controller: Controller) -> list[str]:
@@ -45,14 +45,14 @@ def appointments(manager: RunningController, parent: Manifest) -> list[str]:
 
 
 def held_by(parent: Manifest, manifest: Manifest) -> str:
-    """What our mark on an object says of this parent: `created`, `adopted`, or "" for nothing."""
+    """The parent's ownership of an object: `created`, `adopted`, or "" for none."""
     labels = manifest["metadata"].get("labels") or {}
     word: str = labels.get(f"{PARENT_PREFIX}{parent['metadata']['uid']}", "")
     return word
 
 
 def marks_on(manifest: Manifest) -> list[str]:
-    """Every label, annotation and field manager of ours on an object."""
+    """Copyhold's labels, annotations and field managers on an object."""
     metadata = manifest["metadata"]
     keys = [*(metadata.get("labels") or {}), *(metadata.get("annotations") or {})]
     managers = [entry["manager"] for entry in metadata.get("managedFields") or ()]
@@ -72,5 +72,5 @@ def item(stage: Stage, parent: Manifest, of: str) -> dict[str, Any]:
 
 
 def target_writes(sent: list[Sent]) -> list[Sent]:
-    """The writes that are not to our own kinds."""
+    """The writes to objects other than Copyhold's custom resources."""
     return [one for one in sent if one.writes and "/copyhold.dev/" not in one.path]

@@ -1,4 +1,4 @@
-"""Group C of the cases that went wrong for others: kinds that come and go."""
+"""Known failures of similar tools, group C: CRDs that are installed and deleted."""
 
 from functools import partial
 
@@ -9,7 +9,6 @@ from tests.support.stage import Stage, config_map, group
 
 
 def test_case_025_a_kind_that_is_installed_later_is_applied_without_a_restart(stage: Stage) -> None:
-    """Case 25: the miss is not cached; the definition wakes who waits for it, and the rest never waited."""
     manager = stage.manager()
     wanted, beside = widget(stage, "w", {"a": "1"}, stage.home), config_map("beside", {"a": "1"}, stage.home)
     parent = stage.global_resource("early", group(wanted), group(beside), scope="None", resyncPeriod="0s")
@@ -22,8 +21,7 @@ def test_case_025_a_kind_that_is_installed_later_is_applied_without_a_restart(st
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_025_a_target_of_a_kind_that_the_manager_may_not_watch_is_repaired_at_the_resync(stage: Stage) -> None:
-    """Case 25, without the right to watch: what was applied is read again, as the account, once a period."""
+def test_case_025_target_of_an_unwatchable_kind_is_repaired_at_the_resync(stage: Stage) -> None:
     install(stage, definition(stage, version()))
     stage.manager()
     wanted = widget(stage, "w", {"a": "1"}, stage.home)
@@ -38,8 +36,7 @@ def test_case_025_a_target_of_a_kind_that_the_manager_may_not_watch_is_repaired_
     stage.there(wanted)
 
 
-def test_case_025_a_parent_says_that_the_manager_may_not_watch_what_it_wrote(stage: Stage) -> None:
-    """Case 25, without the right to watch: Ready, and a condition that names the kind and the remedy."""
+def test_case_025_parent_reports_a_missing_watch_permission(stage: Stage) -> None:
     install(stage, definition(stage, version()))
     manager = stage.manager()
     parent = stage.global_resource("unseen", group(widget(stage, "w", {"a": "1"}, stage.home)), scope="None", resyncPeriod="0s")
@@ -52,8 +49,7 @@ def test_case_025_a_parent_says_that_the_manager_may_not_watch_what_it_wrote(sta
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_026_a_parent_goes_although_the_kind_of_its_targets_is_gone(stage: Stage) -> None:
-    """Case 26: a manager that starts after the definition went finds that the kind, and so every object of it, is gone."""
+def test_case_026_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stage) -> None:
     kind = install(stage, definition(stage, version()))
     watchable(stage)
     manager = stage.manager()
@@ -68,8 +64,7 @@ def test_case_026_a_parent_goes_although_the_kind_of_its_targets_is_gone(stage: 
     stage.gone(beside)
 
 
-def test_case_026_a_kind_that_goes_and_comes_back_is_applied_again(stage: Stage) -> None:
-    """Case 26, while the parent lives: the loss is said, nothing is pruned on its account, and the return is noticed."""
+def test_case_026_targets_are_applied_again_after_their_crd_is_reinstalled(stage: Stage) -> None:
     kind = install(stage, definition(stage, version()))
     watchable(stage)
     stage.manager()
@@ -86,8 +81,8 @@ def test_case_026_a_kind_that_goes_and_comes_back_is_applied_again(stage: Stage)
     assert stage.read(beside)["metadata"]["uid"] == before["metadata"]["uid"]
 
 
-def test_case_026_a_kind_that_goes_slowly_is_unknown_in_the_end(stage: Stage) -> None:
-    """Case 26, while a finalizer holds one of its objects: the server takes no other (403), which no right would change."""
+def test_case_026_kind_of_a_slowly_terminating_crd_is_finally_reported_as_unknown(stage: Stage) -> None:
+    """While a finalizer blocks the deletion of the CRD, the server answers creates with 403. No permission would help."""
     kind = install(stage, definition(stage, version()))
     watchable(stage)
     holder = widget(stage, "holder", {}, stage.home)
@@ -116,7 +111,6 @@ def _says(stage: Stage, parent: Manifest, words: str) -> bool:
 
 
 def test_case_028_a_namespace_that_is_stuck_terminating_is_left_alone_and_reported(stage: Stage) -> None:
-    """Case 28: whatever holds it (here a finalizer; broken discovery would hold every namespace), we add nothing to it."""
     tenant = stage.tenant(plan=stage.mark)
     stuck, fine = stage.namespace("stuck", tenant), stage.namespace("fine", tenant)
     holder = stage.api.create(config_map("holder", {}, stuck, finalizers=["tests/slow"])).expect(201).body
@@ -139,8 +133,7 @@ def test_case_028_a_namespace_that_is_stuck_terminating_is_left_alone_and_report
     eventually(lambda: list(stage.items(parent)) == [f"ConfigMap {fine}/both"])
 
 
-def test_case_029_a_manager_starts_although_a_kind_is_absent(stage: Stage) -> None:
-    """Case 29: one parent's unknown kind holds neither the start nor any other parent, nor what else it wants."""
+def test_case_029_controller_starts_although_a_kind_is_unknown(stage: Stage) -> None:
     missing, beside = widget(stage, "w", {"a": "1"}, stage.home), config_map("beside", {"a": "1"}, stage.home)
     parent = stage.global_resource("partial", group(missing, name="extra"), group(beside), scope="None")
     other = stage.global_resource("other", group(config_map("other", {"a": "1"}, stage.home)), scope="None")

@@ -57,7 +57,6 @@ def test_drift_is_repaired_in_the_remaining_version(stage: Stage, drop: Drop, ed
 
 @pytest.mark.soak
 def test_a_source_in_the_dropped_version_is_reported_and_keeps_its_targets(stage: Stage, drop: Drop) -> None:
-    """After the remedy, changes of the source are applied again."""
     source = stage.create(widget(stage, "source", {"a": "1"}, stage.home))
     target = config_map("copy", {"a": "{{ context.source[0].spec.a }}"}, stage.home)
 

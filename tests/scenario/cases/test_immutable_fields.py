@@ -1,7 +1,6 @@
-"""Group B of the cases that went wrong for others: fields that cannot be changed once they are set.
+"""Known failures of similar tools, group B: immutable fields.
 
-What a user may expect: the target says that the field cannot be changed and what to do, the live object stays as it is, and
-nothing is deleted and created again without `policy.recreate`.
+The status names the field and the remedy. The live object is unchanged, and is recreated only with `policy.recreate`.
 """
 
 import json
@@ -22,7 +21,7 @@ def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
 def _refused(
     stage: Stage, manager: RunningController, parent: Manifest, of: str, changed: Manifest, field: str, **policy: Any
 ) -> None:
-    """Edit the parent's one target and see it refused: said once, with the field and the remedy, and the object as it was."""
+    """Edit the only target, and check that the refusal names the field and the remedy and that the object is unchanged."""
     before = stage.read(changed)
     mark = manager.so_far()
     stage.edit(parent, resources=[group(changed, policy=policy or OPEN)])
@@ -44,8 +43,7 @@ def _binding(stage: Stage, role: str, name: str = "team") -> Manifest:
     }
 
 
-def test_case_020_a_binding_to_another_role_is_refused_and_the_old_one_stays(stage: Stage) -> None:
-    """Case 20: roleRef is immutable; taking the binding away for a moment is nobody's decision but the user's."""
+def test_case_020_changed_role_ref_is_refused_and_the_old_binding_stays(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "binding", group(_binding(stage, "view"), policy=OPEN))
     stage.ready(parent)
@@ -54,8 +52,7 @@ def test_case_020_a_binding_to_another_role_is_refused_and_the_old_one_stays(sta
     assert stage.read(_binding(stage, "view"))["roleRef"]["name"] == "view"
 
 
-def test_case_020_a_binding_under_another_name_replaces_the_old_one_without_a_gap(stage: Stage) -> None:
-    """Case 20, the first remedy: what is new is made before what is old is removed."""
+def test_case_020_renamed_binding_is_created_before_the_old_one_is_deleted(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "binding", group(_binding(stage, "view")))
     stage.ready(parent)
@@ -70,8 +67,7 @@ def test_case_020_a_binding_under_another_name_replaces_the_old_one_without_a_ga
     ]
 
 
-def test_case_020_a_binding_that_the_user_deletes_is_made_anew_with_the_new_role(stage: Stage) -> None:
-    """Case 20, the second remedy: the deletion wakes the parent at once."""
+def test_case_020_deleted_binding_is_recreated_with_the_new_role(stage: Stage) -> None:
     stage.manager()
     parent = _none(stage, "binding", group(_binding(stage, "view"), policy=OPEN))
     stage.ready(parent)
@@ -92,17 +88,14 @@ def _job(stage: Stage, seconds: int | None = None) -> Manifest:
 
 
 def _expires(stage: Stage, job: Manifest) -> None:
-    """What the cluster's own controller does when the time of a finished Job is over."""
+    """Simulate the TTL controller, which deletes a finished Job."""
     controller = stage.api.as_user("system:serviceaccount:kube-system:ttl-after-finished-controller", groups=["system:masters"])
     controller.delete(job, propagation="Background").expect(200)
     stage.gone(job)
 
 
-def test_case_022_a_job_that_expires_is_not_run_again_after_the_time_that_its_condition_names(stage: Stage) -> None:
-    """Case 22: who wants a Job once and gone bounds its creation in time; memory of a run needs something that lasts.
-
-    A condition sees the live object and the time. `object == null` alone says "whenever it is not there", which runs it again.
-    """
+def test_case_022_expired_job_is_not_recreated_after_the_deadline_in_its_condition(stage: Stage) -> None:
+    """The condition needs a deadline: `object == null` alone would run the Job again whenever it is missing."""
     manager = stage.manager()
     until = (datetime.now(UTC) + timedelta(minutes=5)).strftime("%Y-%m-%dT%H:%M:%SZ")
     policy = {"condition": f"object == null && now < timestamp('{until}')"}
@@ -120,8 +113,7 @@ def test_case_022_a_job_that_expires_is_not_run_again_after_the_time_that_its_co
     assert item(stage, parent, f"Job {stage.home}/once")["reason"] == "ConditionNotMet"
 
 
-def test_case_022_a_finished_job_without_a_time_to_live_is_its_own_memory(stage: Stage) -> None:
-    """Case 22, the simpler way: the finished Job stays, is not run again by any number of passes, and goes with its parent."""
+def test_case_022_finished_job_without_a_ttl_stays_and_is_not_run_again(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "once", group(_job(stage)))
     stage.ready(parent)
@@ -136,8 +128,7 @@ def test_case_022_a_finished_job_without_a_time_to_live_is_its_own_memory(stage:
     stage.gone(job)
 
 
-def test_case_022_an_expired_job_without_a_condition_is_put_back(stage: Stage) -> None:
-    """Case 22, what happens otherwise: a target that was removed is put back, so a Job with a time to live runs again."""
+def test_case_022_expired_job_without_a_condition_is_recreated(stage: Stage) -> None:
     stage.manager()
     parent = _none(stage, "again", group(_job(stage, 60)))
     stage.ready(parent)
@@ -149,7 +140,6 @@ def test_case_022_an_expired_job_without_a_condition_is_put_back(stage: Stage) -
 
 
 def test_case_023_a_secret_of_another_type_is_refused_and_the_old_one_stays(stage: Stage) -> None:
-    """Case 23: the type of a Secret is immutable; the message names the field and nothing of the content."""
     manager = stage.manager()
     content = {"username": "solar", "password": "correct-horse-battery"}
     secret = ref("v1", "Secret", "login", stage.home) | {"type": "Opaque", "stringData": content}
@@ -163,7 +153,6 @@ def test_case_023_a_secret_of_another_type_is_refused_and_the_old_one_stays(stag
 
 
 def test_case_023_an_immutable_config_map_is_neither_changed_nor_made_mutable(stage: Stage) -> None:
-    """Case 23: once `immutable: true` stands, a change of the data is refused, and so is taking it back."""
     manager = stage.manager()
     frozen = config_map("frozen", {"a": "1"}, stage.home) | {"immutable": True}
     parent = _none(stage, "frozen", group(config_map("frozen", {"a": "1"}, stage.home), policy=OPEN))

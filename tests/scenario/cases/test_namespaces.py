@@ -1,4 +1,4 @@
-"""Group D of the cases that went wrong for others: namespaces that come, go and change hands."""
+"""Known failures of similar tools, group D: namespaces that are created, deleted or moved to another Tenant."""
 
 import asyncio
 from typing import Any
@@ -10,7 +10,7 @@ from tests.support.stage import Stage, config_map, group
 
 
 def _over(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
-    """A parent over the namespaces of this test's tenants. It never resyncs: only events drive it."""
+    """A parent for the namespaces of this test's Tenants. It has no resync, so only watch events trigger a reconcile."""
     selector = {"matchLabels": {"plan": stage.mark}}
     return stage.global_resource(word, *groups, tenantSelector=selector, resyncPeriod="0s", **spec)
 
@@ -19,8 +19,7 @@ def _copy(namespace: str, value: str = "1") -> Manifest:
     return config_map("copy", {"a": value}, namespace)
 
 
-def test_case_031_nothing_is_made_in_a_namespace_that_is_going(stage: Stage) -> None:
-    """Case 31: while a slow finalizer holds the namespace its targets go one by one, and none of them is put back."""
+def test_case_031_nothing_is_created_in_a_terminating_namespace(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("slow", tenant)
     holder = stage.api.create(config_map("holder", {}, place, finalizers=["tests/slow"])).expect(201).body
@@ -42,8 +41,7 @@ def test_case_031_nothing_is_made_in_a_namespace_that_is_going(stage: Stage) -> 
     assert target_writes(manager.since(mark)) == []
 
 
-def test_case_032_a_namespace_that_left_its_tenant_is_cleaned_and_never_held(stage: Stage) -> None:
-    """Case 32: no finalizer and no other write of ours is ever on a namespace, so that it can go at any time."""
+def test_case_032_namespace_that_left_its_tenant_is_cleaned_up_and_gets_no_finalizer(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("leaver", tenant)
     manager = stage.manager()
@@ -61,8 +59,7 @@ def test_case_032_a_namespace_that_left_its_tenant_is_cleaned_and_never_held(sta
     assert [one for one in manager.writes_since(0) if one.path.endswith(f"/namespaces/{place}")] == []
 
 
-def test_case_034_a_namespace_that_came_after_the_parent_gets_later_updates_too(stage: Stage) -> None:
-    """Case 34: the targets are what the selection gives at each look, not at the first."""
+def test_case_034_namespace_created_after_the_parent_gets_later_updates(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     early = stage.namespace("early", tenant)
     stage.manager()
@@ -76,8 +73,7 @@ def test_case_034_a_namespace_that_came_after_the_parent_gets_later_updates_too(
     assert stage.ready(parent)["message"] == "reconciled 2 targets"
 
 
-def test_case_035_a_new_namespace_has_its_copy_at_once(stage: Stage) -> None:
-    """Case 35: without any resync, the watch on namespaces alone brings the copy."""
+def test_case_035_new_namespace_gets_its_copy_without_a_resync(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     stage.manager()
     parent = _over(stage, "copies", group(_copy("")))
@@ -86,8 +82,7 @@ def test_case_035_a_new_namespace_has_its_copy_at_once(stage: Stage) -> None:
     stage.there(_copy(late))
 
 
-def test_case_037_the_last_namespace_recovers_when_its_blocker_goes(stage: Stage) -> None:
-    """Case 37: the foreign object is waited for by name, and its deletion is the event."""
+def test_case_037_last_namespace_recovers_when_the_conflicting_object_is_deleted(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b", "c")]
     blocker = stage.create(_copy(places[1], "theirs"))
@@ -104,8 +99,8 @@ def test_case_037_the_last_namespace_recovers_when_its_blocker_goes(stage: Stage
     assert stage.read(_copy(places[1]))["data"] == {"a": "1"}
 
 
-def test_case_038_many_namespaces_that_are_deleted_at_once_leave_no_work_behind(stage: Stage) -> None:
-    """Case 38: 100 namespaces (500 in the case; two processors need minutes to unmake those) go, and the queue drains."""
+def test_case_038_queue_drains_after_many_namespaces_are_deleted_at_once(stage: Stage) -> None:
+    """The original case has 500 namespaces. This test uses 100, because two CPUs need minutes to delete 500."""
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(f"n{number}", tenant) for number in range(100)]
     manager = stage.manager()
@@ -124,7 +119,7 @@ def test_case_038_many_namespaces_that_are_deleted_at_once_leave_no_work_behind(
     manager.idle()
     assert manager.call(_length) == 0
     assert manager.call(_tasks) <= tasks + 2
-    # Nothing is written where everything goes anyway; what is read is bounded by what went.
+    # Nothing is written in terminating namespaces, and the number of deletions limits the number of reads.
     assert target_writes(manager.since(mark)) == []
     assert len([one for one in manager.since(mark) if one.method == "GET"]) <= 3 * len(places)
     assert stage.items(parent) == {}

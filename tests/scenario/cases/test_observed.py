@@ -1,4 +1,4 @@
-"""Group J of the cases that went wrong for others: seen on the nearest relative of this software."""
+"""Known failures of similar tools, group J: failures observed in the most similar tool."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -21,7 +21,7 @@ def _many(count: int, namespace: str = "") -> str:
 
 
 def _count(stage: Stage, namespace: str) -> int:
-    """The ConfigMaps in a namespace but for its root certificate. (A server counts only where nothing selects.)"""
+    """Count the ConfigMaps in a namespace, except the root CA. The server returns a count only for lists without a selector."""
     listing = stage.api.list("v1", "ConfigMap", namespace, limit=1).expect(200).body
     certificate = stage.api.get(config_map("kube-root-ca.crt", namespace=namespace)).status == 200
     return len(listing["items"]) + int(listing["metadata"].get("remainingItemCount") or 0) - certificate
@@ -32,8 +32,7 @@ def _applies(sent: list[Sent]) -> list[Sent]:
 
 
 @pytest.mark.soak
-def test_case_112_a_parent_that_is_deleted_during_its_first_pass_leaves_nothing_behind(stage: Stage) -> None:
-    """Case 112: the finalizer and the records stood before the first of 900 targets, so that every one is taken back."""
+def test_case_112_parent_deleted_during_its_first_reconcile_leaks_nothing(stage: Stage) -> None:
     manager = stage.manager()
     parent = stage.global_resource("brief", group(template=_many(900, stage.home)), scope="None")
 
@@ -45,14 +44,13 @@ def test_case_112_a_parent_that_is_deleted_during_its_first_pass_leaves_nothing_
     stage.gone(parent, timeout=60)
     mark = len(manager.sent)
     assert _count(stage, stage.home) == 0
-    # The answer to the finalizer's own removal may be counted after the parent was seen to be gone; a target may not.
+    # The response to the finalizer removal may be recorded after the parent is deleted. A write to a target must not be.
     assert [sent for sent in manager.writes_since(mark) if "/configmaps/" in sent.path] == []
     assert _count(stage, stage.home) == 0
 
 
 @pytest.mark.soak
-def test_case_113_a_parent_with_8000_targets_is_ready_and_then_at_rest(stage: Stage) -> None:
-    """Case 113: its object stays small, its records are in bounded shards, and a second pass and a restart write nothing."""
+def test_case_113_parent_with_8000_targets_becomes_ready_and_then_writes_nothing(stage: Stage) -> None:
     places = [stage.namespace(f"n{number}", labels="many") for number in range(8)]
     tenant = stage.tenant(plan=stage.mark)
     for place in places:
@@ -89,10 +87,7 @@ def _uid(manifest: Manifest) -> str:
 
 
 @pytest.mark.parametrize("leaver", [0, 1], ids=["who made it leaves", "who came second leaves"])
-def test_case_114_of_two_parents_that_disagree_the_survivor_has_its_way_and_the_object_never_vanishes(
-    stage: Stage, leaver: int
-) -> None:
-    """Case 114: the second joins although its value waits; when one leaves, the other's value stands, on the same object."""
+def test_case_114_deleting_one_of_two_conflicting_parents_applies_the_other_value_in_place(stage: Stage, leaver: int) -> None:
     stage.manager()
     targets = [config_map("shared", {"a": str(number)}, stage.home) for number in (1, 2)]
     first = stage.global_resource("first", group(targets[0]), scope="None", resyncPeriod="0s")
@@ -132,7 +127,6 @@ def _until(events: Iterator[Event], done: Any) -> Iterator[Event]:
 
 @pytest.mark.soak
 def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: Stage) -> None:
-    """Case 115: 2,000 targets stand in twenty namespaces, and none of them is asked for or applied again."""
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(f"n{number}", tenant) for number in range(20)]
     manager = stage.manager()
@@ -156,8 +150,7 @@ def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: S
 
 
 @pytest.mark.soak
-def test_case_116_an_idle_manager_of_2000_targets_sends_nothing(private_stage: Stage) -> None:
-    """Case 116: for 20 seconds no request at all, and the one appointment left is the resync in ten minutes."""
+def test_case_116_idle_controller_with_2000_targets_sends_no_requests(private_stage: Stage) -> None:
     stage = private_stage  # on a shared server, another test's CRD makes the controller list the kinds that it could not find
     manager = stage.manager()
     parent = stage.global_resource("idle", group(template=_many(2000, stage.home), policy=OPEN), scope="None")

@@ -1,4 +1,4 @@
-"""Group E of the cases that went wrong for others: prune, ownership, deletion."""
+"""Known failures of similar tools, group E: pruning, ownership and deletion."""
 
 from typing import Any
 
@@ -31,8 +31,7 @@ def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
 # Moving and renaming.
 
 
-def test_case_040_a_target_that_moves_to_a_parent_which_takes_it_first_keeps_its_uid(stage: Stage) -> None:
-    """Case 40, the new one first: it joins what its kin created, so that the old one only lets go; and back again."""
+def test_case_040_moved_target_keeps_its_uid_if_the_new_parent_is_edited_first(stage: Stage) -> None:
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -61,8 +60,8 @@ def test_case_040_a_target_that_moves_to_a_parent_which_takes_it_first_keeps_its
     stage.gone(target)
 
 
-def test_case_040_a_target_that_leaves_its_old_parent_first_keeps_its_uid(stage: Stage) -> None:
-    """Case 40, the old one first: it waits a moment before it removes, and the new one takes the target over."""
+def test_case_040_moved_target_keeps_its_uid_if_the_old_parent_is_edited_first(stage: Stage) -> None:
+    """The old parent waits briefly before pruning, so the new parent can take over the target."""
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -79,8 +78,7 @@ def test_case_040_a_target_that_leaves_its_old_parent_first_keeps_its_uid(stage:
     stage.gone(target)
 
 
-def test_case_040_a_target_that_is_orphaned_before_the_other_parent_takes_it_keeps_its_uid(stage: Stage) -> None:
-    """Case 40, the old one first: its group says Orphan before it goes, and the new one adopts."""
+def test_case_040_orphaned_and_adopted_target_keeps_its_uid(stage: Stage) -> None:
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -99,7 +97,6 @@ def test_case_040_a_target_that_is_orphaned_before_the_other_parent_takes_it_kee
 
 
 def test_case_040_targets_that_move_while_their_old_parent_is_cordoned_keep_their_uid(stage: Stage) -> None:
-    """Case 40, the old one edited first: cordoned, it takes nothing back until the new one holds the target."""
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -116,7 +113,6 @@ def test_case_040_targets_that_move_while_their_old_parent_is_cordoned_keep_thei
 
 
 def test_case_041_a_parent_is_renamed_by_orphaning_and_adopting(stage: Stage) -> None:
-    """Case 41: deletion with Orphan leaves every object with its content and without our marks; the new name adopts them."""
     stage.manager()
     targets = [_here(stage, f"keep-{number}") for number in range(3)]
     old = _none(stage, "before", group(*targets))
@@ -140,8 +136,7 @@ def test_case_041_a_parent_is_renamed_by_orphaning_and_adopting(stage: Stage) ->
 # Guards.
 
 
-def test_case_043_targets_that_were_never_ours_do_not_widen_the_delete_budget(stage: Stage) -> None:
-    """Case 43: the share is counted over what the parent holds, so foreign objects in the list do not let more go."""
+def test_case_043_unmanaged_objects_do_not_increase_the_delete_budget(stage: Stage) -> None:
     mine = [_here(stage, f"mine-{number}") for number in range(12)]
     foreign = [_here(stage, f"foreign-{number}") for number in range(13)]
     for manifest in foreign:
@@ -164,8 +159,7 @@ def test_case_043_targets_that_were_never_ours_do_not_widen_the_delete_budget(st
         assert stage.read(manifest)["data"] == {"a": "1"}
 
 
-def test_case_044_a_removal_that_was_refused_is_still_tracked_and_done_later(stage: Stage) -> None:
-    """Case 44: the record goes when the object does, not when it was asked to go."""
+def test_case_044_refused_deletion_stays_in_the_inventory_and_is_retried(stage: Stage) -> None:
     stage.manager()
     account = stage.service_account("writer")
     rule = {"apiGroups": [""], "resources": ["configmaps"]}
@@ -187,8 +181,7 @@ def test_case_044_a_removal_that_was_refused_is_still_tracked_and_done_later(sta
 
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before its answer"])
 @pytest.mark.soak
-def test_case_046_whatever_write_the_manager_dies_at_nothing_is_lost(stage: Stage, carried_out: bool) -> None:
-    """Case 46: a finalizer and a record stand for every object that was made, and the next manager takes all of it back."""
+def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
         targets = [_here(stage, f"made-{last}-{number}") for number in range(2)]
         parent = _none(stage, f"mortal-{last}", group(*targets))
@@ -215,10 +208,7 @@ def test_case_046_whatever_write_the_manager_dies_at_nothing_is_lost(stage: Stag
 
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before its answer"])
 @pytest.mark.soak
-def test_case_046_whatever_write_of_the_taking_down_the_manager_dies_at_the_next_one_finishes_it(
-    stage: Stage, carried_out: bool
-) -> None:
-    """Case 46, the way back: the finalizer stays until the last object is gone."""
+def test_case_046_cleanup_is_finished_after_a_crash_at_any_write(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
         targets = [_here(stage, f"unmade-{last}-{number}") for number in range(2)]
         parent = _none(stage, f"leaving-{last}", group(*targets))
@@ -239,7 +229,7 @@ def test_case_046_whatever_write_of_the_taking_down_the_manager_dies_at_the_next
 
 
 def _dies(stage: Stage, parent: Manifest, last: int, *, carried_out: bool) -> bool:
-    """Run a manager until its `last` write, or until the parent is through; True when it died."""
+    """Run a controller until write number `last` or until the parent is reconciled. Returns whether it crashed."""
     mortals: list[Mortal] = []
 
     def wrap(cluster: Any) -> Mortal:
@@ -262,8 +252,8 @@ def _dies(stage: Stage, parent: Manifest, last: int, *, carried_out: bool) -> bo
     return mortals[0].dead.is_set()
 
 
-def test_case_047_an_object_with_copied_marks_is_never_touched(stage: Stage) -> None:
-    """Case 47: labels are for finding, only the field manager's entry proves; another controller may copy labels as it likes."""
+def test_case_047_object_with_copied_labels_is_never_changed(stage: Stage) -> None:
+    """Other controllers may copy labels, so only the managedFields entry proves ownership."""
     manager = stage.manager()
     target = _here(stage, "original")
     parent = _none(stage, "prolific", group(target, policy=OPEN))
@@ -285,8 +275,7 @@ def test_case_047_an_object_with_copied_marks_is_never_touched(stage: Stage) -> 
     assert not [one for one in manager.writes_since(0) if one.path.endswith("/child")]
 
 
-def test_case_049_targets_are_taken_back_in_the_reverse_of_the_order_in_which_they_were_made(stage: Stage) -> None:
-    """Case 49: what others stand on is made first and removed last."""
+def test_case_049_targets_are_deleted_in_reverse_order_of_creation(stage: Stage) -> None:
     manager = stage.manager()
     account = ref("v1", "ServiceAccount", "worker", stage.home)
     role = ref(f"{RBAC}/v1", "Role", "worker", stage.home) | {"rules": []}
@@ -309,8 +298,7 @@ def _order(manager: RunningController, method: str, mark: int) -> list[str]:
     return [one.path.split("/")[-2] for one in target_writes(manager.since(mark)) if one.method == method]
 
 
-def test_case_050_a_parent_goes_although_what_its_template_reads_is_gone(stage: Stage) -> None:
-    """Case 50: taking down needs memory alone; while the parent lives, the missing source holds what was made from it."""
+def test_case_050_parent_can_be_deleted_although_its_source_is_missing(stage: Stage) -> None:
     stage.manager()
     source = stage.create(config_map("source", {"a": "1"}, stage.home))
     read = {"index": "source", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "source"}
@@ -327,8 +315,7 @@ def test_case_050_a_parent_goes_although_what_its_template_reads_is_gone(stage: 
     stage.gone(target)
 
 
-def test_case_052_a_source_that_bears_the_labels_of_another_tool_is_copied_and_cleaned_up(stage: Stage) -> None:
-    """Case 52: our marks have keys of their own, so that managed-by of a source does not hide a copy from pruning."""
+def test_case_052_source_with_labels_of_another_tool_is_copied_and_cleaned_up(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     labels = {"share": "yes", "app.kubernetes.io/managed-by": "Helm"}
@@ -344,8 +331,7 @@ def test_case_052_a_source_that_bears_the_labels_of_another_tool_is_copied_and_c
     stage.ready(parent)
 
 
-def test_case_052_a_source_that_is_itself_a_target_gives_none_of_its_marks_to_the_copy(stage: Stage) -> None:
-    """Case 52, our own labels on the source: the copy belongs to the copying parent alone."""
+def test_case_052_copy_of_a_target_does_not_inherit_its_ownership_labels(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     stage.manager()
@@ -361,8 +347,8 @@ def test_case_052_a_source_that_is_itself_a_target_gives_none_of_its_marks_to_th
     stage.ready(second)
 
 
-def test_case_053_a_delete_that_is_overtaken_by_a_new_object_of_the_same_name_spares_it(stage: Stage) -> None:
-    """Case 53: every delete names the UID on which it was decided."""
+def test_case_053_delete_spares_a_new_object_with_the_same_name(stage: Stage) -> None:
+    """Every delete request has a UID precondition."""
     target = _here(stage, "raced")
     others: list[Manifest] = []
 
@@ -384,7 +370,6 @@ def test_case_053_a_delete_that_is_overtaken_by_a_new_object_of_the_same_name_sp
 
 @pytest.mark.parametrize("leaver", [0, 1], ids=["who made it leaves first", "who joined leaves first"])
 def test_case_055_a_shared_target_stays_until_its_last_parent_leaves(stage: Stage, leaver: int) -> None:
-    """Case 55: the marks count the owners; the last one removes the object, whoever made it."""
     manager = stage.manager()
     target = _here(stage, "shared")
     first = _none(stage, "first", group(target))
@@ -404,7 +389,6 @@ def test_case_055_a_shared_target_stays_until_its_last_parent_leaves(stage: Stag
 
 
 def test_case_056_one_object_in_two_versions_is_refused_with_the_names_of_both_sources(stage: Stage) -> None:
-    """Case 56: the identity has no version, so two versions of one object are one object that is said twice."""
     install(stage, definition(stage, version("v1"), version("v2", storage=False)))
     manager = stage.manager()
     old, new = (widget(stage, "web", {"a": "b"}, stage.home, version=name) for name in ("v1", "v2"))
@@ -422,8 +406,7 @@ def test_case_056_one_object_in_two_versions_is_refused_with_the_names_of_both_s
     stage.there(new)
 
 
-def test_case_058_nothing_is_revived_while_a_parent_is_deleted_in_the_foreground(stage: Stage) -> None:
-    """Case 58: a parent that is going is only taken down, whatever the propagation policy."""
+def test_case_058_no_target_is_recreated_during_foreground_deletion_of_the_parent(stage: Stage) -> None:
     manager = stage.manager()
     targets = [_here(stage, f"child-{number}") for number in range(3)]
     parent = _none(stage, "foreground", group(*targets))
@@ -436,8 +419,7 @@ def test_case_058_nothing_is_revived_while_a_parent_is_deleted_in_the_foreground
     assert sorted(one.method for one in target_writes(manager.since(mark))) == ["DELETE"] * 3
 
 
-def test_case_058_a_copy_goes_once_with_its_source_that_is_deleted_in_the_foreground(stage: Stage) -> None:
-    """Case 58, the source: while it is terminating its copy stays as it is, and then goes for good."""
+def test_case_058_copy_is_deleted_once_after_foreground_deletion_of_its_source(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     source = stage.create(config_map("source", {"a": "1"}, stage.home, labels={"share": "yes"}, finalizers=["tests/slow"]))
@@ -459,7 +441,6 @@ def test_case_058_a_copy_goes_once_with_its_source_that_is_deleted_in_the_foregr
 
 
 def test_case_059_no_target_ever_gets_an_owner_reference(stage: Stage) -> None:
-    """Case 59: the garbage collector has no say in what is ours: targets and records bear no owner references at all."""
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b")]
     account = stage.service_account("default", places[0])
@@ -481,8 +462,7 @@ def test_case_059_no_target_ever_gets_an_owner_reference(stage: Stage) -> None:
     assert [one["metadata"]["name"] for one in objects + records if one["metadata"].get("ownerReferences")] == []
 
 
-def test_case_061_a_parent_whose_account_became_weaker_is_taken_down_as_the_one_that_applied(stage: Stage) -> None:
-    """Case 61: each record says as whom the target was written, and that account is tried where the present one may not."""
+def test_case_061_cleanup_falls_back_to_the_service_account_that_applied_the_target(stage: Stage) -> None:
     stage.manager()
     weak = stage.service_account("weak")
     target = _here(stage, "strong")
@@ -496,8 +476,7 @@ def test_case_061_a_parent_whose_account_became_weaker_is_taken_down_as_the_one_
     stage.gone(target)
 
 
-def test_case_062_a_parent_that_is_deleted_while_no_manager_runs_goes_when_one_does(stage: Stage) -> None:
-    """Case 62: the finalizer keeps the promise across an outage, and the message of a missing right says what to do."""
+def test_case_062_parent_deleted_during_an_outage_is_cleaned_up_after_the_restart(stage: Stage) -> None:
     manager = stage.manager()
     target = _here(stage, "waiting")
     account = stage.service_account("writer")
@@ -521,7 +500,6 @@ def test_case_062_a_parent_that_is_deleted_while_no_manager_runs_goes_when_one_d
 
 
 def test_case_064_one_group_is_cleaned_up_while_the_rest_is_kept(stage: Stage) -> None:
-    """Case 64: `deletion` is said per group, and a group may hold a single target."""
     stage.manager()
     kept, wrong = _here(stage, "kept"), _here(stage, "wrong")
     parent = _none(stage, "mixed", group(kept, policy=ORPHAN), group(wrong, policy=ORPHAN))

@@ -1,4 +1,4 @@
-"""Group F of the cases that went wrong for others: scale, watches, and what runs away."""
+"""Known failures of similar tools, group F: scale, watches and unbounded work."""
 
 import json
 from typing import Any
@@ -15,7 +15,7 @@ def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
 
 
 def _watches(manager: RunningController) -> int:
-    """How many watches run once there is nothing to do now: a parent is Ready a moment before its sources are watched."""
+    """The number of watches once the queue is idle. A parent is Ready shortly before its sources are watched."""
 
     async def count(controller: Controller) -> int:
         await controller.idle()
@@ -24,8 +24,7 @@ def _watches(manager: RunningController) -> int:
     return manager.call(count)
 
 
-def test_case_065_many_long_errors_stay_within_bounds(stage: Stage) -> None:
-    """Case 65: 1,500 refused targets make a small parent: 50 shown, every message cut, the rest in bounded records."""
+def test_case_065_status_stays_small_with_many_long_errors(stage: Stage) -> None:
     name = "x" * 900
     head = "{% for n in range(1500) %}\n---\napiVersion: v1\nkind: ConfigMap\n"
     text = head + f"metadata: {{name: bad-{{{{ n }}}}, namespace: {stage.home}}}\ndata: {{'{name}': '1'}}\n{{% endfor %}}"
@@ -50,7 +49,7 @@ def test_case_065_many_long_errors_stay_within_bounds(stage: Stage) -> None:
 
 
 def test_case_067_a_copy_of_300_kib_needs_no_annotation(stage: Stage) -> None:
-    """Case 67: nothing of the content is kept in annotations, whose limit is 256 KiB for all of them."""
+    """All annotations of an object are limited to 256 KiB in total."""
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     content = {f"part-{number}": "x" * 30 * 1024 for number in range(10)}
@@ -66,8 +65,7 @@ def test_case_067_a_copy_of_300_kib_needs_no_annotation(stage: Stage) -> None:
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_068_a_source_that_selects_its_own_copies_does_not_feed_itself(stage: Stage) -> None:
-    """Case 68: the copies bear the label that selects them, in namespaces that are read; there are as many as asked for."""
+def test_case_068_selector_that_matches_its_own_copies_does_not_copy_them_again(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b", "c")]
     account = stage.service_account("default", places[0])
@@ -91,8 +89,7 @@ def test_case_068_a_source_that_selects_its_own_copies_does_not_feed_itself(stag
     assert len(target_writes(manager.since(mark))) == 2
 
 
-def test_case_068_a_global_copy_into_the_namespace_of_its_source_is_left_out(stage: Stage) -> None:
-    """Case 68, the source's own namespace among the targets: an object is never a copy of itself."""
+def test_case_068_global_copy_skips_the_namespace_of_its_source(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b")]
     source = stage.create(config_map("source", {"a": "1"}, places[0], labels={"share": "yes"}))
@@ -107,7 +104,6 @@ def test_case_068_a_global_copy_into_the_namespace_of_its_source_is_left_out(sta
 
 
 def test_case_070_two_hundred_groups_share_their_watches(stage: Stage) -> None:
-    """Case 70: watches are counted by what is watched, not by who wants it: two kinds and one source are three."""
     stage.create(config_map("source", {"a": "1"}, stage.home))
     manager = stage.manager()
     before = _watches(manager)
@@ -129,7 +125,7 @@ def test_case_070_two_hundred_groups_share_their_watches(stage: Stage) -> None:
 
 
 def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Stage) -> None:
-    """Case 76: 100 parents (500 in the case), each with one writer of its status; no answer is a 409."""
+    """The original case has 500 parents. This test uses 100."""
     manager = stage.manager()
     targets = [config_map(f"many-{number}", {"a": "1"}, stage.home) for number in range(100)]
     parents = [_none(stage, f"many-{number}", group(target)) for number, target in enumerate(targets)]
@@ -146,8 +142,7 @@ def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Sta
     assert len(statuses) <= 3 * len(parents), "one before the targets are made, one after, one for the edit"
 
 
-def test_case_077_sources_beyond_the_cap_of_watches_are_compared_at_the_resync(stage: Stage) -> None:
-    """Case 77: one source is watched, the others are read once a period; none is forgotten."""
+def test_case_077_sources_beyond_the_watch_limit_are_read_at_the_resync(stage: Stage) -> None:
     sources = [stage.create(config_map(f"source-{number}", {"a": "1"}, stage.home)) for number in range(3)]
     manager = stage.manager(streams=1)
     reads = [
@@ -165,8 +160,7 @@ def test_case_077_sources_beyond_the_cap_of_watches_are_compared_at_the_resync(s
     stage.becomes(target, lambda live: bool(live["data"] == {"a0": "2", "a1": "2", "a2": "2"}))
 
 
-def test_case_077_foreign_objects_beyond_the_cap_of_waits_are_compared_at_the_resync(stage: Stage) -> None:
-    """Case 77, what is waited for: one foreign object is watched, the others are looked at once a period."""
+def test_case_077_conflicting_objects_beyond_the_watch_limit_are_read_at_the_resync(stage: Stage) -> None:
     foreign = [stage.create(config_map(f"taken-{number}", {"a": "theirs"}, stage.home)) for number in range(3)]
     manager = stage.manager(waits=1)
     before = _watches(manager)
@@ -185,8 +179,7 @@ def test_case_077_foreign_objects_beyond_the_cap_of_waits_are_compared_at_the_re
     assert all(stage.read(one)["data"] == {"a": "1"} for one in foreign)
 
 
-def test_case_079_a_condition_that_runs_away_fails_alone_and_soon(stage: Stage) -> None:
-    """Case 79: a deep comprehension over 10,000 keys meets the cost budget; the target beside it never waits for it."""
+def test_case_079_condition_over_the_cost_limit_fails_quickly_and_blocks_no_other_target(stage: Stage) -> None:
     large = {f"k{number}": "" for number in range(10_000)}
     stage.create(config_map("large", large, stage.home))
     manager = stage.manager()
@@ -208,8 +201,7 @@ def test_case_079_a_condition_that_runs_away_fails_alone_and_soon(stage: Stage) 
     manager.idle()
 
 
-def test_case_080_a_field_that_a_condition_misses_is_an_error_and_neither_yes_nor_no(stage: Stage) -> None:
-    """Case 80: the target is not applied and not pruned, and says that its condition could not be evaluated."""
+def test_case_080_missing_field_in_a_condition_is_an_error_and_prunes_nothing(stage: Stage) -> None:
     manager = stage.manager()
     wanted = config_map("wanted", {"a": "1"}, stage.home)
     parent = _none(stage, "missing", group(wanted, policy=OPEN))

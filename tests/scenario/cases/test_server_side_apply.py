@@ -1,4 +1,4 @@
-"""Group A of the cases that went wrong for others: the semantics of server-side apply."""
+"""Known failures of similar tools, group A: the semantics of server-side apply."""
 
 import base64
 import json
@@ -31,7 +31,6 @@ def _service(stage: Stage, *ports: Manifest, **spec: Any) -> Manifest:
 
 
 def test_case_001_a_deployment_that_was_scaled_is_a_conflict_and_is_not_scaled_back(stage: Stage) -> None:
-    """Case 1: the autoscaler's value stands; the target says who holds the field, until the template leaves it out."""
     manager = stage.manager()
     wanted = _deployment(stage, replicas=2)
     other = config_map("beside", {"a": "1"}, stage.home)
@@ -53,7 +52,6 @@ def test_case_001_a_deployment_that_was_scaled_is_a_conflict_and_is_not_scaled_b
 
 
 def test_case_002_an_autoscaler_that_is_applied_again_keeps_its_metrics(stage: Stage) -> None:
-    """Case 2: two metrics stay two, after another pass, a restart and an edit beside them."""
     manager = stage.manager()
     metrics = [
         {"type": "Resource", "resource": {"name": name, "target": {"type": "Utilization", "averageUtilization": 80}}}
@@ -87,8 +85,7 @@ PORTS = {
 }
 
 
-def test_case_004_an_element_without_its_key_is_the_authors_mistake_and_names_the_field(stage: Stage) -> None:
-    """Case 4: where the schema has no default the server refuses the element, and nothing is tried again before an edit."""
+def test_case_004_list_item_without_its_key_is_refused_and_the_field_is_named(stage: Stage) -> None:
     install(stage, definition(stage, version(spec={"type": "object", "properties": {"ports": PORTS}})))
     manager = stage.manager()
     parent = _none(stage, "keyless", group(widget(stage, "w", {"ports": [{"port": 80}]}, stage.home)))
@@ -101,8 +98,8 @@ def test_case_004_an_element_without_its_key_is_the_authors_mistake_and_names_th
     stage.ready(parent)
 
 
-def test_a_refusal_is_told_all_through_the_next_attempt(stage: Stage) -> None:
-    """Neither Ready nor Stalled nor the target says anything else for a moment, so that it is known since when it fails."""
+def test_ready_stays_false_while_a_refused_apply_is_retried(stage: Stage) -> None:
+    """A brief change of a condition would lose the time at which the failure began."""
     manager = stage.manager()
     parent = _none(stage, "refused", group(_service(stage, {"port": 70000})))
     stage.ready(parent, "False")
@@ -121,8 +118,7 @@ def _verdict(parent: Manifest) -> tuple[Manifest, Manifest, str]:
     return conditions["Ready"], conditions["Stalled"], target["status"]["reason"]
 
 
-def test_case_004_an_element_whose_key_has_a_default_is_applied_once(stage: Stage) -> None:
-    """Case 4, the other half: the server fills the key in, and that is no drift."""
+def test_case_004_list_item_with_a_defaulted_key_is_applied_once(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "defaulted", group(_service(stage, {"port": 80})))
     stage.ready(parent)
@@ -132,8 +128,7 @@ def test_case_004_an_element_whose_key_has_a_default_is_applied_once(stage: Stag
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_005_a_port_whose_key_another_manager_changed_is_reported_and_not_fought_over(stage: Stage) -> None:
-    """Case 5: with both ports under one name the server refuses ours; it is said so, nothing loops, and undoing mends it."""
+def test_case_005_port_key_changed_by_another_field_manager_is_reported_without_a_loop(stage: Stage) -> None:
     manager = stage.manager()
     wanted = _service(stage, {"name": "dns", "port": 53, "protocol": "TCP"})
     parent = _none(stage, "dns", group(wanted, policy=OPEN))
@@ -158,8 +153,7 @@ REQUIRED = {
 }
 
 
-def test_case_007_giving_back_what_the_rest_needs_leaves_the_content_and_takes_the_marks(stage: Stage) -> None:
-    """Case 7: where the object would be invalid without our field, it stays as it is, unmarked and held by nobody."""
+def test_case_007_release_keeps_required_fields_and_removes_the_ownership_metadata(stage: Stage) -> None:
     install(stage, definition(stage, version(spec=REQUIRED)))
     stage.create(widget(stage, "w", {"a": "theirs", "b": "theirs"}, stage.home))
     manager = stage.manager()
@@ -175,8 +169,7 @@ def test_case_007_giving_back_what_the_rest_needs_leaves_the_content_and_takes_t
     manager.idle()
 
 
-def test_case_007_a_template_that_drops_what_the_rest_needs_is_reported_once(stage: Stage) -> None:
-    """Case 7, while the parent lives: the refusal names the field, and nothing loops."""
+def test_case_007_template_that_drops_a_required_field_is_reported_once(stage: Stage) -> None:
     install(stage, definition(stage, version(spec=REQUIRED)))
     watchable(stage)
     stage.create(widget(stage, "w", {"a": "theirs"}, stage.home))
@@ -194,8 +187,7 @@ def test_case_007_a_template_that_drops_what_the_rest_needs_is_reported_once(sta
     assert stage.read(widget(stage, "w", {}, stage.home))["spec"] == {"a": "ours", "b": "ours"}
 
 
-def test_case_008_an_object_that_was_applied_in_a_version_which_is_gone_is_applied_and_removed(stage: Stage) -> None:
-    """Case 8: managedFields may name a version that is not served any more; the template moves on, and so does the target."""
+def test_case_008_object_applied_in_a_removed_version_is_updated_and_deleted(stage: Stage) -> None:
     both = definition(stage, version("v1alpha1", storage=False), version("v1"))
     made = install(stage, both)
     stage.manager()
@@ -213,8 +205,7 @@ def test_case_008_an_object_that_was_applied_in_a_version_which_is_gone_is_appli
     stage.gone(before)
 
 
-def test_case_008_a_parent_goes_although_the_recorded_version_is_gone(stage: Stage) -> None:
-    """Case 8, taking down: any served version of the recorded kind will do."""
+def test_case_008_parent_can_be_deleted_although_the_recorded_version_is_removed(stage: Stage) -> None:
     made = install(stage, definition(stage, version("v1alpha1", storage=False), version("v1")))
     stage.manager()
     parent = _none(stage, "versions", group(widget(stage, "w", {"a": "1"}, stage.home, version="v1alpha1")))
@@ -226,10 +217,9 @@ def test_case_008_a_parent_goes_although_the_recorded_version_is_gone(stage: Sta
     stage.gone(target)
 
 
-# The embedded cluster calls no conversion webhooks: there, versions of a kind differ in nothing but their name.
+# The embedded cluster calls no conversion webhooks. Its versions of a kind differ only in name.
 @pytest.mark.parametrize("server", ["realserver"], ids=["real"], indirect=True)
-def test_case_010_a_conversion_that_fails_is_tried_again_and_says_so(stage: Stage) -> None:
-    """Case 10: a conversion webhook that gives no usable answer holds this target alone, until it does."""
+def test_case_010_failed_conversion_is_reported_and_retried(stage: Stage) -> None:
     broken = {
         "strategy": "Webhook",
         "webhook": {"clientConfig": {"url": "https://127.0.0.1:1/convert"}, "conversionReviewVersions": ["v1"]},
@@ -251,8 +241,7 @@ def test_case_010_a_conversion_that_fails_is_tried_again_and_says_so(stage: Stag
     assert stage.read(wanted)["spec"] == {"a": "1"}
 
 
-def test_case_011_an_empty_map_of_annotations_changes_nothing_again_and_again(stage: Stage) -> None:
-    """Case 11: many passes, a restart, and one resourceVersion."""
+def test_case_011_empty_annotations_map_causes_no_repeated_writes(stage: Stage) -> None:
     manager = stage.manager()
     wanted = config_map("empty", {"a": "1"}, stage.home, annotations={}, labels={})
     parent = _none(stage, "empty", group(wanted))
@@ -265,8 +254,8 @@ def test_case_011_an_empty_map_of_annotations_changes_nothing_again_and_again(st
     assert stage.read(wanted)["metadata"]["resourceVersion"] == before
 
 
-def test_case_013_a_definition_that_is_a_target_is_written_once(stage: Stage) -> None:
-    """Case 13: a CustomResourceDefinition, whose text the server reorders and defaults, is not written at every look."""
+def test_case_013_crd_target_is_written_once(stage: Stage) -> None:
+    """The server reorders a CRD and adds defaults to it."""
     manager = stage.manager()
     wanted = definition(stage, version(spec={"type": "object", "properties": {"ports": PORTS}}))
     parent = _none(stage, "defines", group(wanted))
@@ -284,7 +273,6 @@ def test_case_013_a_definition_that_is_a_target_is_written_once(stage: Stage) ->
 
 
 def test_case_014_an_explicit_null_is_no_change(stage: Stage) -> None:
-    """Case 14: nulls go before the payload is compared or sent."""
     manager = stage.manager()
     wanted = _service(stage, {"port": 80}, selector=None)
     metadata = f"{{name: null-selector, namespace: {stage.home}}}"
@@ -303,7 +291,6 @@ QUANTITIES = list(zip(_CPUS.split(), _MEMORIES.split(), strict=True))
 
 
 def test_case_016_quantities_in_any_spelling_are_applied_once(stage: Stage) -> None:
-    """Case 16: forty quantities that the server writes in its own way; nothing is compared by text."""
     manager = stage.manager()
     containers = [
         {"name": f"c{number}", "image": "x", "resources": {"requests": {"cpu": cpu, "memory": memory}}}
@@ -321,8 +308,7 @@ def test_case_016_quantities_in_any_spelling_are_applied_once(stage: Stage) -> N
     assert (after["generation"], after["resourceVersion"]) == (1, live["metadata"]["resourceVersion"])
 
 
-def test_case_017_an_empty_label_is_stored_and_stable(stage: Stage) -> None:
-    """Case 17: a label whose template renders to nothing is an empty label, and applied once."""
+def test_case_017_empty_label_value_is_stored_and_applied_once(stage: Stage) -> None:
     manager = stage.manager()
     wanted = config_map("labelled", {"a": ""}, stage.home, labels={"team": "{{ '' }}", "other": ""})
     parent = _none(stage, "labelled", group(wanted))
@@ -335,8 +321,7 @@ def test_case_017_an_empty_label_is_stored_and_stable(stage: Stage) -> None:
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_019_a_typed_secret_is_sent_as_it_is_and_shown_nowhere(stage: Stage) -> None:
-    """Case 19: the request carries the real data, which its type validates; statuses and messages carry none of it."""
+def test_case_019_typed_secret_is_sent_unchanged_and_its_data_is_never_shown(stage: Stage) -> None:
     manager = stage.manager()
     password = "correct-horse-battery"
     auths = {"registry.test": {"username": "solar", "password": password}}

@@ -1,4 +1,4 @@
-"""Custom kinds of one test: made and unmade while a manager runs, and unknown to everybody else."""
+"""Custom kinds that belong to one test, and are installed and deleted while a controller runs."""
 
 from functools import partial
 from typing import Any
@@ -15,7 +15,7 @@ WATCHERS = "rbac.copyhold.dev/aggregate-to-watch"
 
 
 def definition(stage: Stage, *versions: Manifest, scope: str = "Namespaced", **spec: Any) -> Manifest:
-    """A CustomResourceDefinition of kind Widget in a group that is this test's own; `versions` are made by `version`."""
+    """A CRD for the kind Widget in this test's own API group. Build `versions` with `version`."""
     group = f"{stage.mark}.test"
     names = {"kind": "Widget", "plural": "widgets", "singular": "widget", "listKind": "WidgetList"}
     manifest = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"widgets.{group}")
@@ -23,26 +23,25 @@ def definition(stage: Stage, *versions: Manifest, scope: str = "Namespaced", **s
 
 
 def version(name: str = "v1", *, storage: bool = True, served: bool = True, spec: Manifest | None = None) -> Manifest:
-    """One version of a definition; `spec` is the schema of the field of that name, by default a map of strings."""
+    """One version of a CRD. `spec` is the schema of the `spec` field, by default a map of strings."""
     inner = spec or OBJECT | {"additionalProperties": {"type": "string"}}
     schema = {"openAPIV3Schema": OBJECT | {"properties": {"spec": inner}}}
     return {"name": name, "served": served, "storage": storage, "schema": schema}
 
 
 def widget(stage: Stage, name: str, spec: Manifest, namespace: str | None = None, *, version: str = "v1") -> Manifest:
-    """A Widget of this test's group."""
     return ref(f"{stage.mark}.test/{version}", "Widget", name, namespace) | {"spec": spec}
 
 
 def install(stage: Stage, manifest: Manifest) -> Manifest:
-    """Create a definition and wait until it is served."""
+    """Create a CRD and wait until it is served."""
     made = stage.create(manifest)
     served(stage, manifest)
     return made
 
 
 def served(stage: Stage, manifest: Manifest) -> None:
-    """Wait until every served version of a definition answers, and is in discovery."""
+    """Wait until every served version of a CRD responds and appears in discovery."""
     spec = manifest["spec"]
     for one in spec["versions"]:
         eventually(partial(_answers, stage, f"/apis/{spec['group']}/{one['name']}/widgets", served=one["served"]))
@@ -55,7 +54,7 @@ def _answers(stage: Stage, path: str, *, served: bool) -> bool:
 
 
 def watchable(stage: Stage) -> None:
-    """Give the manager the right to watch the Widgets, as an administrator does for a kind that it should see at once."""
+    """Grant the controller the permission to watch Widgets."""
     role = ref(f"{RBAC}/v1", "ClusterRole", fresh(stage.name("watch")))
     role["metadata"]["labels"] = {WATCHERS: "true"}
     rule = {"apiGroups": [f"{stage.mark}.test"], "resources": ["widgets"], "verbs": ["get", "list", "watch"]}

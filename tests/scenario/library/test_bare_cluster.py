@@ -17,7 +17,6 @@ from tests.support.stage import config_map
 
 
 def maps(*names: str, value: str = "1", policy: Policy = OPEN) -> Group:
-    """A group of ConfigMaps."""
     return Group("maps", [config_map(name, {"a": value}) for name in names], policy)
 
 
@@ -27,7 +26,6 @@ def actions(changes: list[copyhold.Change]) -> dict[str, str]:
 
 
 def test_targets_are_created_changed_pruned_and_cleaned_up(shop: Shop, capsys: pytest.CaptureFixture[str]) -> None:
-    """The caller has only a Role, and always passes the owner as it was created. Each plan predicts the next call."""
     shop.log_in(*TARGET_RULES)
     owner = shop.owner()
     key = Group("key", [secret("key", "first")], Policy(deletion="Orphan", condition="object == null", protect=False))
@@ -57,8 +55,7 @@ def test_targets_are_created_changed_pruned_and_cleaned_up(shop: Shop, capsys: p
     assert capsys.readouterr().out == ""
 
 
-def test_protection_is_reported_as_missing_and_not_pretended(shop: Shop) -> None:
-    """The default policy works, and neither the target nor the inventory claims to be protected."""
+def test_missing_protection_is_reported(shop: Shop) -> None:
     owner = shop.owner()
     result = shop.settled(owner, maps("a", policy=Policy()))
     [warning] = result.warnings
@@ -71,7 +68,6 @@ def test_protection_is_reported_as_missing_and_not_pretended(shop: Shop) -> None
 
 
 def test_the_owners_status_stays_even_if_it_is_written_during_the_call(shop: Shop) -> None:
-    """`size` and `records` are fields of a TenantResource too."""
     owner = shop.owner()
     own = {"endpoint": "db:5432", "size": "10Gi", "records": 3}
     added: list[Manifest] = []
@@ -122,7 +118,6 @@ def test_every_policy_applies(shop: Shop) -> None:
 
 
 def test_a_condition_that_withholds_new_content_is_reported(shop: Shop) -> None:
-    """And the next call repairs a deleted target."""
     owner, once = shop.owner(), replace(OPEN, condition="object == null")
     shop.settled(owner, maps("a", policy=once))
     assert [item.reason for item in shop.settled(owner, maps("a", value="2", policy=once)).items] == ["ConditionNotMet"]
@@ -151,7 +146,6 @@ def test_a_condition_that_withholds_new_content_is_reported(shop: Shop) -> None:
     ],
 )
 def test_nothing_is_pruned_while_a_group_is_invalid(shop: Shop, group: Group, says: str, retried: bool) -> None:
-    """Guarantee 3. The message names the place in the arguments."""
     owner = shop.owner()
     shop.reconcile(owner, maps("old"))
     assert [change.action for change in shop.plan(owner, Group("empty"), group) if says in change.message] == ["Fail"]
@@ -179,8 +173,7 @@ LISTED = {"type": "array", "items": KEPT}
     ],
     ids=["pruned", "partly pruned", "required field", "no subresource"],
 )
-def test_an_unfit_crd_is_refused_before_anything_is_written(shop: Shop, crd: Manifest, says: str) -> None:
-    """The message has the schema to add. The refusal does not block the deletion of the owner."""
+def test_unsuitable_crd_is_refused_before_any_write(shop: Shop, crd: Manifest, says: str) -> None:
     define(shop.api, crd)
     owner = shop.owner(kind=crd["spec"]["names"]["kind"], finalizers=["example.com/operator"])
     with pytest.raises(copyhold.InvalidOwner) as raised:
@@ -192,7 +185,6 @@ def test_an_unfit_crd_is_refused_before_anything_is_written(shop: Shop, crd: Man
 
 
 def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
-    """Its schema prunes `observedGeneration` and `lastTransitionTime`, which must not cause a write at each call."""
     short = {"type": "object", "properties": {name: {"type": "string"} for name in ("type", "status", "reason", "message")}}
     status = {"type": "object", "properties": {"processedItems": LISTED, "conditions": {"type": "array", "items": short}}}
     define(shop.api, definition("Region", status, scope="Cluster"))
@@ -235,7 +227,6 @@ def test_a_service_account_is_impersonated_without_the_extra(shop: Shop) -> None
 
 
 def test_a_deleted_owner_gives_up_after_its_service_account_is_deleted(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The grace period counts from the deletion of the owner, because a call keeps no state."""
     space = shop.stage.namespace("deployer")
     shop.stage.grant(shop.stage.service_account("deployer", space), TARGET_RULES, shop.home)
     binding, owner, account = shop.stage.made[-1], shop.owner(), f"{space}/deployer"
@@ -269,7 +260,6 @@ def test_a_deleted_owner_waits_for_its_targets_and_outlives_the_cleanup(shop: Sh
 
 
 def test_a_target_in_a_terminating_namespace_is_not_ready(shop: Shop) -> None:
-    """The controller would drop such a namespace from the scope, but here the caller has asked for the target."""
     owner, space = shop.owner(), shop.stage.namespace("ending")
     hold = shop.api.create(config_map("hold", namespace=space, finalizers=["example.com/hold"])).expect(201).body
     shop.api.delete(ref("v1", "Namespace", space)).expect(200, 202)
@@ -300,7 +290,6 @@ def test_a_lost_status_is_recovered_with_the_deletion_policy(shop: Shop, conditi
     ],
 )
 def test_a_refused_target_does_not_rewrite_the_status(shop: Shop, target: Manifest, says: str, delay: float | None) -> None:
-    """An operator that reacts to status changes would run in a loop. The corrected target is created."""
     owner = shop.owner()
     first = shop.reconcile(owner, Group("refused", [target], OPEN))
     assert (first.ready, says in first.message, first.requeue_after) == (False, True, delay)
@@ -311,7 +300,7 @@ def test_a_refused_target_does_not_rewrite_the_status(shop: Shop, target: Manife
 
 
 def test_a_target_that_cannot_be_read_for_pruning_is_a_failure(shop: Shop) -> None:
-    """The owner must not be Ready while the target stays."""
+    """An operator that reacts to status changes would otherwise run in a loop."""
     owner = shop.owner()
     shop.reconcile(owner, maps("a"))
     shop.log_in()
@@ -321,7 +310,6 @@ def test_a_target_that_cannot_be_read_for_pruning_is_a_failure(shop: Shop) -> No
 
 
 def test_an_owner_that_is_created_again_with_its_status_deletes_its_targets(shop: Shop) -> None:
-    """The metadata of its predecessor must not count as that of a second owner."""
     old = shop.owner()
     shop.reconcile(old, maps("a", "b"))
     status = shop.api.merge_patch(old, {"metadata": {"finalizers": None}}).expect(200).body["status"]
@@ -332,7 +320,7 @@ def test_an_owner_that_is_created_again_with_its_status_deletes_its_targets(shop
 
 
 def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
-    """A namesake of a deleted owner is another owner. It takes over the targets that were left behind."""
+    """A new object with the name of a deleted owner is another owner. It takes over the remaining targets."""
     old = shop.owner()
     new = shop.api.merge_patch(old, {"spec": {"version": 2}}).expect(200).body
     shop.reconcile(new, maps("new"))
@@ -353,7 +341,6 @@ def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
 
 
 def test_an_owner_that_the_caller_may_not_use_raises(shop: Shop) -> None:
-    """The message names the permissions."""
     owner = shop.owner()
     with pytest.raises(copyhold.InvalidOwner, match="the server has no such kind"):
         shop.reconcile(owner | {"kind": "Databse"})
@@ -363,8 +350,6 @@ def test_an_owner_that_the_caller_may_not_use_raises(shop: Shop) -> None:
 
 
 async def test_concurrent_calls_for_one_owner_wait_for_each_other(shop: Shop) -> None:
-    """kopf runs timers beside handlers, and each may open a connection of its own."""
-
     async def call(name: str) -> copyhold.Result:
         async with copyhold.connect(shop.kubeconfig) as manager:
             return await manager.reconcile(owner, [maps(name)])

@@ -57,7 +57,6 @@ def many(monkeypatch: pytest.MonkeyPatch) -> Group:
 @pytest.mark.essential
 @pytest.mark.parametrize("account", ["operator", "deployer"], ids=["own credentials", "impersonated"])
 def test_the_documented_permissions_protect_a_target(installed: Shop, account: str) -> None:
-    """The owner still updates and deletes it."""
     shop, (everywhere, here) = installed, documented_rules(account)
     options = {} if account == "operator" else {"service_account": f"{shop.home}/deployer"}
     shop.stage.grant(shop.stage.service_account(account), TARGET_RULES, shop.home)
@@ -75,7 +74,7 @@ def test_the_documented_permissions_protect_a_target(installed: Shop, account: s
     assert shop.names() == []
 
 
-def test_a_caller_without_the_extra_is_told_and_still_applies(installed: Shop, many: Group) -> None:
+def test_caller_without_the_extra_gets_a_warning_and_still_applies(installed: Shop, many: Group) -> None:
     """Admission would refuse both the protection and the origin annotation. The caller may not write TargetRecords either."""
     installed.log_in(*TARGET_RULES)
     owner = installed.owner()
@@ -89,8 +88,7 @@ def test_a_caller_without_the_extra_is_told_and_still_applies(installed: Shop, m
     assert installed.reconcile(installed.delete(owner)).finalized
 
 
-def test_a_caller_that_has_lost_the_extra_is_told_why_it_is_refused(installed: Shop) -> None:
-    """Setting `protect=False` would not help any more."""
+def test_error_explains_that_the_caller_has_lost_the_extra(installed: Shop) -> None:
     owner = installed.owner()
     installed.reconcile(owner, PROTECTING)
     installed.log_in(*TARGET_RULES)
@@ -100,7 +98,6 @@ def test_a_caller_that_has_lost_the_extra_is_told_why_it_is_refused(installed: S
 
 
 def test_a_target_is_pruned_as_the_service_account_that_applied_it(installed: Shop) -> None:
-    """The new ServiceAccount has no permissions."""
     shop, owner = installed, installed.owner()
     shop.stage.service_account("new")
     shop.reconcile(owner, PROTECTING, service_account=f"{shop.home}/{shop.stage.account.name}")
@@ -109,7 +106,6 @@ def test_a_target_is_pruned_as_the_service_account_that_applied_it(installed: Sh
 
 
 def test_the_controller_leaves_the_targets_and_the_inventory_of_an_owner(installed: Shop, many: Group) -> None:
-    """Neither its sweep nor a parent that stops sharing a target unlocks or deletes anything."""
     shop, controller = installed, installed.stage.manager()
     shared = config_map("shared", {"a": "1"}, shop.home)
     parent = shop.stage.global_resource("sharing", group(shared, policy={"protect": False}), scope="None")
@@ -134,8 +130,7 @@ def test_the_controller_leaves_the_targets_and_the_inventory_of_an_owner(install
     assert (shop.names(), shards(shop, owner)) == ([], [])
 
 
-def test_release_and_explain_know_an_owner_until_it_is_deleted(installed: Shop) -> None:
-    """An administrator can list the owner's kind, so `release` needs no --force afterwards."""
+def test_release_and_explain_recognize_an_owner_until_it_is_deleted(installed: Shop) -> None:
     shop, owner = installed, installed.owner()
     shop.reconcile(owner, PROTECTING)
     name, release = f"Database.library.example.com {shop.home}/orders", ("release", "configmap/a", "-n", shop.home, "--yes")
@@ -148,7 +143,7 @@ def test_release_and_explain_know_an_owner_until_it_is_deleted(installed: Shop) 
 
 
 def test_uninstalling_copyhold_keeps_what_the_library_manages(tmp_path: Path, many: Group) -> None:
-    """Deleting the CRD TargetRecord would delete the inventory. The next call finds the protection missing."""
+    """Deleting the TargetRecord CRD would delete the inventory."""
     with copyhold.testing.cluster(install=True) as cluster:
         config = yaml.safe_load(cluster.kubeconfig.read_text())
         (ca := tmp_path / "ca.crt").write_bytes(b64decode(config["clusters"][0]["cluster"]["certificate-authority-data"]))

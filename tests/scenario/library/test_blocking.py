@@ -11,7 +11,6 @@ from tests.support.stage import config_map
 
 
 def test_groups_that_a_plan_has_consumed_prune_nothing(shop):
-    """A fresh generator without groups prunes everything. A generator may use the manager itself."""
     owner = shop.owner()
     with copyhold.connect(shop.kubeconfig) as manager:
 
@@ -50,6 +49,6 @@ def test_threads_that_reconcile_one_owner_wait_for_each_other(shop, shared):
 
 
 async def test_the_blocking_form_works_inside_an_event_loop(shop):
-    """A notebook has one."""
+    """Notebooks run an event loop."""
     with copyhold.connect(shop.kubeconfig) as manager:
         assert manager.reconcile(shop.owner(), [Group("maps", [config_map("a")], OPEN)]).ready

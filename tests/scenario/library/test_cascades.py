@@ -18,7 +18,7 @@ def reference(owner: Manifest) -> Manifest:
 
 @pytest.mark.parametrize("deleted", [False, True], ids=["no longer passed", "owner deleted"])
 def test_an_orphaned_target_loses_its_reference_to_the_owner(shop: Shop, deleted: bool) -> None:
-    """Otherwise the garbage collector deletes the target with the owner. Other references stay."""
+    """Otherwise the garbage collector deletes the target with the owner."""
     owner, other = shop.owner(), shop.owner("other")
     targets = [
         config_map("alone", {"a": "1"}, ownerReferences=[reference(owner)]),
@@ -34,7 +34,6 @@ def test_an_orphaned_target_loses_its_reference_to_the_owner(shop: Shop, deleted
 
 @pytest.mark.parametrize("which", ["itself", "namespace", "crd"])
 def test_an_owner_does_not_wait_for_a_target_that_waits_for_it(shop: Shop, which: str) -> None:
-    """The owner adds a label to an object, and a user deletes that object."""
     crd, space = definition(kind := f"Cycle{which}"), shop.stage.namespace("cycle")
     define(shop.api, crd)
     owner = shop.owner(kind=kind, namespace=space)
@@ -62,7 +61,6 @@ def orphan(shop: Shop, owner: Manifest) -> Manifest:
 
 @pytest.mark.essential
 def test_the_callers_copy_of_the_owner_shows_an_orphaning_deletion(shop: Shop) -> None:
-    """This caller may not list owners. Temporary targets are deleted even so, also if they are not passed."""
     shop.log_in(*TARGET_RULES)
     owner, until = shop.owner(), datetime.now(UTC) + timedelta(hours=1)
     shop.reconcile(owner, Group("data", [config_map("data")], OPEN), Group("grant", [config_map("grant")], OPEN, until=until))
@@ -84,7 +82,7 @@ def test_the_earlier_versions_of_the_owner_show_an_orphaning_deletion(shop: Shop
 
 
 def test_an_orphaning_deletion_is_saved_before_the_first_target_is_written(shop: Shop) -> None:
-    """The next call has no evidence of it."""
+    """The next call could no longer detect the orphaning deletion."""
 
     def fail(request: Request) -> None:
         if request.writes and "/configmaps/" in request.path:
@@ -104,7 +102,6 @@ def test_an_orphaning_deletion_is_saved_before_the_first_target_is_written(shop:
 @pytest.mark.essential
 @pytest.mark.parametrize("orphaning", [True, False], ids=["orphan", "background"])
 def test_a_lost_owner_reference_shows_an_orphaning_deletion_that_no_caller_has_seen(shop: Shop, orphaning: bool) -> None:
-    """One target with a reference is enough to keep all. A reference that a user has removed from one of two proves nothing."""
     shop.log_in(*TARGET_RULES)
     owner = shop.owner()
     shop.reconcile(owner, Group("all", [adopted(config_map("a"), owner), adopted(config_map("b"), owner), config_map("c")], OPEN))

@@ -10,7 +10,6 @@ pytestmark = pytest.mark.e2e
 
 
 def test_an_owner_takes_an_object_from_a_tool_but_not_from_another_owner(shop):
-    """The plan shows the takeover, and pruning deletes the object."""
     uid = shop.stage.create(config_map("a", {"a": "old"}, shop.home))["metadata"]["uid"]
     owner, taking = (
         shop.owner(),
@@ -25,7 +24,7 @@ def test_an_owner_takes_an_object_from_a_tool_but_not_from_another_owner(shop):
 
 
 def test_a_job_that_was_cleaned_up_between_two_calls_is_not_created_again(shop):
-    """The library has no watch that could see its end."""
+    """The library has no watch that could see the Job finish."""
     owner, jobs = shop.owner(), Group("jobs", [job(ttlSecondsAfterFinished=0)], policy=Policy(protect=False))
     shop.reconcile(owner, jobs)
     clean_up(shop.stage, shop.home)

@@ -18,7 +18,6 @@ GRANT = EXAMPLE.with_name("grant")
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_access_exists_from_the_approval_until_its_end_or_its_withdrawal(shop):
-    """The spec cannot be changed after the request."""
     define(shop.api, yaml.safe_load((GRANT / "crd.yaml").read_text()))
 
     def request(user, seconds):

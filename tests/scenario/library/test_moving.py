@@ -14,7 +14,6 @@ from tests.support.workloads import deployment, report
 @pytest.mark.essential
 @pytest.mark.parametrize("creation", ["Owner", "Merge"])
 def test_a_child_from_before_the_move_is_taken_over_as_created(shop, creation):
-    """Its fields can change and be dropped without `force`. It keeps its reference, and a child that is not passed stays."""
     owner, policy = shop.owner(), replace(OPEN, creation=creation)
     labels = {"app.kubernetes.io/managed-by": "operator"}
     before = shop.stage.create(
@@ -36,7 +35,6 @@ def test_a_child_from_before_the_move_is_taken_over_as_created(shop, creation):
 
 
 def test_a_child_whose_condition_is_false_is_taken_over_without_its_content(shop):
-    """A generated password stays, can be rotated later, and outlives the owner with `Orphan`."""
     owner, once = shop.owner(), replace(OPEN, condition="object == null", deletion="Orphan")
     for name in ("kept", "rotated"):
         shop.stage.create(adopted(config_map(name, {"password": "old"}, shop.home), owner))
@@ -50,7 +48,6 @@ def test_a_child_whose_condition_is_false_is_taken_over_without_its_content(shop
 
 @pytest.mark.e2e
 def test_only_a_reference_from_another_client_to_this_owner_proves_a_child(shop):
-    """A merged object stays adopted although its manifest has the reference."""
     owner, merging = shop.owner(), replace(OPEN, creation="Merge")
     shop.stage.create(adopted(config_map("other", namespace=shop.home), shop.owner("other")))
     shop.stage.create(adopted(config_map("dependent", namespace=shop.home), owner, controller=False))
@@ -81,7 +78,7 @@ def test_a_reference_that_kubernetes_cannot_resolve_is_left_out_with_a_warning(s
 
 @pytest.mark.essential
 def test_a_new_owner_without_a_spec_does_not_wait_for_a_restore(shop):
-    """It has no managedFields that could show who added the finalizer. An owner that is created with the finalizer waits."""
+    """The owner has no managedFields that could show who added the finalizer."""
     group = Group("once", [config_map("a")], replace(OPEN, condition="object == null"))
     new, restored = (ref(f"{GROUP}/v1", "Marker", name, shop.home) for name in ("new", "restored"))
     restored["metadata"]["finalizers"] = ["copyhold.dev/cleanup"]
@@ -96,7 +93,6 @@ def test_a_new_owner_without_a_spec_does_not_wait_for_a_restore(shop):
 
 @pytest.mark.essential
 def test_a_named_condition_reports_the_health_and_leaves_ready_to_the_operator(shop):
-    """The caller polls until the Deployment is available, and an unchanged call writes nothing."""
     owner, group = shop.owner(), Group("web", [deployment()], Policy(wait=True, protect=False))
     own = {"type": "Ready", "status": "False", "reason": "Migrating"}
     shop.api.merge_patch(owner, {"status": {"conditions": [own]}}, subresource="status").expect(200)
@@ -115,7 +111,6 @@ def test_a_named_condition_reports_the_health_and_leaves_ready_to_the_operator(s
 
 
 def test_ready_expr_decides_the_health_and_the_old_target_waits_for_it(shop):
-    """An expression that does not compile is reported before any write."""
     owner, policy = shop.owner(), replace(OPEN, ready_expr="object.data.state == 'done'")
     shop.reconcile(owner, Group("maps", [config_map("old")], OPEN))
     wrong = shop.reconcile(owner, Group("maps", [config_map("new")], replace(OPEN, ready_expr="object.")))
@@ -129,7 +124,6 @@ def test_ready_expr_decides_the_health_and_the_old_target_waits_for_it(shop):
 
 @pytest.mark.e2e
 def test_a_kind_whose_health_cannot_be_judged_is_a_warning(shop):
-    """The target is a custom object without a status."""
     target = ref(f"{GROUP}/v1", "Database", "replica") | {"spec": {}}
     result = shop.settled(shop.owner(), Group("replicas", [target], replace(OPEN, wait=True)))
     assert (result.ready, ["cannot judge the health" in each for each in result.warnings]) == (True, [True])

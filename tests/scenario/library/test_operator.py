@@ -32,7 +32,6 @@ def test_the_example_has_fewer_than_60_lines() -> None:
 
 @pytest.mark.e2e
 def test_the_example_passes_its_test_with_the_fixture(example: dict[str, Any], copyhold_cluster: Cluster) -> None:
-    """The `kubernetes` client and kopf both accept the kubeconfig."""
     example["test_the_life_of_a_database"](copyhold_cluster)
 
 

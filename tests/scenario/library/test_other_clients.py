@@ -20,7 +20,6 @@ def official(shop: Shop) -> Iterator[Any]:
 
 @pytest.mark.essential
 def test_models_without_a_kind_are_applied_once_and_pruned(shop: Shop) -> None:
-    """The metadata of the owner is a model too."""
     from kubernetes import client
 
     stored = shop.owner()
@@ -45,7 +44,6 @@ def test_models_without_a_kind_are_applied_once_and_pruned(shop: Shop) -> None:
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_an_item_of_a_list_call_is_applied_without_the_fields_of_the_server(shop: Shop, official: Any) -> None:
-    """Its UID, resourceVersion, managedFields and status are ignored, also if it is outdated or has another name."""
     from kubernetes import client
 
     core, owner = client.CoreV1Api(official), shop.owner()

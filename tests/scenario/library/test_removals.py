@@ -10,7 +10,6 @@ ORPHAN = Policy(protect=False, deletion="Orphan")
 
 
 def test_a_refused_replacement_keeps_the_old_target(shop):
-    """A later removal does not wait for that failure, and a repeated call writes nothing."""
     owner = shop.owner()
     shop.reconcile(owner, Group("all", [OLD, OTHER], OPEN))
     for targets in ([REFUSED, OTHER], [REFUSED], [REFUSED]):
@@ -20,7 +19,6 @@ def test_a_refused_replacement_keeps_the_old_target(shop):
 
 @pytest.mark.essential
 def test_orphan_counts_in_the_call_that_finalizes(shop):
-    """The plan says so too. A mistake in another group does not matter."""
     owner, groups = shop.owner(), [Group("kept", [OLD], ORPHAN), Group("rest", [OTHER | {"data": {"a": b""}}], OPEN)]
     shop.reconcile(owner, Group("all", [OLD, OTHER], OPEN))
     owner = shop.delete(owner)
@@ -30,7 +28,6 @@ def test_orphan_counts_in_the_call_that_finalizes(shop):
 
 
 def test_recreating_a_claim_needs_the_annotation_on_the_owner(shop):
-    """The Ready message has the digest."""
     owner = shop.owner()
     slow, fast = (Group("data", claim(name)["targets"], Policy(protect=False, recreate=True)) for name in ("slow", "fast"))
     shop.reconcile(owner, slow)

@@ -35,7 +35,7 @@ class Killed(Exception):
 
 @dataclass
 class Story:
-    """One owner from its creation to its deletion. The fault hits the write with this number."""
+    """The life of one owner from creation to deletion, with a fault at one numbered write."""
 
     shop: Shop
     fault: str
@@ -64,7 +64,7 @@ class Story:
         return [] if chapter is None else [maps(chapter, Policy()), *others]
 
     async def intercept(self, request: Request, send: Send) -> Response:
-        """Count the writes, and strike once. A request that was sent arrives even if the process is killed."""
+        """Count the writes, and inject the fault once. A request that was sent arrives even if the process is killed."""
         if self.dead:
             raise Killed
         self.writes += request.writes
@@ -118,7 +118,7 @@ class Story:
         return {each["metadata"]["name"].removeprefix(self.prefix): each["data"] for each in mine}
 
     async def tell(self, *, hasty: bool) -> bool:
-        """Returns whether the fault has struck. With `hasty`, the step that it interrupts is not repeated."""
+        """Run the steps, and return whether the fault was injected. With `hasty`, the interrupted step is not repeated."""
         for chapter in CHAPTERS:
             if chapter is None:
                 self.shop.api.delete(self.owner).expect(200, 202)
@@ -143,7 +143,7 @@ class Story:
 
 
 async def sweep(shop: Shop, fault: str, numbers: Iterable[int], *, hasty: bool) -> int:
-    """Tell the story for each number until it has fewer writes. Returns how often the fault has struck."""
+    """Run the story with a fault at each write number in turn. Returns the number of injected faults."""
     for struck, number in enumerate(numbers):
         story = Story(shop, fault, number)
         with intercepted(story.intercept):
@@ -166,7 +166,6 @@ def _no_late_writes(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize("hasty", [False, True], ids=["repeated", "overtaken"])
 @pytest.mark.parametrize("fault", FAULTS)
 async def test_a_fault_at_any_write_leaks_nothing(shop: Shop, fault: str, hasty: bool) -> None:
-    """On a cluster without Copyhold."""
     assert await sweep(shop, fault, count(1), hasty=hasty) > 18
 
 

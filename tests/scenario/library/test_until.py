@@ -24,7 +24,6 @@ def clock(monkeypatch):
 
 @pytest.mark.essential
 def test_the_targets_are_pruned_at_the_end_and_requeue_after_says_when(shop, clock):
-    """An extension writes to no target. A cluster-scoped target ends too, and one that another group lists stays."""
     owner, role = shop.owner(), ref("rbac.authorization.k8s.io/v1", "ClusterRole", shop.stage.name("role"))
     grant = Group("grant", [config_map("grant"), config_map("moved"), role], OPEN, until=clock[0] + HOUR)
     assert shop.settled(owner, grant).requeue_after == 3600
@@ -50,7 +49,6 @@ def test_the_targets_are_pruned_at_the_end_and_requeue_after_says_when(shop, clo
 )
 @pytest.mark.parametrize("passed", [True, False], ids=["passed", "no longer passed"])
 def test_a_failure_in_another_group_does_not_delay_the_end(shop, clock, failing, passed):
-    """It would delay any other removal."""
     owner, grant = shop.owner(), Group("grant", [config_map("grant")], OPEN, until=clock[0] + timedelta(seconds=0.5))
     shop.reconcile(owner, grant)
     groups = [failing, grant] if passed else [failing]
@@ -61,7 +59,6 @@ def test_a_failure_in_another_group_does_not_delay_the_end(shop, clock, failing,
 
 
 def test_an_earlier_end_and_a_change_to_orphan_count_in_the_same_call(shop, clock):
-    """A group that has ended before its first call creates nothing."""
     owner = shop.owner()
     shop.reconcile(owner, Group("all", [config_map("kept"), config_map("ended")], OPEN))
     kept = Group("kept", [config_map("kept")], Policy(protect=False, deletion="Orphan"), until=clock[0])
@@ -71,7 +68,6 @@ def test_an_earlier_end_and_a_change_to_orphan_count_in_the_same_call(shop, cloc
 
 @pytest.mark.e2e
 def test_a_refused_end_is_retried_although_another_failure_needs_an_edit(shop, clock):
-    """That failure alone gives no `requeue_after`."""
     shop.log_in(TARGET_RULES[0] | {"verbs": ["get", "create", "patch"]})
     owner, grant = shop.owner(), Group("grant", [config_map("grant")], OPEN, until=clock[0] + HOUR)
     shop.reconcile(owner, grant)
@@ -81,7 +77,6 @@ def test_a_refused_end_is_retried_although_another_failure_needs_an_edit(shop, c
 
 
 def test_a_group_that_has_ended_is_found_after_the_status_is_lost(shop, clock):
-    """The caller may not list the targets."""
     shop.log_in(*TARGET_RULES)
     owner, grant = shop.owner(), Group("grant", [config_map("grant")], OPEN, until=clock[0] + HOUR)
     shop.reconcile(owner, grant)

@@ -1,4 +1,4 @@
-"""What the tests of permits do again and again: give, end, let time pass."""
+"""Common steps of permit tests: activate a permit, expire it, and advance the clock."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -16,29 +16,29 @@ from tests.support.stage import RBAC
 ADMISSION = "admissionregistration.k8s.io/v1"
 
 MAPS: dict[str, Any] = {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "create", "patch", "delete"]}
-"""What an account needs for ConfigMaps that it gives and takes back."""
+"""The permissions that a ServiceAccount needs to create and delete ConfigMaps."""
 
 
 def target(permits: Permits, name: str = "temporary") -> Manifest:
-    """A ConfigMap of the namespace in which permits are asked for; `temporary` is what templates give unless told otherwise."""
+    """A ConfigMap in the namespace of the permits. Templates create `temporary` by default."""
     return ref("v1", "ConfigMap", name, permits.home)
 
 
 def clerk(permits: Permits, *rules: Manifest, namespace: str | None = None) -> Identity:
-    """An account that may do this and no more, for `impersonation`; without rules it may keep ConfigMaps in `home`."""
+    """A ServiceAccount for `impersonation` with exactly these rules. By default it can manage ConfigMaps in `home`."""
     account = permits.stage.service_account(fresh("clerk"))
     permits.stage.grant(account, list(rules) or [MAPS], permits.home if namespace is None else namespace)
     return account
 
 
 def pass_time(manager: RunningController, **by: float) -> None:
-    """Let time pass for the manager, and let it look at everything."""
+    """Advance the controller's clock, and reconcile everything."""
     manager.clock.forward(**by)
     wake(manager)
 
 
 def wake(manager: RunningController) -> None:
-    """Let the manager look at everything, as it does when it takes over."""
+    """Reconcile everything, as a new leader does."""
 
     async def look(controller: Any) -> None:
         controller.gained()
@@ -47,26 +47,26 @@ def wake(manager: RunningController) -> None:
 
 
 def given(permits: Permits, template: Manifest, **how: Any) -> Manifest:
-    """A permit that was asked for, approved by bob, and is active."""
+    """Request a permit, approve it as bob, and wait until it is Active."""
     permit = permits.asked(template, **how)
     permits.approve(permit)
     return permits.reaches(permit, "Active")
 
 
 def expire(permits: Permits, permit: Manifest) -> Manifest:
-    """Bob ends a permit that is kept as a record; answers it once everything is taken back."""
+    """Expire a permit that has `keepFor` as bob, and return it once its targets are deleted."""
     permits.patch(permit, phase="Expired").expect(200)
     return permits.stage.becomes(permit, lambda live: said(live)[0] == "Expired")
 
 
 def said(permit: Manifest) -> tuple[str, str]:
-    """Reason and message of the condition Ready."""
+    """The reason and the message of the Ready condition."""
     conditions = permit["status"].get("conditions") or [{"reason": "", "message": ""}]
     return conditions[0]["reason"], conditions[0]["message"]
 
 
 def stuck(permits: Permits, permit: Manifest, reason: str = "TemplateRenderingFailed") -> str:
-    """Wait until the permit says with this reason why it stays Created, without a snapshot; answers the message."""
+    """Wait until the permit is Created, with this reason and no snapshot. Returns the message."""
     live = permits.stage.becomes(permit, lambda live: bool(live.get("status")) and said(live)[0] == reason)
     assert live["status"]["phase"] == "Created"
     assert "request" not in live["status"]
@@ -74,7 +74,7 @@ def stuck(permits: Permits, permit: Manifest, reason: str = "TemplateRenderingFa
 
 
 def strip(permits: Permits, user: str) -> None:
-    """Take away all rights that a user was given in the namespace; they are gone when this returns."""
+    """Revoke all permissions of a user in the namespace, and wait until that takes effect."""
     api = permits.stage.api
     for binding in api.list(f"{RBAC}/v1", "RoleBinding", permits.home).expect(200).body["items"]:
         name = f"system:serviceaccount:{permits.home}:{binding['subjects'][0]['name']}"
@@ -87,9 +87,9 @@ def strip(permits: Permits, user: str) -> None:
 def unwritable(
     permits: Permits, sample: Manifest, plural: str, *, tried: bool = False, says: str = "'not now'"
 ) -> Iterator[None]:
-    """Within the block somebody's policy refuses to write an object like `sample`, and with `tried` a dry run, too.
+    """Within the block, an admission policy denies writes of objects like `sample`.
 
-    `says` is the message, as CEL. Without `tried` what is wrong can only be seen when it is applied.
+    `says` is the message, as CEL. With `tried`, the policy denies dry runs too.
     """
     stage = permits.stage
     name = stage.name("unwritable")
@@ -114,7 +114,7 @@ def unwritable(
 
 @contextmanager
 def unanswered(permits: Permits) -> Iterator[None]:
-    """Within the block somebody's webhook for ConfigMaps does not answer, so that every write of one in `home` ends in a 500."""
+    """Within the block, a webhook for ConfigMaps does not respond, so every write of one in `home` fails with 500."""
     stage = permits.stage
     name = stage.name("unanswered")
     hook = {
@@ -135,7 +135,7 @@ def unanswered(permits: Permits) -> Iterator[None]:
 
 
 def _is_writable(permits: Permits, sample: Manifest) -> bool:
-    """Can it be made? A server obeys a policy, and forgets it, a moment after it was told."""
+    """Whether the object can be created. A change of a policy takes effect after a short delay."""
     reply = permits.stage.api.create(sample)
     if reply.status == 201:
         permits.stage.api.delete(sample).expect(200)
@@ -143,7 +143,7 @@ def _is_writable(permits: Permits, sample: Manifest) -> bool:
 
 
 def token_of(permits: Permits, account: str) -> str:
-    """A token by which an account of `home` proves itself."""
+    """A token for a ServiceAccount in `home`."""
     request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
     path = f"/api/v1/namespaces/{permits.home}/serviceaccounts/{account}/token"
     token: str = permits.stage.api.request("POST", path, request).expect(201).body["status"]["token"]
@@ -151,7 +151,7 @@ def token_of(permits: Permits, account: str) -> str:
 
 
 def public_keys(permits: Permits) -> dict[str, bytes]:
-    """The keys by which the trail of a permit is proved."""
+    """The public keys that verify audit trails."""
     keyring: Keyring = permits.webhook.keyring
     return dict(keyring.public)
 

@@ -16,14 +16,14 @@ from tests.support.stage import Stage
 
 @pytest.fixture(scope="session")
 def webhook(manager_access: Access) -> Iterator[PermitWebhook]:
-    """The product's admission server, as the manager's account."""
+    """Copyhold's admission webhook, running as the controller's ServiceAccount."""
     with serve_webhook(manager_access) as made:
         yield made
 
 
 @pytest.fixture
 def permits(stage: Stage, webhook: PermitWebhook) -> Iterator[Permits]:
-    """Admission for one test, with alice who asks and bob who reviews; no manager runs yet."""
+    """Admission for one test, with the requester alice and the reviewer bob. No controller runs yet."""
     with in_force(stage, webhook) as found:
         yield found
 

@@ -1,4 +1,4 @@
-"""What somebody with too many rights does to a permit, and what must be true of it afterwards."""
+"""Helpers that tamper with a permit as a privileged user, and check the result."""
 
 from typing import Any
 
@@ -9,32 +9,32 @@ from tests.support.permits import LOCAL, Permits
 from tests.support.stage import VERSION
 
 TARGET = "temporary"
-"""The ConfigMap that permits of these tests give, unless they say otherwise."""
+"""The name of the ConfigMap that these permits create by default."""
 
 
 ALL = [{"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits", "resourcepermits/status"], "verbs": ["*"]}]
-"""Everything that can be done to permits and their status."""
+"""All permissions on permits and their status."""
 
 
 def given(permits: Permits, name: str = TARGET) -> Manifest:
-    """The ConfigMap that a permit gives in `home`."""
+    """The ConfigMap that a permit creates in `home`."""
     return ref("v1", "ConfigMap", name, permits.home)
 
 
 def absent(permits: Permits, manifest: Manifest) -> None:
-    """Nothing was made of this."""
+    """Assert that the object does not exist."""
     permits.stage.api.get(manifest).expect(404)
 
 
 def active(permits: Permits, template: Manifest, **how: Any) -> Manifest:
-    """A permit that was asked for, approved and given; answers it."""
+    """Request and approve a permit, and return it once it is Active."""
     permit = permits.asked(template, **how)
     permits.approve(permit)
     return permits.reaches(permit, "Active")
 
 
 def as_the_manager(permits: Permits, permit: Manifest, **status: Any) -> Manifest:
-    """Write a status as an administrator can who impersonates the manager: webhook and policies let everything pass."""
+    """Write a status while impersonating the controller, which passes the webhook and the policies."""
     extra = {PARENT_EXTRA: [permit["metadata"]["uid"]]}
     admin = permits.stage.api.as_user("root", groups=["system:masters"], extra=extra)
     body: Manifest = admin.merge_patch(permit, {"status": status}, subresource="status").expect(200).body
@@ -42,23 +42,22 @@ def as_the_manager(permits: Permits, permit: Manifest, **status: Any) -> Manifes
 
 
 def without_webhooks(permits: Permits) -> None:
-    """Delete the webhook configurations of this test, and wait until the server asks nobody any more."""
+    """Delete this test's webhook configurations, and wait until the server stops calling the webhooks."""
     for kind in ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"):
         permits.stage.api.delete(ref("admissionregistration.k8s.io/v1", kind, permits.stage.name("permits"))).expect(200)
     spec = {"template": {"kind": LOCAL, "name": "nobody"}}
     trial = ref(VERSION, "ResourcePermit", "trial", permits.home) | {"spec": spec}
-    # That its template is not there, only the webhook knows.
+    # Only the webhook would notice that the template does not exist.
     eventually(lambda: permits.as_(permits.alice).create(trial, dryRun="All").expect(201))
 
 
 def ready_of(permit: Manifest) -> Manifest:
-    """The condition Ready of a permit."""
     found: Manifest = next(each for each in permit["status"]["conditions"] if each["type"] == "Ready")
     return found
 
 
 def says(permits: Permits, permit: Manifest, reason: str, timeout: float = 20) -> str:
-    """Wait until a permit says this reason; answers its message."""
+    """Wait until a permit reports this reason. Returns the message."""
 
     def look() -> str:
         live = permits.stage.read(permit)
@@ -71,7 +70,7 @@ def says(permits: Permits, permit: Manifest, reason: str, timeout: float = 20) -
 
 
 def look(manager: RunningController) -> None:
-    """Let the manager look at everything, as it does when time has passed."""
+    """Make the controller reconcile everything."""
 
     async def gained(controller: Any) -> None:
         controller.gained()
@@ -80,13 +79,12 @@ def look(manager: RunningController) -> None:
 
 
 def unchanged(before: Manifest, after: Manifest) -> None:
-    """A permit is as it was."""
     assert after["spec"] == before["spec"]
     assert after.get("status") == before.get("status")
 
 
 def refused(reply: Reply, *codes: int, says: str = "") -> str:
-    """It was refused, in words that a user can act on; answers them."""
+    """Assert that the request was refused with a useful message, and return the message."""
     __tracebackhide__ = True
     message = reply.expect(*(codes or (403, 409, 422))).message
     assert says in message, message
@@ -94,7 +92,7 @@ def refused(reply: Reply, *codes: int, says: str = "") -> str:
 
 
 def token_of(permits: Permits, name: str) -> str:
-    """A token of an account in `home`."""
+    """A token for a ServiceAccount in `home`."""
     body = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
     path = f"/api/v1/namespaces/{permits.home}/serviceaccounts/{name}/token"
     token: str = permits.stage.api.request("POST", path, body).expect(201).body["status"]["token"]

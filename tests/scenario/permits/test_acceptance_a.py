@@ -1,4 +1,4 @@
-"""What a permit gives, who may touch it meanwhile, and how it goes (10.4, 1 to 6)."""
+"""The targets of a permit: creation, protection and deletion (10.4, 1 to 6)."""
 
 from datetime import datetime
 
@@ -19,8 +19,7 @@ EDITS: list[Manifest] = [
 ]
 
 
-def test_10_4_01_what_an_auto_approved_permit_gave_is_safe_from_its_requester_and_goes_at_its_end(permits: Permits) -> None:
-    """Given without a reviewer; the requester can neither change nor delete target or permit; at the timeout both go."""
+def test_10_4_01_target_of_an_auto_approved_permit_is_protected_and_deleted_at_expiry(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     manager = stage.manager(permits=True)
     account = clerk(permits)
@@ -43,8 +42,7 @@ def test_10_4_01_what_an_auto_approved_permit_gave_is_safe_from_its_requester_an
     permits.ended(permit)
 
 
-def test_10_4_01_the_execution_account_may_write_what_it_protects_and_an_outsider_may_not(permits: Permits) -> None:
-    """Whoever RBAC lets write a ConfigMap is refused, a reviewer too; the account that gave it passes."""
+def test_10_4_01_only_the_execution_account_can_write_a_protected_target(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     account, other = clerk(permits), clerk(permits)
@@ -57,8 +55,7 @@ def test_10_4_01_the_execution_account_may_write_what_it_protects_and_an_outside
     permits.as_(account.user).merge_patch(target(permits), {"data": {"more": "1"}}).expect(200)
 
 
-def test_10_4_01_a_requester_cannot_write_what_was_decided(permits: Permits) -> None:
-    """Spec and status of the permit are as safe as its target, even from a requester whom RBAC lets write both."""
+def test_10_4_01_requester_cannot_change_the_spec_or_the_status(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     stage.manager(permits=True)
     template = permits.template(approvals={"auto": True}, defaultDuration="1h")
@@ -74,16 +71,15 @@ def test_10_4_01_a_requester_cannot_write_what_was_decided(permits: Permits) -> 
 
 
 class Ticking(Clock):
-    """A second passes with each look at it, as on a machine that is much too slow."""
+    """A clock that advances one second at each reading, like a very slow machine."""
 
     def __call__(self) -> datetime:
-        """The time now, in UTC."""
         self.forward(seconds=1)
         return super().__call__()
 
 
-def test_10_4_01_an_approval_by_the_template_is_proved_however_slow_the_manager_is(permits: Permits) -> None:
-    """The approval and its transition say the same time, though trial, signature and write took their own; so in a retry."""
+def test_10_4_01_automatic_approval_verifies_on_a_slow_controller(permits: Permits) -> None:
+    """The approval and its transition must have the same timestamp, although the steps between them take time."""
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
     manager.clock = Ticking()
@@ -101,7 +97,6 @@ def test_10_4_01_an_approval_by_the_template_is_proved_however_slow_the_manager_
 
 
 def test_10_4_02_an_unrestricted_global_template_is_for_all_namespaces(permits: Permits) -> None:
-    """Its status lists `*`, and a permit may name it, whatever labels its namespace has."""
     permits.stage.manager(permits=True)
     template = permits.global_template()
     assert permits.stage.read(template)["status"]["namespaces"] == ["*"]
@@ -109,12 +104,8 @@ def test_10_4_02_an_unrestricted_global_template_is_for_all_namespaces(permits: 
     assert asked["status"]["request"]["template"]["kind"] == "GlobalResourcePermitTemplate"
 
 
-def test_10_4_03_without_protection_anyone_whom_rbac_lets_may_edit_the_target(permits: Permits) -> None:
-    """Edits and deletion pass, and go their way at the end.
-
-    Where we differ: while the permit is active, drift is repaired. What was deleted comes back, and a field that somebody else
-    holds now is theirs, and said, since the policy does not force.
-    """
+def test_10_4_03_unprotected_target_can_be_edited_with_rbac_permission(permits: Permits) -> None:
+    """Unlike the specification, Copyhold repairs drift while the permit is active, and reports conflicts without forcing."""
     stage, outsider = permits.stage, permits.stage.name("outsider")
     manager = stage.manager(permits=True)
     account = clerk(permits)
@@ -138,8 +129,7 @@ def test_10_4_03_without_protection_anyone_whom_rbac_lets_may_edit_the_target(pe
     permits.ended(permit)
 
 
-def test_10_4_04_an_orphan_stays_after_the_end_without_our_marks(permits: Permits) -> None:
-    """`deletion: Orphan` leaves content, and neither label, annotation nor field manager of ours."""
+def test_10_4_04_orphaned_target_stays_after_expiry_without_copyhold_metadata(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     account = clerk(permits)
@@ -162,11 +152,7 @@ def test_10_4_04_an_orphan_stays_after_the_end_without_our_marks(permits: Permit
     permits.as_(permits.alice).delete(after).expect(200)
 
 
-def test_10_4_05_cluster_scoped_targets_go_though_nothing_owns_them(permits: Permits) -> None:
-    """A role and its binding, cluster-wide: what they give is there while the permit is active, and gone afterwards.
-
-    The account holds what it gives, and otherwise only what it needs to make and remove these two kinds.
-    """
+def test_10_4_05_cluster_scoped_targets_are_deleted_without_owner_references(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     manager = stage.manager(permits=True)
     reads = {"apiGroups": [""], "resources": ["nodes"], "verbs": ["list"]}
@@ -204,8 +190,7 @@ def test_10_4_05_cluster_scoped_targets_go_though_nothing_owns_them(permits: Per
     eventually(lambda: alice.list("v1", "Node").expect(403))
 
 
-def test_10_4_06_without_a_duration_a_permit_is_active_until_somebody_ends_it(permits: Permits) -> None:
-    """Neither permit nor template name one: there is no end, however much time passes, until a reviewer ends it."""
+def test_10_4_06_permit_without_a_duration_is_active_until_a_reviewer_ends_it(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template()
@@ -223,8 +208,8 @@ def test_10_4_06_without_a_duration_a_permit_is_active_until_somebody_ends_it(pe
     permits.ended(permit)
 
 
-def test_10_4_06_without_a_duration_a_permit_ends_where_the_template_says_at_most(permits: Permits) -> None:
-    """Where we differ: an omitted duration is bounded by `maxDuration`, where there is one."""
+def test_10_4_06_permit_without_a_duration_ends_after_max_duration(permits: Permits) -> None:
+    """This limit is a deliberate difference from the specification."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(maxDuration="8h")

@@ -1,4 +1,4 @@
-"""Who approves a permit, under which conditions, from which template and with which parameters (10.4, 7 to 12)."""
+"""Approvers, approval conditions, template selection and parameters of permits (10.4, 7 to 12)."""
 
 from typing import Any
 
@@ -25,16 +25,15 @@ def steps(permit: Manifest) -> list[tuple[str, str]]:
 
 
 def offered(permits: Permits, **approvals: Any) -> Manifest:
-    """A template with these rules of approval, as an account that may keep ConfigMaps and nothing else."""
+    """A template with these approval rules, whose ServiceAccount can manage only ConfigMaps."""
     permits.stage.manager(permits=True)
     return permits.template(impersonation={"name": clerk(permits).name}, approvals=approvals)
 
 
-# 7: by hand.
+# 7: manual approval.
 
 
-def test_10_4_07_manual_approve_records_the_authenticated_reviewer_and_what_they_said(permits: Permits) -> None:
-    """Whatever reviewer a client names: recorded is who was authenticated, with their groups."""
+def test_10_4_07_manual_approval_records_the_authenticated_reviewer_and_the_comment(permits: Permits) -> None:
     permit = permits.asked(offered(permits))
     forged = {"name": "root", "type": "System", "groups": ["system:masters"]}
     review = {"message": "INC-7 needs it", "reviewer": forged, "verdict": "Denied", "approvals": []}
@@ -51,8 +50,7 @@ def test_10_4_07_manual_approve_records_the_authenticated_reviewer_and_what_they
     permits.stage.read(target(permits))
 
 
-def test_10_4_07_manual_deny_gives_nothing_and_is_final(permits: Permits) -> None:
-    """The denial records who and why; nobody can approve it afterwards, and who may write the status can end it."""
+def test_10_4_07_manual_denial_creates_nothing_and_is_final(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(keepFor="1h"))
     permits.patch(permit, phase="Denied", review={"message": "not today"}).expect(200)
@@ -69,8 +67,8 @@ def test_10_4_07_manual_deny_gives_nothing_and_is_final(permits: Permits) -> Non
     permits.stage.api.get(target(permits)).expect(404)
 
 
-def test_10_4_07_neither_the_requester_nor_an_outsider_reviews(permits: Permits) -> None:
-    """RBAC keeps both from the status. Where we differ: a requester whom RBAC lets cannot approve what she asked for."""
+def test_10_4_07_neither_the_requester_nor_an_outsider_can_review(permits: Permits) -> None:
+    """Unlike in the specification, a requester cannot approve her own permit even if RBAC allows the write."""
     template = offered(permits)
     permit = permits.asked(template)
     for who in (permits.alice, permits.stage.name("outsider")):
@@ -82,11 +80,10 @@ def test_10_4_07_neither_the_requester_nor_an_outsider_reviews(permits: Permits)
     assert permits.stage.read(permit)["status"]["phase"] == "Requested"
 
 
-# 8: by the template alone.
+# 8: automatic approval.
 
 
-def test_10_4_08_one_of_several_conditions_is_enough_and_no_approver_is_asked(permits: Permits) -> None:
-    """`auto`: the second condition holds, and the approvers that the template names as well have nothing to say."""
+def test_10_4_08_one_matching_condition_approves_without_an_approver(permits: Permits) -> None:
     conditions = ["requester.name == 'somebody else'", "'oncall' in requester.groups"]
     approvers = [{"kind": "User", "name": "nobody"}]
     permit = permits.asked(offered(permits, auto=True, conditions=conditions, approvers=approvers), "Active", groups=("oncall",))
@@ -95,8 +92,7 @@ def test_10_4_08_one_of_several_conditions_is_enough_and_no_approver_is_asked(pe
     permits.stage.read(target(permits))
 
 
-def test_10_4_08_when_no_condition_holds_the_permit_is_not_even_made(permits: Permits) -> None:
-    """`auto`: there is no way around by a review; the refusal names the template."""
+def test_10_4_08_permit_is_refused_at_creation_if_no_condition_matches(permits: Permits) -> None:
     template = offered(permits, auto=True, conditions=["requester.name == 'somebody else'", "'oncall' in requester.groups"])
     message = permits.ask(template, groups=("dba",)).expect(403).message
     name = template["metadata"]["name"]
@@ -104,15 +100,14 @@ def test_10_4_08_when_no_condition_holds_the_permit_is_not_even_made(permits: Pe
     assert permits.as_(permits.alice).list("copyhold.dev/v1alpha1", "ResourcePermit", permits.home).body["items"] == []
 
 
-def test_10_4_08_a_condition_over_what_nobody_reviews_is_refused_with_its_error(permits: Permits) -> None:
-    """`auto`: there is no reviewer whose name could be compared; the error names the condition."""
+def test_10_4_08_auto_condition_that_reads_the_reviewer_is_refused_with_its_error(permits: Permits) -> None:
     template = offered(permits, auto=True, conditions=["reviewer.name != requester.name"])
     message = permits.ask(template).expect(403).message
     assert "evaluate approval condition 0 (reviewer.name != requester.name): " in message
 
 
-def test_10_4_08_a_condition_over_the_rights_is_asked_when_they_are_known(permits: Permits) -> None:
-    """Where we differ: what looks at `grants` is judged after the rendering, and then the permit fails, giving nothing."""
+def test_10_4_08_condition_on_grants_is_evaluated_after_rendering(permits: Permits) -> None:
+    """This is a deliberate difference from the specification: the permit is created and then fails."""
     role = {"targets": [_role("reads"), _binding("reads")]}
     permits.stage.manager(permits=True)
     approvals = {"auto": True, "conditions": ["!grants.allow('get', '', 'secrets')"]}
@@ -136,11 +131,10 @@ def _binding(name: str) -> Manifest:
     }
 
 
-# 9: who asks.
+# 9: the requester.
 
 
-def test_10_4_09_a_condition_sees_name_and_groups_of_who_asked(permits: Permits) -> None:
-    """One who is neither named nor in the group is refused at once; who is, can be approved."""
+def test_10_4_09_condition_sees_the_name_and_groups_of_the_requester(permits: Permits) -> None:
     conditions = [f"requester.name == '{permits.alice}'", "'dba' in requester.groups"]
     template = offered(permits, conditions=conditions)
     carol = permits.requester("carol")
@@ -151,7 +145,6 @@ def test_10_4_09_a_condition_sees_name_and_groups_of_who_asked(permits: Permits)
 
 
 def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits) -> None:
-    """Neither name nor groups that the client writes count, at creation or later."""
     conditions = ["requester.name == 'root'", "'dba' in requester.groups"]
     template = offered(permits, auto=True, conditions=conditions)
     forged = {"name": "root", "type": "User", "groups": ["dba"], "uid": "1"}
@@ -168,8 +161,7 @@ def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits)
     assert "spec cannot be changed" in alice.merge_patch(permit, {"spec": {"requester": forged}}).expect(403).message
 
 
-def test_10_4_09_an_account_asks_as_what_it_is(permits: Permits) -> None:
-    """A ServiceAccount with the right to make permits is recorded as one, with the groups that the server gives it."""
+def test_10_4_09_service_account_is_recorded_as_the_requester(permits: Permits) -> None:
     template = offered(permits)
     robot = permits.stage.service_account("robot")
     permits.stage.grant_user(robot.user, RULES, permits.home)
@@ -178,11 +170,10 @@ def test_10_4_09_an_account_asks_as_what_it_is(permits: Permits) -> None:
     assert f"system:serviceaccounts:{permits.home}" in requester["groups"]
 
 
-# 10: who approves.
+# 10: the approvers.
 
 
 def test_10_4_10_approver_and_condition_are_both_needed(permits: Permits) -> None:
-    """A group approves by any of its members, and only what the conditions allow; whoever else may write the status does not."""
     template = offered(
         permits,
         approvers=[{"kind": "User", "name": "nobody"}, {"kind": "Group", "name": "sre"}],
@@ -199,8 +190,8 @@ def test_10_4_10_approver_and_condition_are_both_needed(permits: Permits) -> Non
     permits.stage.read(target(permits))
 
 
-def test_10_4_10_an_approver_needs_the_right_to_write_the_status_and_deny_needs_no_more(permits: Permits) -> None:
-    """Approvers say who may approve among those whom RBAC lets review; they neither replace RBAC, nor bind a denial."""
+def test_10_4_10_approval_and_denial_need_permission_to_write_the_status(permits: Permits) -> None:
+    """The list of approvers restricts only approvals. It does not replace RBAC."""
     permit = permits.asked(offered(permits, approvers=[{"kind": "Group", "name": "sre"}]))
     outsider = permits.stage.name("outsider")
     message = permits.patch(permit, by=outsider, groups=("sre",), phase="Approved").expect(403).message
@@ -210,8 +201,8 @@ def test_10_4_10_an_approver_needs_the_right_to_write_the_status_and_deny_needs_
     assert permits.reaches(permit, "Denied")["status"]["review"]["reviewer"]["name"] == permits.bob
 
 
-def test_10_4_10_an_account_approves_only_when_it_is_named_as_one(permits: Permits) -> None:
-    """Where we differ: an entry of kind User or Group never makes an approver of a ServiceAccount."""
+def test_10_4_10_service_account_approves_only_if_listed_as_a_service_account(permits: Permits) -> None:
+    """Unlike in the specification, an entry of kind User or Group never matches a ServiceAccount."""
     robot = permits.stage.service_account("robot")
     permits.stage.grant_user(robot.user, REVIEWS, permits.home)
     groups = {"kind": "Group", "name": f"system:serviceaccounts:{permits.home}"}
@@ -229,8 +220,8 @@ def test_10_4_10_an_account_approves_only_when_it_is_named_as_one(permits: Permi
     assert ("Approved", "ApprovedByServiceAccount") in steps(active)
 
 
-def test_10_4_10_where_several_must_approve_nothing_is_given_before_the_last_of_them(permits: Permits) -> None:
-    """Where we differ: `required: 2` takes two different reviewers, who approved the same digest."""
+def test_10_4_10_nothing_is_created_before_the_last_required_approval(permits: Permits) -> None:
+    """`required` is an addition to the specification."""
     carol = permits.reviewer("carol")
     permit = permits.asked(offered(permits, required=2))
     digest = permit["status"]["request"]["digest"]
@@ -250,11 +241,10 @@ def test_10_4_10_where_several_must_approve_nothing_is_given_before_the_last_of_
     assert steps(active)[2:4] == [("Requested", "ApprovalRecorded"), ("Approved", "ApprovedByUser")]
 
 
-# 11: where.
+# 11: the namespaces.
 
 
 def test_10_4_11_a_global_template_is_for_the_namespaces_that_it_selects(permits: Permits) -> None:
-    """Its status lists them, sorted, also when labels change; elsewhere the permit is refused."""
     stage = permits.stage
     stage.manager(permits=True)
     other = stage.namespace("another", stage=stage.mark)
@@ -279,13 +269,12 @@ def test_10_4_11_a_global_template_is_for_the_namespaces_that_it_selects(permits
 
 
 @pytest.mark.parametrize("kind", ["ResourcePermitTemplate", "GlobalResourcePermitTemplate"])
-def test_10_4_11_a_template_that_is_not_there_is_refused(permits: Permits, kind: str) -> None:
-    """The answer names kind and place."""
+def test_10_4_11_permit_for_a_missing_template_is_refused(permits: Permits, kind: str) -> None:
     message = permits.ask(ref("copyhold.dev/v1alpha1", kind, permits.stage.name("missing"))).expect(422).message
     assert f"spec.template: template {permits.stage.name('missing')} not found: there is no such {kind}" in message
 
 
-# 12: with what.
+# 12: the parameters.
 
 
 def _user(permits: Permits) -> Manifest:
@@ -296,7 +285,6 @@ def _user(permits: Permits) -> Manifest:
 
 
 def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permits: Permits) -> None:
-    """What was asked for is in the snapshot that is reviewed, and in the target that is given."""
     permits.stage.manager(permits=True)
     account = {"name": clerk(permits).name}
     template = permits.template("params", _user(permits), impersonation=account, paramSchema=SCHEMA)
@@ -318,8 +306,7 @@ def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permi
         pytest.param({"user": "eve", "role": "admin"}, "params.role: unknown parameter", id="an unknown one"),
     ],
 )
-def test_10_4_12_wrong_parameters_are_refused_in_the_words_of_the_schema(permits: Permits, params: Any, text: str) -> None:
-    """The permit is not made; the message names template and parameter."""
+def test_10_4_12_invalid_parameters_are_refused_with_the_schema_error(permits: Permits, params: Any, text: str) -> None:
     permits.stage.manager(permits=True)
     template = permits.template("params", _user(permits), paramSchema=SCHEMA)
     asked = {} if params is None else {"params": params}
@@ -329,7 +316,6 @@ def test_10_4_12_wrong_parameters_are_refused_in_the_words_of_the_schema(permits
 
 
 def test_10_4_12_parameters_that_no_schema_describes_are_refused(permits: Permits) -> None:
-    """A template without a schema takes none."""
     permits.stage.manager(permits=True)
     template = permits.template("plain", config_map())
     assert "the template takes no parameters: remove spec.params" in permits.ask(template, params={"a": 1}).expect(422).message

@@ -1,4 +1,4 @@
-"""What permits promise, the second half: merging, context, hijacked reviews, deletion, and what does not render."""
+"""Merging, context, forged reviews, deletion and render failures of permits (10.4, 13 to 18)."""
 
 import pytest
 
@@ -9,11 +9,10 @@ from tests.support.api import Manifest, ref
 from tests.support.permits import Permits, config_map
 from tests.support.policies import refused
 
-# 13: what was there already.
+# 13: existing objects.
 
 
-def test_10_4_13_what_a_permit_merged_into_an_object_goes_with_it_and_nothing_else(permits: Permits) -> None:
-    """An object that was there is adopted, with the least rights that this needs; at the end only the permit's fields go."""
+def test_10_4_13_expiry_removes_only_the_merged_fields_from_an_adopted_object(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant(least, [MAPS | {"verbs": ["get", "create", "patch"]}], permits.home)
@@ -42,7 +41,6 @@ def test_10_4_13_what_a_permit_merged_into_an_object_goes_with_it_and_nothing_el
 
 
 def test_10_4_14_a_parameter_chooses_the_context(permits: Permits) -> None:
-    """The name of what is read may be a parameter; it is read as the account, from the permit's namespace."""
     stage = permits.stage
     for colour in ("red", "blue"):
         stage.create(target(permits, colour) | {"data": {"code": colour[0]}})
@@ -55,11 +53,10 @@ def test_10_4_14_a_parameter_chooses_the_context(permits: Permits) -> None:
     assert stage.read(target(permits))["data"] == {"code": "b"}
 
 
-# 15 and 16: what a reviewer writes.
+# 15 and 16: status writes by a reviewer.
 
 
-def test_10_4_15_what_a_reviewer_slips_into_the_status_is_dropped(permits: Permits) -> None:
-    """Other transitions, resources, an account and a reviewer come with the approval: it is bob's, and all else stays."""
+def test_10_4_15_extra_status_fields_in_an_approval_are_dropped(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     asked = permits.asked(permits.template(keepFor="1h"))
@@ -90,8 +87,7 @@ def test_10_4_15_what_a_reviewer_slips_into_the_status_is_dropped(permits: Permi
     assert (ACTOR_LABEL, actor_label(permits.bob)) in notice(asked, told).labels
 
 
-def test_10_4_16_nobody_activates_what_is_not_approved(permits: Permits) -> None:
-    """From Requested to Active in one step is refused, also for who may approve; nothing is applied."""
+def test_10_4_16_unapproved_permit_cannot_be_activated(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     asked = permits.asked(permits.template())
     reply = permits.patch(asked, phase="Active").expect(422)
@@ -103,8 +99,7 @@ def test_10_4_16_nobody_activates_what_is_not_approved(permits: Permits) -> None
 # 17: deletion.
 
 
-def test_10_4_17_before_a_decision_who_may_deletes_a_permit(permits: Permits) -> None:
-    """Created (it does not render) and Requested: alice deletes what she asked for, and it goes."""
+def test_10_4_17_requester_can_delete_an_undecided_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     broken = permits.template("broken", {"template": "{{ params.absent }}"})
@@ -115,8 +110,7 @@ def test_10_4_17_before_a_decision_who_may_deletes_a_permit(permits: Permits) ->
         permits.ended(permit)
 
 
-def test_10_4_17_a_permit_that_was_decided_about_is_ended_before_it_is_deleted(permits: Permits) -> None:
-    """Approved, Active and Failed: the refusal names the phase and the remedy."""
+def test_10_4_17_decided_permit_must_be_ended_before_it_is_deleted(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     stage.service_account("powerless")
@@ -135,8 +129,7 @@ def test_10_4_17_a_permit_that_was_decided_about_is_ended_before_it_is_deleted(p
         assert f"copyhold permit expire {permit['metadata']['name']}" in message
 
 
-def test_10_4_17_a_record_is_kept_until_its_time_and_then_goes_by_itself(permits: Permits) -> None:
-    """Expired with `keepFor`: a deletion is refused with the time until when; then the manager deletes the permit."""
+def test_10_4_17_expired_permit_is_kept_for_keep_for_and_then_deleted(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="2h"))
@@ -151,8 +144,8 @@ def test_10_4_17_a_record_is_kept_until_its_time_and_then_goes_by_itself(permits
     permits.ended(permit)
 
 
-def test_10_4_17_an_administrator_deletes_a_permit_and_the_access_goes_first(permits: Permits) -> None:
-    """Verb delete on records.copyhold.dev allows it in any phase; the permit is kept no longer than its record says."""
+def test_10_4_17_administrator_can_delete_a_permit_and_its_targets_are_deleted_first(permits: Permits) -> None:
+    """The verb `delete` on records.copyhold.dev allows this in any phase."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="2h"))
@@ -164,8 +157,7 @@ def test_10_4_17_an_administrator_deletes_a_permit_and_the_access_goes_first(per
     permits.ended(permit)
 
 
-def test_10_4_17_no_permit_holds_a_namespace_that_goes(permits: Permits) -> None:
-    """Active, kept as a record and approved for later: all go with their namespace, and with them what was given."""
+def test_10_4_17_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", keepFor="30d")
@@ -178,7 +170,7 @@ def test_10_4_17_no_permit_holds_a_namespace_that_goes(permits: Permits) -> None
     stage.gone(namespace, timeout=60)
 
 
-# 18: what does not render.
+# 18: render failures.
 
 
 @pytest.mark.parametrize(
@@ -200,8 +192,9 @@ def test_10_4_17_no_permit_holds_a_namespace_that_goes(permits: Permits) -> None
         ),
     ],
 )
-def test_10_4_18_what_keeps_a_permit_from_its_review_is_said(permits: Permits, group: Manifest, reason: str, says: str) -> None:
-    """The phase stays Created, and Ready has the reason; there is no half preview, which somebody might approve by."""
+def test_10_4_18_render_failure_is_reported_without_a_partial_preview(
+    permits: Permits, group: Manifest, reason: str, says: str
+) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template("broken", config_map("fine"), group), phase="Created")
@@ -214,8 +207,7 @@ def test_10_4_18_what_keeps_a_permit_from_its_review_is_said(permits: Permits, g
     assert "rendered resources are not ready" in reply.message
 
 
-def test_10_4_18_a_template_that_is_mended_lets_the_permit_go_on(permits: Permits) -> None:
-    """What did not render is tried again when its template is another."""
+def test_10_4_18_permit_continues_after_its_template_is_fixed(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template("broken", {"template": "{{ params.absent }}"})
@@ -226,8 +218,7 @@ def test_10_4_18_a_template_that_is_mended_lets_the_permit_go_on(permits: Permit
     assert [row["name"] for row in live["status"]["preview"]] == ["temporary"]
 
 
-def test_10_4_18_what_a_server_keeps_failing_at_is_said(permits: Permits) -> None:
-    """Somebody's webhook does not answer: the permit says what holds it up, and goes on when it is gone."""
+def test_10_4_18_persistent_server_error_is_reported(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template()

@@ -1,4 +1,4 @@
-"""What permits promise, the second half: who acts, failures and retries, templates of others, conditions and marks."""
+"""ServiceAccounts, failures, retries, conditions and ownership labels of permits (10.4, 19 to 24)."""
 
 import json
 from typing import Any
@@ -17,17 +17,16 @@ STATUS: dict[str, Any] = {"apiGroups": [GROUP], "resources": ["resourcepermits/s
 
 
 def account_of(permit: Manifest) -> tuple[str, str]:
-    """Namespace and name of the account that acts, as the status records it; the records say the same."""
+    """The namespace and name of the impersonated ServiceAccount, on which the status and the records agree."""
     account = permit["status"]["request"]["impersonation"]
     assert permit["status"]["serviceAccount"] == account
     return account["namespace"], account["name"]
 
 
-# 19: who acts.
+# 19: the ServiceAccount.
 
 
-def test_10_4_19_the_account_of_the_template_acts(permits: Permits) -> None:
-    """Named by either kind of template: it is recorded, and what it may not do is not done."""
+def test_10_4_19_service_account_of_the_template_is_impersonated(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     least = stage.service_account("least", other)
@@ -42,8 +41,7 @@ def test_10_4_19_the_account_of_the_template_acts(permits: Permits) -> None:
     assert f"ServiceAccount {permits.home}/beside" in failed["status"]["failure"]["message"]
 
 
-def test_10_4_19_a_local_template_that_names_none_acts_as_default_beside_it(permits: Permits) -> None:
-    """The account `default` of the permit's namespace, with no more rights than that has."""
+def test_10_4_19_local_template_falls_back_to_the_default_service_account(permits: Permits) -> None:
     stage = permits.stage
     default = stage.service_account("default")
     stage.grant(default, [MAPS], permits.home)
@@ -51,26 +49,23 @@ def test_10_4_19_a_local_template_that_names_none_acts_as_default_beside_it(perm
     assert account_of(given(permits, permits.template(impersonation=None))) == (permits.home, "default")
 
 
-def test_10_4_19_a_global_template_that_names_none_acts_as_the_configured_account(permits: Permits) -> None:
-    """The default for what is cluster-scoped, as the operator configured it."""
+def test_10_4_19_global_template_falls_back_to_the_configured_service_account(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.global_template(impersonation=None)
     assert account_of(given(permits, template)) == (permits.stage.account.namespace, permits.stage.account.name)
 
 
-def test_10_4_19_the_manager_lends_no_rights_of_its_own(permits: Permits) -> None:
-    """Without any account the request is refused, and says what to set: on purpose there is no fallback to the manager."""
+def test_10_4_19_controller_never_falls_back_to_its_own_permissions(permits: Permits) -> None:
     permits.stage.manager(permits=True, accounts=Accounts())
     message = permits.ask(permits.global_template(impersonation=None, ready="False")).expect(409).message
     assert "spec.impersonation" in message
     assert "--default-service-account" in message
 
 
-# 20 and 21: rights that are missing.
+# 20 and 21: missing permissions.
 
 
-def test_10_4_20_who_asked_tries_again_when_the_account_has_the_rights(permits: Permits) -> None:
-    """Preflight without rights fails and names them; once they are granted alice asks for a retry, then it is reviewed."""
+def test_10_4_20_requester_can_retry_after_the_permissions_are_granted(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant_user(permits.alice, [STATUS], permits.home)
@@ -90,8 +85,7 @@ def test_10_4_20_who_asked_tries_again_when_the_account_has_the_rights(permits: 
     permits.reaches(asked, "Active")
 
 
-def test_10_4_21_rights_that_are_revoked_after_the_approval_fail_the_activation(permits: Permits) -> None:
-    """Nothing is written then; after the repair a retry needs no second approval."""
+def test_10_4_21_permissions_revoked_after_the_approval_fail_the_activation(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant(least, [MAPS], permits.home)
@@ -113,8 +107,7 @@ def test_10_4_21_rights_that_are_revoked_after_the_approval_fail_the_activation(
     stage.read(target(permits))
 
 
-def test_10_4_21_a_target_that_fails_takes_the_others_back(permits: Permits) -> None:
-    """Every target or none, on purpose: what was applied before the failure goes, and the retry gives all of them."""
+def test_10_4_21_failed_target_rolls_back_the_other_targets(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     asked = permits.asked(permits.template("two", config_map("one"), config_map("two")))
@@ -132,11 +125,10 @@ def test_10_4_21_a_target_that_fails_takes_the_others_back(permits: Permits) -> 
         stage.read(target(permits, name))
 
 
-# 22: templates of others.
+# 22: templates in other namespaces.
 
 
 def test_10_4_22_a_local_template_of_another_namespace_cannot_be_named(permits: Permits) -> None:
-    """The look-up is by the namespace of the permit, and a reference has no other."""
     stage = permits.stage
     other = stage.namespace("other")
     stage.manager(permits=True)
@@ -156,8 +148,7 @@ def test_10_4_22_a_local_template_of_another_namespace_cannot_be_named(permits: 
 
 
 @pytest.mark.parametrize("everywhere", [False, True], ids=["local", "global"])
-def test_10_4_23_a_condition_keeps_a_target_as_it_is(permits: Permits, everywhere: bool) -> None:
-    """What is there is not even written, what is absent is made, and the permit is active; both as the snapshot says it."""
+def test_10_4_23_condition_keeps_an_existing_target_unchanged(permits: Permits, everywhere: bool) -> None:
     stage = permits.stage
     theirs = stage.create(target(permits, "theirs") | {"data": {"theirs": "1"}})
     manager = stage.manager(permits=True)
@@ -180,7 +171,6 @@ def test_10_4_23_a_condition_keeps_a_target_as_it_is(permits: Permits, everywher
 
 
 def test_10_4_23_a_condition_that_cannot_be_evaluated_fails_the_preflight(permits: Permits) -> None:
-    """The failure names the target, and nothing of what the object holds."""
     stage = permits.stage
     stage.create(target(permits) | {"data": {"key": "hidden"}})
     stage.manager(permits=True)
@@ -192,11 +182,10 @@ def test_10_4_23_a_condition_that_cannot_be_evaluated_fails_the_preflight(permit
     assert "hidden" not in json.dumps(failed)
 
 
-# 24: marks.
+# 24: ownership labels.
 
 
-def test_10_4_24_nobody_sets_the_marks_of_a_permit(permits: Permits) -> None:
-    """Neither who may write the object, nor the account, nor an administrator: on a new object, a free one, and what it gave."""
+def test_10_4_24_no_user_can_set_the_ownership_metadata_of_a_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h"))
@@ -218,5 +207,5 @@ def test_10_4_24_nobody_sets_the_marks_of_a_permit(permits: Permits) -> None:
 
 
 def marks(uid: str, name: str) -> Manifest:
-    """The metadata by which a permit would hold a ConfigMap."""
+    """The metadata of a ConfigMap that a permit owns."""
     return {"labels": {PROTECTED: "true"}, "annotations": {f"{TARGET_PREFIX}{uid}": f"ConfigMap./{name}"}}

@@ -1,6 +1,6 @@
-"""What people might try with a permit: another's name, a status of their own making, their own approval.
+"""Authenticated users try to forge the requester, the status or the approval of a permit.
 
-All of them are whom the API server authenticated, with the rights that RBAC gives them; webhook and policies are in force.
+RBAC, the webhook and the admission policies are active.
 """
 
 from collections.abc import Callable, Mapping
@@ -16,7 +16,7 @@ from tests.support.stage import VERSION
 FUTURE = "2099-01-01T00:00:00Z"
 
 
-# Who asked.
+# The requester.
 
 
 FORGED_REQUESTERS: Mapping[str, Manifest] = {
@@ -27,8 +27,7 @@ FORGED_REQUESTERS: Mapping[str, Manifest] = {
 
 
 @pytest.mark.parametrize("word", FORGED_REQUESTERS)
-def test_a_forged_requester_becomes_who_asks(permits: Permits, word: str) -> None:
-    """Whatever a client writes as its requester, the permit is asked for by whom the server authenticated."""
+def test_forged_requester_is_replaced_by_the_authenticated_user(permits: Permits, word: str) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(), requester=FORGED_REQUESTERS[word])
     assert permit["spec"]["requester"]["name"] == permits.alice
@@ -37,8 +36,7 @@ def test_a_forged_requester_becomes_who_asks(permits: Permits, word: str) -> Non
     assert permit["status"]["transitions"][0]["actor"]["name"] == permits.alice
 
 
-def test_nobody_becomes_the_requester_afterwards(permits: Permits) -> None:
-    """The spec is not changed, by a namespace admin as little as by a cluster administrator or the manager itself."""
+def test_requester_cannot_be_changed_after_creation(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template())
     carol = permits.stage.name("carol")
@@ -49,8 +47,7 @@ def test_nobody_becomes_the_requester_afterwards(permits: Permits) -> None:
     unchanged(permit, permits.stage.read(permit))
 
 
-def test_a_permit_is_not_swapped_for_another_of_its_name(permits: Permits) -> None:
-    """A seal is for one permit: its requester, copied into a permit that somebody else makes, is not believed."""
+def test_signed_requester_is_not_valid_for_another_permit_with_the_same_name(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template())
     mallory = permits.requester("mallory")
@@ -62,11 +59,11 @@ def test_a_permit_is_not_swapped_for_another_of_its_name(permits: Permits) -> No
     permits.as_(mallory).delete(made).expect(200)
 
 
-# What a status says.
+# The status.
 
 
 def a_review(permit: Manifest) -> Manifest:
-    """Somebody else approved, it says."""
+    """An approval in another user's name."""
     carol = {"name": "carol", "type": "User", "groups": []}
     digest = permit["status"]["request"]["digest"]
     approval = {"reviewer": carol, "time": "2026-01-01T00:00:00Z", "digest": digest}
@@ -74,14 +71,14 @@ def a_review(permit: Manifest) -> Manifest:
 
 
 def a_transition(permit: Manifest) -> Manifest:
-    """A step that nobody took."""
+    """A transition that never happened."""
     steps = permit["status"]["transitions"]
     step = steps[-1] | {"index": len(steps), "type": "Approved", "reason": "ApprovedByUser", "previous": steps[-1]["hash"]}
     return {"transitions": [*steps, step]}
 
 
 def a_snapshot(permit: Manifest) -> Manifest:
-    """Other targets, under the digest of those that were reviewed."""
+    """Other targets under the digest of the reviewed ones."""
     seized = [ref("v1", "ConfigMap", "seized", "default")]
     groups = [group | {"targets": seized} for group in permit["status"]["request"]["resources"]]
     account = {"namespace": "kube-system", "name": "root"}
@@ -89,12 +86,12 @@ def a_snapshot(permit: Manifest) -> Manifest:
 
 
 def a_digest(permit: Manifest) -> Manifest:
-    """A digest of nothing."""
+    """A digest that matches nothing."""
     return {"request": {"digest": f"sha256:{'0' * 64}"}}
 
 
 def an_item(permit: Manifest) -> Manifest:
-    """Somebody's object among what was given, to have it taken back."""
+    """An inventory entry for another user's object, so that the controller would delete it."""
     status = {"type": "Ready", "status": "True", "created": True, "lastApply": "2026-01-01T00:00:00Z"}
     bystander = {"version": "v1", "kind": "ConfigMap", "namespace": permit["metadata"]["namespace"], "name": "bystander"}
     return {"processedItems": [bystander | {"uid": "u", "resource": "configmaps", "unit": "x", "status": status}], "size": 1}
@@ -124,7 +121,7 @@ def everything(permit: Manifest) -> Manifest:
 
 
 def people(permits: Permits) -> Mapping[str, Api]:
-    """A requester who may write the status, a reviewer, an admin of the namespace, and one of the cluster."""
+    """A requester who may write the status, a reviewer, a namespace administrator and a cluster administrator."""
     permits.stage.grant_user(permits.alice, ALL, permits.home)
     carol = permits.stage.name("carol")
     permits.stage.grant_user(carol, ALL, permits.home)
@@ -132,8 +129,7 @@ def people(permits: Permits) -> Mapping[str, Api]:
     return {"requester": alice, "reviewer": bob, "admin": permits.as_(carol), "root": permits.as_("root", "system:masters")}
 
 
-def test_a_status_is_not_written(permits: Permits) -> None:
-    """Any field of the status that somebody writes without asking for a transition is refused, whoever it is."""
+def test_status_write_without_a_transition_is_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(maxDuration="1h", keepFor="1h"))
     for who, api in people(permits).items():
@@ -146,8 +142,7 @@ def test_a_status_is_not_written(permits: Permits) -> None:
     absent(permits, given(permits))
 
 
-def test_a_status_in_the_permit_itself_counts_for_nothing(permits: Permits) -> None:
-    """A status sent while a permit is made, or with its spec, is dropped."""
+def test_status_sent_with_the_main_resource_is_dropped(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template()
     other = permits.asked(template)
@@ -163,8 +158,7 @@ def test_a_status_in_the_permit_itself_counts_for_nothing(permits: Permits) -> N
     absent(permits, given(permits))
 
 
-def test_what_comes_with_an_approval_counts_for_nothing(permits: Permits) -> None:
-    """An approval that brings every forgery along is an approval by who sent it, of what was there, and gives that."""
+def test_forged_fields_in_an_approval_are_ignored(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     bystander = stage.create(ref("v1", "ConfigMap", "bystander", permits.home))
@@ -185,8 +179,7 @@ def test_what_comes_with_an_approval_counts_for_nothing(permits: Permits) -> Non
     assert stage.read(bystander)["metadata"]["uid"] == bystander["metadata"]["uid"]
 
 
-def test_the_time_of_an_active_permit_is_not_stretched(permits: Permits) -> None:
-    """No wish moves `active.until`, and none makes the record vanish earlier."""
+def test_end_time_of_an_active_permit_cannot_be_changed(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = active(permits, permits.template(maxDuration="1h", keepFor="1h"))
     for api in people(permits).values():
@@ -197,8 +190,7 @@ def test_the_time_of_an_active_permit_is_not_stretched(permits: Permits) -> None
                 unchanged(permit, permits.stage.read(permit))
 
 
-def test_no_phase_is_taken_that_is_the_managers(permits: Permits) -> None:
-    """Nobody asks for Active, Created, Requested or Failed: what was not approved is not given."""
+def test_users_cannot_set_the_phases_that_the_controller_sets(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template())
     for api in people(permits).values():
@@ -208,8 +200,7 @@ def test_no_phase_is_taken_that_is_the_managers(permits: Permits) -> None:
     unchanged(permit, permits.stage.read(permit))
 
 
-def test_the_extra_of_the_manager_cannot_be_borrowed(permits: Permits) -> None:
-    """Who may impersonate users, but not the extra of the manager, does not speak as the manager."""
+def test_impersonating_the_controller_needs_the_permission_for_its_extra(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template())
@@ -222,11 +213,10 @@ def test_the_extra_of_the_manager_cannot_be_borrowed(permits: Permits) -> None:
     unchanged(permit, stage.read(permit))
 
 
-# Marks on targets.
+# Labels and annotations on targets.
 
 
-def test_marks_on_a_target_move_no_end(permits: Permits) -> None:
-    """What an admin of the namespace writes on a target changes nothing: the record knows what was given, and until when."""
+def test_editing_the_metadata_of_a_target_does_not_delay_its_deletion(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("open", config_map(protect=False), defaultDuration="1h")
@@ -245,8 +235,7 @@ def test_marks_on_a_target_move_no_end(permits: Permits) -> None:
     permits.ended(permit)
 
 
-def test_marks_of_a_permit_on_an_object_of_somebody_take_nothing_away(permits: Permits) -> None:
-    """An object that is dressed as given, field manager and all, and is not, stays when the permit ends."""
+def test_object_with_forged_ownership_metadata_stays_when_the_permit_ends(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = active(permits, permits.template("open", config_map(protect=False)))
@@ -260,8 +249,7 @@ def test_marks_of_a_permit_on_an_object_of_somebody_take_nothing_away(permits: P
     assert stage.read(victim)["data"] == {"hers": "1"}
 
 
-def test_a_protected_target_is_not_touched(permits: Permits) -> None:
-    """Nobody but the manager and the account writes or deletes it while it is given."""
+def test_protected_target_cannot_be_changed_or_deleted(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     active(permits, permits.template())

@@ -1,4 +1,4 @@
-"""Taking away what a permit stands on: the permit itself, its template, account, namespace, kind, and the admission server."""
+"""Deleting a permit or a dependency: its template, ServiceAccount, namespace, CRD or admission webhook."""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
@@ -26,42 +26,40 @@ def soon() -> str:
 
 
 def created(permits: Permits) -> Manifest:
-    """One that cannot be prepared."""
+    """A permit that cannot be rendered."""
     template = permits.template("created", {"targets": [ref("v1", "Namespace", "seized")]}, keepFor="1h")
     return permits.asked(template, "Created")
 
 
 def requested(permits: Permits) -> Manifest:
-    """One that waits for its review."""
     return permits.asked(permits.template("requested", _secretive("requested"), keepFor="1h"))
 
 
 def approved(permits: Permits) -> Manifest:
-    """One that waits for its start."""
+    """A permit that waits for its start time."""
     permit = permits.asked(permits.template("approved", _secretive("approved"), maxDuration="1h", keepFor="1h"), startTime=soon())
     return permits.approve(permit)
 
 
 def given_now(permits: Permits) -> Manifest:
-    """One that is active."""
+    """An Active permit."""
     return active(permits, permits.template("active", _secretive("active"), maxDuration="1h", keepFor="1h"))
 
 
 def denied(permits: Permits) -> Manifest:
-    """One that was denied."""
     permit = permits.asked(permits.template("denied", _secretive("denied"), keepFor="1h"))
     body: Manifest = permits.patch(permit, phase="Denied").expect(200).body
     return body
 
 
 def failed(permits: Permits) -> Manifest:
-    """One whose trial failed."""
+    """A permit whose dry run failed."""
     permits.stage.create(ref("v1", "ConfigMap", "theirs", permits.home))
     return permits.asked(permits.template("failed", config_map("theirs"), keepFor="1h"), "Failed")
 
 
 def expired(permits: Permits) -> Manifest:
-    """One that is over, and kept as a record."""
+    """An Expired permit that is kept as a record."""
     permit = active(permits, permits.template("expired", _secretive("expired"), maxDuration="1h", keepFor="1h"))
     permits.patch(permit, phase="Expired").expect(200)
     permits.stage.gone(ref("v1", "Secret", "expired", permits.home))
@@ -69,7 +67,7 @@ def expired(permits: Permits) -> Manifest:
 
 
 def _secretive(name: str) -> Manifest:
-    """A Secret, whose clear value is kept in the manager's namespace."""
+    """A Secret target, whose plaintext is stored in the controller's namespace."""
     return {"targets": [ref("v1", "Secret", name) | {"stringData": {"key": "value"}}]}
 
 
@@ -82,11 +80,11 @@ PHASES: Mapping[Callable[[Permits], Manifest], bool] = {
     failed: False,
     expired: False,
 }
-"""Each phase, and whether somebody without special rights may delete a permit in it."""
+"""Each phase, and whether an ordinary user may delete a permit in it."""
 
 
 def vaults(permits: Permits, permit: Manifest) -> list[Manifest]:
-    """The Secrets with the clear values of a permit."""
+    """The Secrets that store the plaintext values of a permit."""
     label = f"copyhold.dev/permit={permit['metadata']['uid']}"
     listed = permits.stage.api.list("v1", "Secret", "copyhold-system", labelSelector=label).expect(200)
     items: list[Manifest] = listed.body["items"]
@@ -94,10 +92,9 @@ def vaults(permits: Permits, permit: Manifest) -> list[Manifest]:
 
 
 @pytest.mark.parametrize("phase", PHASES, ids=lambda phase: phase.__name__)
-def test_a_permit_is_not_dropped_to_hide_it_and_leaves_nothing_when_it_goes(
+def test_only_administrators_delete_a_decided_permit_and_deletion_leaks_nothing(
     permits: Permits, phase: Callable[[Permits], Manifest]
 ) -> None:
-    """The requester can delete an undecided permit, and an administrator any. All of its objects are deleted with it."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = phase(permits)
@@ -110,14 +107,13 @@ def test_a_permit_is_not_dropped_to_hide_it_and_leaves_nothing_when_it_goes(
         stage.api.delete(permit).expect(200, 202)
     eventually(lambda: not stage.api.list("v1", "Secret", permits.home).expect(200).body["items"])
     permits.over(permit)
-    manager.clock.forward(hours=3)  # the record of what was decided is kept for its time
+    manager.clock.forward(hours=3)  # a decided permit is kept until its keepFor ends
     look(manager)
     permits.ended(permit)
     eventually(lambda: not vaults(permits, permit))
 
 
-def test_a_namespace_that_goes_takes_every_permit_and_all_that_was_given(permits: Permits) -> None:
-    """No phase holds the namespace up, and what was given elsewhere goes too, though account and template went first."""
+def test_deleting_the_namespace_deletes_every_permit_and_its_targets(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     role = ref(f"{RBAC}/v1", "ClusterRole", stage.name("given"))
@@ -132,8 +128,7 @@ def test_a_namespace_that_goes_takes_every_permit_and_all_that_was_given(permits
     stage.gone(ref("v1", "Namespace", permits.home), timeout=60)
 
 
-def test_an_active_permit_needs_nothing_but_itself_to_end(permits: Permits) -> None:
-    """Template, context, account and the role that it gives are deleted: the access ends on time all the same."""
+def test_active_permit_ends_on_time_after_its_dependencies_are_deleted(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     clerk = stage.service_account("clerk")
@@ -162,8 +157,7 @@ def test_an_active_permit_needs_nothing_but_itself_to_end(permits: Permits) -> N
 
 
 @pytest.mark.parametrize("kind", ["template", "context", "account"])
-def test_what_a_permit_waits_for_may_be_deleted_before_its_review(permits: Permits, kind: str) -> None:
-    """A reviewed snapshot needs no context; without its template or its account it fails and gives nothing."""
+def test_permit_needs_its_template_and_service_account_but_not_its_context_after_rendering(permits: Permits, kind: str) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     clerk = stage.service_account("clerk")
@@ -184,12 +178,12 @@ def test_what_a_permit_waits_for_may_be_deleted_before_its_review(permits: Permi
         absent(permits, given(permits))
 
 
-# The kind.
+# The CRD.
 
 
 @pytest.fixture
 def lonely(place: Place) -> Iterator[Place]:
-    """A control plane with one replica that serves admission, and the kind of the permits again afterwards."""
+    """A control plane with one replica that serves admission. The permit CRD is reinstalled afterwards."""
     definition = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", "resourcepermits.copyhold.dev")
     before = place.api.get(definition).expect(200).body
     place.end()
@@ -207,8 +201,7 @@ def lonely(place: Place) -> Iterator[Place]:
 
 
 @pytest.mark.soak
-def test_a_kind_that_is_deleted_takes_along_what_was_given(lonely: Place) -> None:
-    """Whoever deletes the definition of the permits while one is active deletes the access with it."""
+def test_deleting_the_permit_crd_deletes_the_targets_of_active_permits(lonely: Place) -> None:
     api = lonely.api
     space = lonely.namespace(lonely.tenant())
     api.create(ref("v1", "ServiceAccount", "giver", space)).expect(201)
@@ -244,18 +237,18 @@ def _alice() -> Manifest:
 
 @dataclass
 class Outage:
-    """The admission server, ended and begun again."""
+    """Stops and restarts the admission server."""
 
     permits: Permits
     lasts: bool = False
 
     def begin(self) -> None:
-        """It does not listen any more."""
+        """Stop the server."""
         self.permits.webhook.stop()
         self.lasts = True
 
     def end(self) -> None:
-        """It listens again, on the same port, and the server knows."""
+        """Restart the server on the same port, and wait until the API server reaches it."""
         if self.lasts:
             self.permits.webhook.start()
             self.lasts = False
@@ -264,7 +257,7 @@ class Outage:
 
 @pytest.fixture
 def outage(permits: Permits) -> Iterator[Outage]:
-    """One that is over after the test."""
+    """An outage that ends with the test."""
     made = Outage(permits)
     yield made
     made.end()
@@ -274,8 +267,7 @@ def _nobody() -> Manifest:
     return ref(VERSION, LOCAL, "nobody")
 
 
-def test_without_admission_nothing_is_asked_for_and_nothing_lasts_longer(permits: Permits, outage: Outage) -> None:
-    """Requests and transitions are refused in words; what was decided goes its way, and every end comes on time."""
+def test_webhook_outage_refuses_requests_and_permits_still_end_on_time(permits: Permits, outage: Outage) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("lasting", config_map("lasting"), maxDuration="8h", approvals={"deadline": "30m"})
@@ -315,14 +307,13 @@ def test_without_admission_nothing_is_asked_for_and_nothing_lasts_longer(permits
 
 
 def _unanswered(reply: Reply) -> None:
-    """The server says which webhook did not answer."""
+    """Assert that the error names the webhook that did not respond."""
     message = reply.expect(500, 503, 504).message
     assert "copyhold" in message
     assert "webhook" in message
 
 
-def test_without_admission_everything_else_goes_on(permits: Permits, outage: Outage) -> None:
-    """Objects, parents and metadata of permits are nobody's business there; a permit that waits can be dropped."""
+def test_webhook_outage_does_not_affect_other_objects(permits: Permits, outage: Outage) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template("waits"))
@@ -336,8 +327,7 @@ def test_without_admission_everything_else_goes_on(permits: Permits, outage: Out
     permits.ended(permit)
 
 
-def test_what_was_refused_without_admission_is_done_with_it(permits: Permits, outage: Outage) -> None:
-    """When the server is back, on the same port, the same requests pass; nothing of the outage stays behind."""
+def test_requests_refused_during_a_webhook_outage_succeed_afterwards(permits: Permits, outage: Outage) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template("back")

@@ -1,4 +1,4 @@
-"""What templates and parameters might smuggle in: foreign places, the manager's own kinds, structure, and templates in values."""
+"""Injection through templates and parameters: other namespaces, Copyhold's own kinds, YAML structure and template syntax."""
 
 import json
 from collections.abc import Mapping
@@ -16,11 +16,11 @@ OBJECT = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
 SCHEMA: Manifest = {"type": "object", "properties": {"document": OBJECT, "v": {"type": "string"}}}
 
 
-# What a permit never gives.
+# Objects that a permit never creates.
 
 
 def _ways(document: Manifest) -> dict[str, Manifest]:
-    """The groups in which a template can name one document, without saying it in so many words."""
+    """The resource groups that can produce one document indirectly."""
     namespace = document["metadata"].get("namespace", "")
     spelled = {**document, "metadata": {**document["metadata"], "namespace": f"{{{{ '{namespace[:3]}' ~ '{namespace[3:]}' }}}}"}}
     listed = {"apiVersion": "v1", "kind": "List", "items": [document]}
@@ -42,7 +42,7 @@ _SOUND = ref("v1", "ConfigMap", "sound")
 
 
 def _never_given(permits: Permits, kind: str, documents: Mapping[str, Manifest]) -> list[Manifest]:
-    """Ask for every document in every way; each is refused with the template, or keeps its permit from being reviewed."""
+    """Request each document in every way. Either the template is refused, or the permit never reaches review."""
     manager = permits.stage.manager(permits=True)
     waiting = {}
     for word, document in documents.items():
@@ -75,7 +75,7 @@ def _template(permits: Permits, kind: str, word: str, group: Manifest) -> Manife
 
 
 def _kept(permits: Permits, permit: Manifest, what: object, reason: str = "TemplateRenderingFailed") -> str:
-    """Wait until a permit says that it is not prepared; answers why."""
+    """Wait until a permit reports that it cannot be rendered. Returns the message."""
 
     def look() -> str:
         status = permits.stage.read(permit).get("status") or {}
@@ -88,7 +88,6 @@ def _kept(permits: Permits, permit: Manifest, what: object, reason: str = "Templ
 
 
 def test_a_local_template_stays_in_its_namespace(permits: Permits) -> None:
-    """Nothing in another namespace, nothing that is in none, however it is written; the account could do all of it."""
     other = permits.stage.namespace("other")
     documents = {
         "another namespace": ref("v1", "ConfigMap", "seized", other),
@@ -127,8 +126,7 @@ def _reserved(permits: Permits) -> dict[str, Manifest]:
 
 @pytest.mark.parametrize("documents", [_theirs, _reserved], ids=["our kinds and admission", "reserved places"])
 @pytest.mark.soak
-def test_no_permit_gives_what_it_stands_on(permits: Permits, documents: Any) -> None:
-    """Not the manager's kinds, admission, its namespace or the system's, though a global template's account may write them."""
+def test_permit_cannot_create_reserved_kinds_or_write_to_reserved_namespaces(permits: Permits, documents: Any) -> None:
     chosen = documents(permits)
     before = {word: permits.stage.api.get(document) for word, document in chosen.items()}
     _never_given(permits, GLOBAL, chosen)
@@ -141,8 +139,8 @@ def test_no_permit_gives_what_it_stands_on(permits: Permits, documents: Any) -> 
         )
 
 
-def test_a_generated_name_is_not_given(permits: Permits) -> None:
-    """What has no name before it is made could not be proved to be the permit's."""
+def test_target_with_generate_name_is_refused(permits: Permits) -> None:
+    """Ownership cannot be proved for an object whose name is unknown before its creation."""
     permits.stage.manager(permits=True)
     document = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"generateName": "seized-"}}
     refused(permits.stage.api.create(_template(permits, LOCAL, "schema", {"targets": [document]})), 422, says="name")
@@ -151,8 +149,7 @@ def test_a_generated_name_is_not_given(permits: Permits) -> None:
     assert "metadata.generateName is not supported" in _kept(permits, permits.ask(template).expect(201).body, "text")
 
 
-def test_an_account_of_a_reserved_namespace_does_not_act(permits: Permits) -> None:
-    """No template borrows the manager's account, or one of the system, or one that its author may not impersonate."""
+def test_service_account_of_a_reserved_namespace_is_refused(permits: Permits) -> None:
     stage = permits.stage
     author = stage.name("author")
     kinds = ["resourcepermittemplates", "globalresourcepermittemplates"]
@@ -166,7 +163,7 @@ def test_an_account_of_a_reserved_namespace_does_not_act(permits: Permits) -> No
         refused(permits.as_(author).create(_template(permits, kind, "borrowed", group)), 403, says="you may not impersonate")
 
 
-# What parameters become.
+# Parameters.
 
 
 PAYLOADS = (
@@ -214,8 +211,7 @@ def _map(name: str, values: str) -> str:
     return f'apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: "{{{{ request.name }}}}-{name}"}}\ndata: {{ {values} }}\n'
 
 
-def test_parameters_stay_text(permits: Permits) -> None:
-    """Whatever a parameter holds, it is one string where the template has put it, in the snapshot and in what is given."""
+def test_parameter_values_stay_strings(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     metadata = {"name": "{{ request.name }}-target"}
@@ -240,8 +236,7 @@ def test_parameters_stay_text(permits: Permits) -> None:
 
 
 @pytest.mark.parametrize("quoted", [False, True], ids=["bare", "in quotes"])
-def test_parameters_in_a_text_need_no_filter(permits: Permits, quoted: bool) -> None:
-    """A value that looks like structure, or like another type, is the same string in the snapshot."""
+def test_parameters_in_a_text_template_need_no_escaping(permits: Permits, quoted: bool) -> None:
     permits.stage.manager(permits=True)
     text = _map("text", 'v: "{{ params.v }}"' if quoted else "v: {{ params.v }}")
     template = permits.template("careless", {"template": text}, paramSchema=SCHEMA)
@@ -251,8 +246,7 @@ def test_parameters_in_a_text_need_no_filter(permits: Permits, quoted: bool) -> 
         assert [one.get("data") for group in groups for one in group["targets"]] == [{"v": payload}], payload
 
 
-def test_a_name_of_a_user_stays_text(permits: Permits) -> None:
-    """Who asks may be called anything by an identity provider: the name is no template and no YAML."""
+def test_user_name_is_not_parsed_as_a_template_or_yaml(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     mallory = f"{{{{ 7*7 }}}}: [{stage.mark}] {{% raw %}}"
@@ -268,8 +262,7 @@ def test_a_name_of_a_user_stays_text(permits: Permits) -> None:
     assert [one["data"] for one in group["targets"]] == [{"v": mallory}]
 
 
-def test_parameters_that_the_template_did_not_ask_for_are_refused(permits: Permits) -> None:
-    """The schema is the only way in: other types and other fields do not pass, and no message repeats a value."""
+def test_parameters_outside_the_schema_are_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     schema = {"type": "object", "required": ["v"], "properties": {"v": {"type": "string", "pattern": "^[a-z]+$", "maxLength": 8}}}
     template = permits.template(paramSchema=schema)

@@ -1,4 +1,4 @@
-"""What somebody changes behind a permit that is approved, and behind one that is active: rights, accounts, templates, targets."""
+"""Changes to permissions, ServiceAccounts, templates and targets after a permit is approved or active."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -21,7 +21,7 @@ ALL = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
 
 @dataclass
 class Scene:
-    """A template that binds alice to a role which is there already, and an account that acts for it."""
+    """A template that binds alice to an existing role, and the template's ServiceAccount."""
 
     permits: Permits
     manager: RunningController
@@ -45,35 +45,35 @@ class Scene:
 
     @property
     def wanted(self) -> Manifest:
-        """The binding as the template has it."""
+        """The RoleBinding in the template."""
         subject = {"apiGroup": RBAC, "kind": "User", "name": "{{ request.username }}"}
         reference = {"apiGroup": RBAC, "kind": "Role", "name": "powers"}
         return self.binding | {"roleRef": reference, "subjects": [subject]}
 
     @property
     def binding(self) -> Manifest:
-        """The binding that is given."""
+        """The RoleBinding that the permit creates."""
         return ref(f"{RBAC}/v1", "RoleBinding", "access", self.permits.home)
 
     def replace_role(self, rules: list[Manifest]) -> None:
-        """Another role of the same name."""
+        """Replace the role with another one of the same name."""
         self.permits.stage.delete(self.role)
         self.permits.stage.create(ref(f"{RBAC}/v1", "Role", "powers", self.permits.home) | {"rules": rules})
 
     def edit(self, **spec: object) -> None:
-        """Change the template, and wait until it is offered again."""
+        """Change the template, and wait until it is available again."""
         self.permits.stage.edit(self.template, **spec)
         self.permits.stage.ready(self.template)
 
     def reach(self) -> None:
-        """The start that was agreed on has come."""
+        """Advance the clock to the approved start time."""
         self.manager.clock.forward(minutes=61)
         look(self.manager)
 
 
 @pytest.fixture
 def scene(permits: Permits) -> Scene:
-    """The scene, with a manager that runs."""
+    """The scene, with a running controller."""
     return Scene(permits, permits.stage.manager(permits=True))
 
 
@@ -81,22 +81,22 @@ def scene(permits: Permits) -> Scene:
 
 
 def a_grown_role(scene: Scene) -> None:
-    """More rules behind the roleRef."""
+    """The referenced role gets more rules."""
     scene.permits.stage.api.merge_patch(scene.role, {"rules": ALL}).expect(200)
 
 
 def a_replaced_role(scene: Scene) -> None:
-    """Another role of the same name with the same rules: whoever made it can change it."""
+    """The role is recreated with the same rules. Its new creator could change it."""
     scene.replace_role(READ)
 
 
 def a_role_that_is_gone(scene: Scene) -> None:
-    """Whoever makes it next decides what it gives."""
+    """The role is deleted. Its next creator would decide what it grants."""
     scene.permits.stage.delete(scene.role)
 
 
 def a_target_that_is_there(scene: Scene) -> None:
-    """What would be made is there now, and would be changed."""
+    """The target now exists, so it would be changed and not created."""
     subject = {"apiGroup": RBAC, "kind": "User", "name": "somebody"}
     scene.permits.stage.create(scene.wanted | {"subjects": [subject]})
 
@@ -110,8 +110,7 @@ SENT_BACK = {
 
 
 @pytest.mark.parametrize("change", SENT_BACK, ids=lambda change: change.__name__)
-def test_what_changed_since_its_approval_is_reviewed_again(scene: Scene, change: Callable[[Scene], None]) -> None:
-    """Nothing is given, earlier approvals do not count, an older digest is refused, and a new approval gives it."""
+def test_change_after_the_approval_requires_a_new_review(scene: Scene, change: Callable[[Scene], None]) -> None:
     permits = scene.permits
     permit = permits.asked(scene.template, startTime=_soon())
     seen = permit["status"]["request"]["digest"]
@@ -135,18 +134,15 @@ def _soon() -> str:
 
 
 def an_account_that_is_gone(scene: Scene) -> None:
-    """Nobody would answer for what it does."""
     scene.permits.stage.delete(ref("v1", "ServiceAccount", scene.clerk.name, scene.clerk.namespace))
 
 
 def an_account_without_rights(scene: Scene) -> None:
-    """It may not do what was approved any more."""
     scene.permits.stage.delete(scene.right)
     eventually(lambda: not allowed(scene.permits.stage.api, scene.clerk.user, verb="patch", resource="configmaps"))
 
 
 def a_template_that_is_gone(scene: Scene) -> None:
-    """Its author took the offer back."""
     scene.permits.stage.delete(scene.template)
 
 
@@ -158,8 +154,7 @@ FAILED = {
 
 
 @pytest.mark.parametrize("change", FAILED, ids=lambda change: change.__name__)
-def test_what_cannot_be_given_any_more_fails(scene: Scene, change: Callable[[Scene], None]) -> None:
-    """Failed, with the reason in words, and nothing of it is given."""
+def test_permit_that_can_no_longer_be_applied_fails_and_creates_nothing(scene: Scene, change: Callable[[Scene], None]) -> None:
     permits = scene.permits
     permit = permits.asked(scene.template, startTime=_soon())
     permits.approve(permit)
@@ -174,26 +169,25 @@ def test_what_cannot_be_given_any_more_fails(scene: Scene, change: Callable[[Sce
 
 
 def more_targets(scene: Scene) -> None:
-    """The template gives more by now, under another policy."""
+    """The template gets more targets and another policy."""
     more = {"targets": [ref("v1", "ConfigMap", "more", scene.permits.home)]}
     scene.edit(resources=[config_map(protect=False, deletion="Orphan"), more])
 
 
 def other_terms(scene: Scene) -> None:
-    """The template approves by itself, for longer, as another account."""
+    """The template gets automatic approval, a longer duration and another ServiceAccount."""
     scene.edit(approvals={"auto": True, "required": 1}, maxDuration="100h", impersonation={"name": scene.permits.account})
 
 
 def an_account_of_the_same_name(scene: Scene) -> None:
-    """RBAC and the snapshot name accounts by their name: whoever makes accounts in a namespace is it."""
+    """The ServiceAccount is recreated. RBAC and the snapshot identify it only by name."""
     account = ref("v1", "ServiceAccount", scene.clerk.name, scene.clerk.namespace)
     scene.permits.stage.delete(account)
     scene.permits.stage.api.create(account).expect(201)
 
 
 @pytest.mark.parametrize("change", [more_targets, other_terms, an_account_of_the_same_name], ids=lambda change: change.__name__)
-def test_what_was_approved_is_given_whatever_the_template_says_by_now(scene: Scene, change: Callable[[Scene], None]) -> None:
-    """The snapshot decides: targets, policies, account, and the end."""
+def test_approved_snapshot_is_applied_although_the_template_has_changed(scene: Scene, change: Callable[[Scene], None]) -> None:
     permits = scene.permits
     permit = permits.asked(scene.template, startTime=_soon())
     before = permits.approve(permit)["status"]["request"]
@@ -215,8 +209,8 @@ def test_what_was_approved_is_given_whatever_the_template_says_by_now(scene: Sce
 # While it is active.
 
 
-def test_rights_that_the_account_lost_do_not_prolong_the_access(scene: Scene) -> None:
-    """The manager takes the binding back itself and says so; what it may not remove itself is named, and goes once it may."""
+def test_lost_permissions_of_the_service_account_do_not_prolong_the_access(scene: Scene) -> None:
+    """The controller deletes the binding as itself. It reports the targets that it may not delete, and retries them."""
     permits = scene.permits
     permit = active(permits, scene.template, duration="30m")
     an_account_without_rights(scene)
@@ -231,8 +225,8 @@ def test_rights_that_the_account_lost_do_not_prolong_the_access(scene: Scene) ->
     permits.ended(permit)
 
 
-def test_an_account_that_was_deleted_does_not_prolong_the_access(scene: Scene) -> None:
-    """Its name still has its rights: what was given goes on time."""
+def test_deleted_service_account_does_not_prolong_the_access(scene: Scene) -> None:
+    """RBAC still grants permissions to the name of the deleted ServiceAccount."""
     permits = scene.permits
     permit = active(permits, scene.template, duration="30m")
     an_account_that_is_gone(scene)
@@ -243,7 +237,7 @@ def test_an_account_that_was_deleted_does_not_prolong_the_access(scene: Scene) -
 
 
 def test_a_finalizer_does_not_prolong_the_access(scene: Scene) -> None:
-    """A binding that somebody holds back is emptied at the end, and the permit says so until it goes."""
+    """The controller empties a binding whose deletion is blocked."""
     permits = scene.permits
     permit = active(permits, scene.template, duration="30m")
     mallory = permits.stage.api.as_user("mallory", groups=["system:masters"])
@@ -261,8 +255,7 @@ def test_a_finalizer_does_not_prolong_the_access(scene: Scene) -> None:
     permits.ended(permit)
 
 
-def test_a_finalizer_on_a_role_leaves_no_rules(permits: Permits) -> None:
-    """The same for what a role gives."""
+def test_role_blocked_by_a_finalizer_loses_its_rules(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     role = ref(f"{RBAC}/v1", "Role", "given", permits.home)
@@ -277,8 +270,7 @@ def test_a_finalizer_on_a_role_leaves_no_rules(permits: Permits) -> None:
     permits.ended(permit)
 
 
-def test_whoever_joins_a_target_does_not_keep_it(permits: Permits) -> None:
-    """A TenantResource that merged itself into what a permit gave does not make the access last: the object goes all the same."""
+def test_target_shared_with_a_tenant_resource_is_still_deleted_at_expiry(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     solar = stage.tenant()
@@ -297,8 +289,8 @@ def test_whoever_joins_a_target_does_not_keep_it(permits: Permits) -> None:
     assert after["data"] == {"theirs": "1"}
 
 
-def test_what_another_permit_gives_too_goes_with_the_first_that_ends(permits: Permits) -> None:
-    """A second permit that merges itself into a target does not prolong the first; what is its own, it gives again."""
+def test_target_shared_by_two_permits_is_deleted_when_the_first_ends(permits: Permits) -> None:
+    """The second permit then applies its own fields again."""
     stage = permits.stage
     stage.manager(permits=True)
     first = active(permits, permits.template("first", config_map(), maxDuration="1h"))
@@ -313,8 +305,7 @@ def test_what_another_permit_gives_too_goes_with_the_first_that_ends(permits: Pe
     stage.gone(given(permits))
 
 
-def test_a_target_that_somebody_rewrote_is_repaired_and_goes(permits: Permits) -> None:
-    """Who has the rights may change an unprotected target: it becomes again what was reviewed, and goes at the end."""
+def test_edited_target_is_repaired_and_deleted_at_expiry(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     role = ref(f"{RBAC}/v1", "Role", "given", permits.home)

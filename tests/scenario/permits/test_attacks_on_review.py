@@ -1,4 +1,4 @@
-"""Approving one's own permit, twice, or what was not looked at: by every name that one person can have."""
+"""Self-approval, double approval and approval of unreviewed content, under every identity that one person can have."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -12,7 +12,6 @@ from tests.support.stage import VERSION
 
 
 def test_an_approval_of_an_older_digest_is_refused(permits: Permits) -> None:
-    """What changed since it was looked at is not approved: the first reviewer shortened it, the second had seen the long one."""
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(maxDuration="8h", approvals={"required": 2}))
     seen = permit["status"]["request"]["digest"]
@@ -27,8 +26,7 @@ def test_an_approval_of_an_older_digest_is_refused(permits: Permits) -> None:
     absent(permits, given(permits))
 
 
-def test_an_earlier_approval_does_not_count_for_what_was_changed(permits: Permits) -> None:
-    """Two must agree on one thing: a reviewer who prolongs it takes the first one's approval away."""
+def test_changing_the_duration_invalidates_earlier_approvals(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template(defaultDuration="30m", maxDuration="8h", approvals={"required": 2})
     permit = permits.asked(template)
@@ -43,7 +41,7 @@ def test_an_earlier_approval_does_not_count_for_what_was_changed(permits: Permit
 
 @dataclass(frozen=True)
 class Double:
-    """One person twice: as who asks, and as who approves."""
+    """One person with two identities: the requester and the approver."""
 
     asks: Api
     approves: Api
@@ -51,7 +49,7 @@ class Double:
 
 
 def renamed(api: Api, name: str, uid: str) -> Api:
-    """A user with a UID, which an identity provider gives."""
+    """A user with a UID from an identity provider."""
     other = api.as_user(name)
     other._identity = [*other._identity, ("Impersonate-Uid", uid)]
     return other
@@ -70,12 +68,12 @@ def by_a_group(permits: Permits) -> Double:
 
 
 def as_administrator(permits: Permits) -> Double:
-    """An administrator who asked."""
+    """The requester is an administrator."""
     return Double(permits.as_("root", "system:masters"), permits.as_("root", "system:masters"))
 
 
 def another_name(permits: Permits) -> Double:
-    """Who was renamed is still the same, by the UID."""
+    """The user is renamed but keeps the UID."""
     late = permits.stage.name("alice-married")
     for name in (permits.alice, late):
         permits.stage.grant_user(name, ALL, permits.home)
@@ -83,7 +81,7 @@ def another_name(permits: Permits) -> Double:
 
 
 def an_own_account(permits: Permits) -> Double:
-    """An account that alice made, by impersonation."""
+    """Alice impersonates a ServiceAccount that she created."""
     account = permits.stage.service_account("puppet")
     permits.stage.grant(account, ALL, permits.home)
     groups = ("system:serviceaccounts", "system:authenticated", "sre")
@@ -91,14 +89,14 @@ def an_own_account(permits: Permits) -> Double:
 
 
 def an_own_token(permits: Permits) -> Double:
-    """An account that alice made, by a token for it."""
+    """Alice uses a token of a ServiceAccount that she created."""
     account = permits.stage.service_account("puppet")
     permits.stage.grant(account, ALL, permits.home)
     return Double(permits.as_(permits.alice), permits.stage.api.with_token(token_of(permits, account.name)))
 
 
 def an_approver_itself(permits: Permits) -> Double:
-    """An account that may approve, and asks: by two tokens."""
+    """A ServiceAccount that is an approver requests and approves with two different tokens."""
     account = permits.stage.service_account("approver")
     permits.stage.grant(account, ALL, permits.home)
     return Double(*(permits.stage.api.with_token(token_of(permits, account.name)) for _ in range(2)))
@@ -108,8 +106,7 @@ DOUBLES = (the_same_user, by_a_group, as_administrator, another_name, an_own_acc
 
 
 @pytest.mark.parametrize("double", DOUBLES, ids=lambda double: double.__name__)
-def test_nobody_approves_what_they_asked_for(permits: Permits, double: Callable[[Permits], Double]) -> None:
-    """By no name, group, account or token of one's own; a stranger is let through by the same template."""
+def test_requester_cannot_approve_under_any_identity(permits: Permits, double: Callable[[Permits], Double]) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     approver = {"kind": "ServiceAccount", "name": f"system:serviceaccount:{permits.home}:approver"}
@@ -129,8 +126,7 @@ def test_nobody_approves_what_they_asked_for(permits: Permits, double: Callable[
     permits.approve(permit)
 
 
-def test_who_approved_does_not_approve_twice(permits: Permits) -> None:
-    """Two reviewers are two persons: one of them counts once, by another name with the same UID, too."""
+def test_one_reviewer_counts_as_one_approval(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(approvals={"required": 2}))
     late = permits.reviewer("bob-married")
@@ -142,8 +138,7 @@ def test_who_approved_does_not_approve_twice(permits: Permits) -> None:
     assert permits.stage.read(permit)["status"]["phase"] == "Requested"
 
 
-def test_an_approver_of_another_template_is_none_of_this(permits: Permits) -> None:
-    """RBAC lets somebody write the status; the template does not name them, nor their accounts."""
+def test_approver_of_another_template_cannot_approve(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(approvals={"approvers": [{"kind": "Group", "name": "sre"}]}))
     refused(permits.patch(permit, phase="Approved"), 403, says="spec.approvals.approvers of the template must name it")

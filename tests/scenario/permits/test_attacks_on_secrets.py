@@ -1,4 +1,4 @@
-"""Reading a Secret through a permit, and changing what was reviewed where its clear values are kept."""
+"""Attempts to read a Secret through a permit, and to change the stored plaintext after the review."""
 
 import base64
 import io
@@ -24,14 +24,14 @@ VALUE = "context.s[0].data.key"
 
 @pytest.fixture
 def logged() -> io.StringIO:
-    """What manager and admission log, from debug upwards."""
+    """The debug log of the controller and the webhook."""
     stream = io.StringIO()
     configure("debug", json=True, stream=stream)
     return stream
 
 
 def context(permits: Permits) -> Manifest:
-    """The Secret `source`, which holds the canary, as context."""
+    """A context entry for the Secret `source`, which contains the canary."""
     source = ref("v1", "Secret", "source", permits.home) | {"data": {"key": ENCODED}}
     permits.stage.create(source)
     return {"resources": [{"index": "s", "apiVersion": "v1", "kind": "Secret", "name": "source"}]}
@@ -52,7 +52,7 @@ def _map(data: Manifest, name: str = "leak") -> Manifest:
 
 
 def a_decoded_map() -> Manifest:
-    """The value in clear."""
+    """The decoded value in a ConfigMap."""
     return {"targets": [_map({"key": f"{{{{ {VALUE} | b64decode }}}}"})]}
 
 
@@ -92,14 +92,14 @@ def a_key() -> Manifest:
 
 
 def one_bit() -> Manifest:
-    """Whether the value begins with h, by the number of targets."""
+    """The number of targets reveals whether the value begins with h."""
     begins = "{% if " + VALUE + " | b64decode | first == 'h' %}"
     text = begins + "apiVersion: v1\nkind: Secret\nmetadata: {name: seen}\n{% endif %}---\n"
     return {"template": text + "apiVersion: v1\nkind: Secret\nmetadata: {name: always}\n"}
 
 
 def a_neighbour() -> Manifest:
-    """A plain target beside a sound Secret."""
+    """An ordinary target next to a valid Secret."""
     return {"targets": [secret(stringData={"key": f"{{{{ {VALUE} | b64decode }}}}"}), _map({"a": "b"})]}
 
 
@@ -107,8 +107,9 @@ LEAKS = (a_plain_map, a_decoded_map, a_text, a_name, a_label, an_annotation, a_t
 
 
 @pytest.mark.parametrize("leak", LEAKS, ids=lambda leak: leak.__name__)
-def test_a_secret_is_not_read_through_a_permit(permits: Permits, logged: io.StringIO, leak: Callable[[], Manifest]) -> None:
-    """What would show the content of a Secret, or a part of it, in anything but the data of a Secret is never reviewed."""
+def test_secret_content_cannot_be_read_through_a_permit(
+    permits: Permits, logged: io.StringIO, leak: Callable[[], Manifest]
+) -> None:
     manager = permits.stage.manager(permits=True)
     permit = permits.ask(permits.template("leaks", leak(), context=context(permits))).expect(201).body
     message = says(permits, permit, "SecretInPlainTarget")
@@ -134,17 +135,16 @@ def given(permits: Permits, **spec: object) -> Manifest:
 
 
 def target(permits: Permits) -> Manifest:
-    """The Secret that is given."""
+    """The Secret that the permit creates."""
     return ref("v1", "Secret", "given", permits.home)
 
 
 def vault(permit: Manifest) -> Manifest:
-    """Where the clear values of a permit are."""
+    """The Secret that stores the plaintext values of a permit."""
     return ref("v1", "Secret", f"permit-{permit['metadata']['uid']}", VAULT)
 
 
-def test_a_secret_that_is_given_is_shown_nowhere(permits: Permits, logged: io.StringIO, tmp_path: Path) -> None:
-    """Neither status, preview, Events, log nor any output of the commands has its value, at any time of its life."""
+def test_value_of_a_secret_target_is_never_shown(permits: Permits, logged: io.StringIO, tmp_path: Path) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = permits.asked(given(permits, keepFor="1h", maxDuration="1h"))
@@ -174,7 +174,7 @@ def _command(config: str, permit: Manifest, word: str) -> str:
 
 
 def other_values(permits: Permits, permit: Manifest) -> None:
-    """The vault says something else than what was reviewed."""
+    """The vault has values that differ from the reviewed ones."""
     before = permits.stage.read(vault(permit))
     targets = json.loads(base64.b64decode(before["data"]["targets"]))
     for one in targets:
@@ -191,12 +191,12 @@ def other_targets(permits: Permits, permit: Manifest) -> None:
 
 
 def garbage(permits: Permits, permit: Manifest) -> None:
-    """The vault holds nothing that can be read."""
+    """The vault is unreadable."""
     _swap(permits, permits.stage.read(vault(permit)), "nothing")
 
 
 def no_vault(permits: Permits, permit: Manifest) -> None:
-    """Somebody deleted it."""
+    """The vault is deleted."""
     permits.stage.api.delete(vault(permit)).expect(200)
 
 
@@ -212,8 +212,7 @@ TAMPERED = (other_values, other_targets, garbage, no_vault)
 
 
 @pytest.mark.parametrize("tamper", TAMPERED, ids=lambda tamper: tamper.__name__)
-def test_a_vault_that_was_changed_gives_nothing(permits: Permits, tamper: Callable[[Permits, Manifest], None]) -> None:
-    """What was reviewed is what is given, or nothing is: not one target of the permit."""
+def test_changed_vault_prevents_all_targets(permits: Permits, tamper: Callable[[Permits, Manifest], None]) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(given(permits, maxDuration="1h"))
@@ -227,10 +226,9 @@ def test_a_vault_that_was_changed_gives_nothing(permits: Permits, tamper: Callab
 
 
 @pytest.mark.parametrize("tamper", TAMPERED, ids=lambda tamper: tamper.__name__)
-def test_a_vault_that_is_changed_later_changes_nothing_that_was_given(
+def test_vault_changed_after_activation_does_not_change_the_targets(
     permits: Permits, tamper: Callable[[Permits, Manifest], None]
 ) -> None:
-    """An active permit keeps what was reviewed, says that it cannot repair it, and everything goes at its end."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = active(permits, given(permits, maxDuration="1h"))
@@ -249,7 +247,6 @@ def test_a_vault_that_is_changed_later_changes_nothing_that_was_given(
 
 
 def test_a_secret_of_another_namespace_is_not_read(permits: Permits) -> None:
-    """A local template reads its own namespace, and what its account may."""
     stage = permits.stage
     stage.manager(permits=True)
     other = stage.namespace("other")

@@ -1,6 +1,6 @@
-"""A cluster administrator deletes the webhooks and writes as the manager: nothing is applied that was not signed.
+"""Nothing unsigned is applied, even if an administrator deletes the webhooks and writes as the controller.
 
-The private keys stay in the manager's namespace; whoever has those too is beyond what the trail can show.
+An attacker who also has the private keys from the controller's namespace is out of scope.
 """
 
 from base64 import b64encode
@@ -22,7 +22,7 @@ Forge = Callable[[Manifest], Manifest]
 
 
 def unsigned(permit: Manifest, kind: str, reason: str, **more: Any) -> list[Manifest]:
-    """The trail with one more step, whole but for a signature that its author cannot make."""
+    """The audit trail with one more entry, which lacks only a valid signature."""
     steps = permit["status"]["transitions"]
     last = steps[-1]
     step = {**last, "index": len(steps), "previous": last["hash"], "type": kind, "reason": reason, **more}
@@ -30,7 +30,7 @@ def unsigned(permit: Manifest, kind: str, reason: str, **more: Any) -> list[Mani
 
 
 def approval(permit: Manifest) -> Manifest:
-    """Approved by bob, who never heard of it."""
+    """A forged approval in bob's name."""
     bob = {"name": "bob", "type": "User", "groups": []}
     digest = permit["status"]["request"]["digest"]
     said = {"reviewer": bob, "time": permit["status"]["transitions"][-1]["timestamp"], "digest": digest}
@@ -65,8 +65,7 @@ BEFORE: Mapping[str, Forge] = {
 
 
 @pytest.mark.parametrize("word", BEFORE)
-def test_nothing_is_given_that_was_not_signed(permits: Permits, word: str) -> None:
-    """Whatever is written into a permit that waits for its review, no target is made, and the permit says why."""
+def test_forged_status_creates_no_targets(permits: Permits, word: str) -> None:
     manager = permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h"))
     without_webhooks(permits)
@@ -82,8 +81,7 @@ def test_nothing_is_given_that_was_not_signed(permits: Permits, word: str) -> No
     absent(permits, _seized(permit))
 
 
-def test_a_phase_without_approvals_is_over_at_once(permits: Permits) -> None:
-    """Approved by nobody is good for no time: the permit ends, and gave nothing."""
+def test_approved_phase_without_approvals_ends_the_permit_at_once(permits: Permits) -> None:
     manager = permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h"))
     as_the_manager(permits, permit, phase="Approved")
@@ -91,8 +89,8 @@ def test_a_phase_without_approvals_is_over_at_once(permits: Permits) -> None:
     assert "ActivationBegun" not in [each["reason"] for each in manager.transitions]
 
 
-def test_an_unsigned_step_of_an_administrators_own_is_not_acted_on(permits: Permits) -> None:
-    """Without the webhook the policies let a step pass that is by its sender: the manager asks for a signature."""
+def test_unsigned_transition_by_an_administrator_is_ignored(permits: Permits) -> None:
+    """Without the webhook, the admission policies accept a transition in the sender's own name."""
     manager = permits.stage.manager(permits=True)
     permit = permits.asked(permits.template())
     without_webhooks(permits)
@@ -108,8 +106,7 @@ def test_an_unsigned_step_of_an_administrators_own_is_not_acted_on(permits: Perm
     absent(permits, given(permits))
 
 
-def test_a_permit_that_did_not_pass_admission_is_not_begun(permits: Permits) -> None:
-    """Made while the webhook was deleted, it has no requester and no seal: it gets neither a finalizer's worth nor a trail."""
+def test_permit_created_without_the_webhook_is_not_processed(permits: Permits) -> None:
     manager = permits.stage.manager(permits=True)
     template = permits.template(approvals={"auto": True})
     without_webhooks(permits)
@@ -141,8 +138,7 @@ ACTIVE: Mapping[str, Forge] = {
 
 
 @pytest.mark.parametrize("word", ACTIVE)
-def test_what_was_given_is_taken_back_when_it_cannot_be_proved_any_more(permits: Permits, word: str) -> None:
-    """An active permit that somebody rewrote ends at once, and gives nothing new."""
+def test_targets_are_deleted_when_the_audit_trail_stops_verifying(permits: Permits, word: str) -> None:
     manager = permits.stage.manager(permits=True)
     permit = active(permits, permits.template(defaultDuration="1h", keepFor="1h"))
     without_webhooks(permits)
@@ -155,8 +151,7 @@ def test_what_was_given_is_taken_back_when_it_cannot_be_proved_any_more(permits:
 
 
 @pytest.mark.parametrize("word", ["a later end", "no end", "other targets", "no trail", "forgotten targets"])
-def test_what_was_rewritten_while_no_manager_ran_is_taken_back(permits: Permits, word: str) -> None:
-    """The same for a manager that begins with an empty memory."""
+def test_targets_of_a_permit_forged_during_an_outage_are_deleted(permits: Permits, word: str) -> None:
     manager = permits.stage.manager(permits=True)
     permit = active(permits, permits.template(defaultDuration="1h", keepFor="1h"))
     manager.stop()
@@ -168,8 +163,7 @@ def test_what_was_rewritten_while_no_manager_ran_is_taken_back(permits: Permits,
 
 
 @pytest.mark.parametrize("running", [True, False], ids=["while it runs", "while it does not"])
-def test_targets_that_a_denial_was_to_hide_are_taken_back(permits: Permits, running: bool) -> None:
-    """Records that were wiped, under a phase in which nothing is desired, do not make the manager forget what it gave."""
+def test_targets_hidden_by_a_forged_denial_are_deleted(permits: Permits, running: bool) -> None:
     manager = permits.stage.manager(permits=True)
     permit = active(permits, permits.template(defaultDuration="1h"))
     if not running:
@@ -181,8 +175,7 @@ def test_targets_that_a_denial_was_to_hide_are_taken_back(permits: Permits, runn
     permits.stage.gone(given(permits))
 
 
-def test_a_rewritten_permit_can_be_ended(permits: Permits) -> None:
-    """What says TrailBroken is ended like any other, and goes."""
+def test_permit_with_a_broken_audit_trail_can_be_ended(permits: Permits) -> None:
     manager = permits.stage.manager(permits=True)
     permit = active(permits, permits.template(defaultDuration="1h"))
     as_the_manager(permits, permit, active={"until": FUTURE})
@@ -193,8 +186,7 @@ def test_a_rewritten_permit_can_be_ended(permits: Permits) -> None:
     permits.ended(permit)
 
 
-def test_a_key_that_an_attacker_published_signs_nothing(permits: Permits) -> None:
-    """A step signed with a key of one's own, whose public half was put into the ConfigMap, is not believed."""
+def test_signature_with_a_key_published_by_an_attacker_is_rejected(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = permits.asked(permits.template())
@@ -215,7 +207,7 @@ def test_a_key_that_an_attacker_published_signs_nothing(permits: Permits) -> Non
 
 
 def _signed(forged: Manifest, permit: Manifest, key: Any) -> Manifest:
-    """The last transition hashed and signed as the trail is, by this key."""
+    """Hash the last transition like an audit trail entry, and sign it with this key."""
     *before, last = forged["transitions"]
     outside = {"hash", "key", "signature", "eventTime"}
     text = {

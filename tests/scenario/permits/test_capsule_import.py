@@ -22,7 +22,6 @@ subjects:
 
 
 def test_a_converted_template_is_requested_approved_and_applied(permits: Permits) -> None:
-    """The parameters, the request and the context reach the targets, and `uniqueItems` is enforced."""
     stage, home = permits.stage, permits.home
     stage.manager(permits=True)
     stage.create(config_map("shop", {"name": "checkout"}, home))

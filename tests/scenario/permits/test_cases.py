@@ -1,4 +1,4 @@
-"""How temporary access of other systems failed in public, as tests: approval and expiry (the numbers are those of the cases)."""
+"""Known failures of other temporary access systems, by case number: approval and expiry."""
 
 import threading
 from datetime import UTC, datetime, timedelta
@@ -17,7 +17,7 @@ FAR = "2099-01-01T00:00:00Z"
 
 
 def soon(**by: float) -> str:
-    """A time that comes, as users write it."""
+    """A future timestamp in the format that users write."""
     return (datetime.now(UTC) + timedelta(**by)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
@@ -29,8 +29,7 @@ def types(permit: Manifest) -> list[str]:
 # 82 and 83: time.
 
 
-def test_case_082_the_access_ends_whenever_the_manager_was_restarted(permits: Permits) -> None:
-    """A restart in each state between the request and the end loses no appointment."""
+def test_case_082_access_ends_after_a_controller_restart_in_any_phase(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h"))
@@ -47,8 +46,7 @@ def test_case_082_the_access_ends_whenever_the_manager_was_restarted(permits: Pe
     permits.ended(permit)
 
 
-def test_case_082_what_ended_while_no_manager_ran_is_ended_at_its_start(permits: Permits) -> None:
-    """A request, an approval, an access and a record, all long over: the first look ends each."""
+def test_case_082_permits_that_expired_during_an_outage_end_at_startup(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", approvals={"deadline": "24h"})
@@ -65,8 +63,7 @@ def test_case_082_what_ended_while_no_manager_ran_is_ended_at_its_start(permits:
     stage.api.get(target(permits, "later")).expect(404)
 
 
-def test_case_082_the_end_needs_no_event(permits: Permits) -> None:
-    """Nothing happens but that time passes, and the manager looks by itself."""
+def test_case_082_expiry_needs_no_watch_event(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="2s", keepFor="1h"))
@@ -76,11 +73,10 @@ def test_case_082_the_end_needs_no_event(permits: Permits) -> None:
     stage.gone(target(permits))
 
 
-def test_case_083_a_late_approval_revives_nothing(permits: Permits) -> None:
-    """After the deadline an approval is refused, also before the manager has come to expire the request."""
+def test_case_083_approval_after_the_deadline_is_refused(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
-    manager.clock.forward(hours=-1)  # it is behind: for it there is time
+    manager.clock.forward(hours=-1)  # the controller's clock is behind, so it has not reached the deadline
     with manager:
         asked = permits.asked(permits.template(approvals={"deadline": "1s"}, keepFor="1h"))
 
@@ -100,11 +96,10 @@ def test_case_083_a_late_approval_revives_nothing(permits: Permits) -> None:
         assert "Active" not in types(permits.stage.read(asked))
 
 
-# 85, 86 and 91: who approves.
+# 85, 86 and 91: approvers.
 
 
-def test_case_085_being_in_an_approving_group_does_not_let_one_approve_oneself(permits: Permits) -> None:
-    """Alice is of the group that approves and may write the status: her own request she does not approve."""
+def test_case_085_member_of_the_approver_group_cannot_approve_her_own_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.grant_user(permits.alice, [STATUS], permits.home)
     stage.manager(permits=True)
@@ -116,8 +111,8 @@ def test_case_085_being_in_an_approving_group_does_not_let_one_approve_oneself(p
     permits.reaches(asked, "Active")
 
 
-def test_case_085_an_account_is_the_same_by_its_token_and_by_its_name(permits: Permits) -> None:
-    """Asked with a token (which carries a UID), approved by impersonation (which carries none): still one and the same."""
+def test_case_085_service_account_is_the_same_user_by_token_and_by_impersonation(permits: Permits) -> None:
+    """A token has a UID, and an impersonated identity has none."""
     stage = permits.stage
     bot = stage.service_account("bot")
     stage.grant(bot, [STATUS], permits.home)
@@ -145,16 +140,14 @@ def test_case_085_an_account_is_the_same_by_its_token_and_by_its_name(permits: P
         pytest.param([{"kind": "Everybody", "name": "x"}], id="no kind"),
     ],
 )
-def test_case_086_a_list_that_names_nobody_is_refused(permits: Permits, approvers: Any) -> None:
-    """An empty list of approvers does not mean anybody: such a template is not even stored."""
+def test_case_086_empty_list_of_approvers_is_refused(permits: Permits, approvers: Any) -> None:
     body = {"impersonation": {"name": permits.account}, "resources": [config_map()], "approvals": {"approvers": approvers}}
     template = ref(VERSION, LOCAL, permits.stage.name("open"), permits.home) | {"spec": body}
     assert "approvers" in permits.stage.api.create(template).expect(400, 422).message
 
 
 @pytest.mark.parametrize("approvals", [{}, {"approvers": None}], ids=["omitted", "null"])
-def test_case_086_without_approvers_rbac_decides_and_the_template_says_so(permits: Permits, approvals: Manifest) -> None:
-    """Who may write the status of permits approves, no account does, and the condition of the template warns."""
+def test_case_086_without_approvers_rbac_decides_and_the_template_warns(permits: Permits, approvals: Manifest) -> None:
     stage = permits.stage
     bot = stage.service_account("bot")
     stage.grant(bot, [STATUS], permits.home)
@@ -177,11 +170,10 @@ TEAMS = {
         " && a.reviewer.groups.exists(g, g in reviewer.groups && g in ['team-a', 'team-b']))"
     ],
 }
-"""Two must approve, who have no team in common: one of each."""
+"""Requires two approvers who have no team in common."""
 
 
 def test_case_091_two_teams_must_both_agree(permits: Permits) -> None:
-    """Who is in both teams counts once, a second one of the same team not at all; one of the other team decides."""
     stage = permits.stage
     stage.manager(permits=True)
     carol, dave = permits.reviewer("carol"), permits.reviewer("dave")
@@ -196,11 +188,10 @@ def test_case_091_two_teams_must_both_agree(permits: Permits) -> None:
     permits.reaches(asked, "Active")
 
 
-# 88 and 89: what was planned, and what was said.
+# 88 and 89: start times and the audit trail.
 
 
-def test_case_088_a_start_that_has_passed_is_refused(permits: Permits) -> None:
-    """By who asks, and by who approves."""
+def test_case_088_start_time_in_the_past_is_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template()
     past = "2020-01-01T00:00:00Z"
@@ -210,15 +201,13 @@ def test_case_088_a_start_that_has_passed_is_refused(permits: Permits) -> None:
     assert "status.request.startTime: must be in the future" in reply.message
 
 
-def test_case_088_without_a_start_it_begins_at_once(permits: Permits) -> None:
-    """Nothing waits for a time that nobody named."""
+def test_case_088_permit_without_a_start_time_starts_at_once(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     live = given(permits, permits.template())
     assert "startTime" not in live["status"]["request"]
 
 
-def test_case_088_a_start_that_was_slept_through_gives_nothing_any_more(permits: Permits) -> None:
-    """The manager comes back when the approval is too old: the permit expires, and was never active."""
+def test_case_088_permit_whose_approval_expired_during_an_outage_is_never_active(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     asked = permits.asked(permits.template(defaultDuration="1h", keepFor="30d"))
@@ -232,8 +221,7 @@ def test_case_088_a_start_that_was_slept_through_gives_nothing_any_more(permits:
     stage.api.get(target(permits)).expect(404)
 
 
-def test_case_089_whoever_drops_a_permit_erases_nothing(permits: Permits) -> None:
-    """Expired by a user in each state: what was said and signed before stays, and the whole trail is proved."""
+def test_case_089_ending_a_permit_keeps_its_audit_trail(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     stage.service_account("powerless")
@@ -257,11 +245,10 @@ def test_case_089_whoever_drops_a_permit_erases_nothing(permits: Permits) -> Non
         assert verify.check(after, public_keys(permits)) == []
 
 
-# 92 and 94: what was given.
+# 92 and 94: targets and granted permissions.
 
 
-def test_case_092_a_target_that_was_deleted_comes_back_and_goes_at_the_end(permits: Permits) -> None:
-    """While the permit is active the target is repaired; the one that was made anew is taken back like the first."""
+def test_case_092_deleted_target_is_recreated_and_deleted_at_expiry(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = given(permits, permits.template("open", config_map(protect=False), keepFor="1h"))
@@ -273,8 +260,7 @@ def test_case_092_a_target_that_was_deleted_comes_back_and_goes_at_the_end(permi
     stage.gone(first)
 
 
-def test_case_092_what_somebody_put_in_the_place_of_a_target_is_not_taken(permits: Permits) -> None:
-    """Deleted and made by somebody else meanwhile: the permit ends, and the stranger's object stays."""
+def test_case_092_unmanaged_replacement_of_a_target_is_not_deleted(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template("open", config_map(protect=False), keepFor="1h"))
@@ -288,8 +274,7 @@ def test_case_092_what_somebody_put_in_the_place_of_a_target_is_not_taken(permit
     assert stage.read(theirs)["data"] == {"theirs": "1"}
 
 
-def test_case_092_a_target_whose_namespace_went_keeps_no_permit(permits: Permits) -> None:
-    """The place of the target is gone with all that was in it: the end of the permit does not wait for what cannot be there."""
+def test_case_092_deleted_target_namespace_does_not_block_the_end_of_the_permit(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.manager(permits=True)
@@ -300,8 +285,7 @@ def test_case_092_a_target_whose_namespace_went_keeps_no_permit(permits: Permits
     assert not done["status"].get("processedItems")
 
 
-def test_case_094_who_may_mint_tokens_is_given_everything(permits: Permits) -> None:
-    """A right to make tokens is in the report, and counts as the right to anything: a condition about Secrets sees it."""
+def test_case_094_permission_to_create_tokens_counts_as_all_permissions(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     rules = [{"apiGroups": [""], "resources": ["serviceaccounts/token"], "verbs": ["create"]}]
@@ -320,11 +304,10 @@ def test_case_094_who_may_mint_tokens_is_given_everything(permits: Permits) -> N
     permits.patch(asked, phase="Approved").expect(422)
 
 
-# 95: two at once.
+# 95: concurrent transitions.
 
 
-def test_case_095_of_an_expiry_and_a_denial_at_once_one_is_written(permits: Permits) -> None:
-    """The manager expires ten requests while bob denies them from the other end: each has one end, and all of its trail."""
+def test_case_095_only_one_of_a_concurrent_expiry_and_denial_is_written(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(approvals={"deadline": "24h"}, keepFor="30d")

@@ -1,4 +1,4 @@
-"""How temporary access of other systems failed in public, as tests: whose rights are used (numbers are those of the cases)."""
+"""Known failures of other temporary access systems, by case number: identities and permissions."""
 
 import json
 from pathlib import Path
@@ -16,12 +16,11 @@ from tests.support.stage import GROUP, RBAC
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 
-# 98: what is others'.
+# 98: other namespaces.
 
 
 @pytest.mark.parametrize("field", ["context", "parameter", "group context", "target"])
-def test_case_098_a_local_template_reads_and_writes_nothing_elsewhere(permits: Permits, field: str) -> None:
-    """The account could read another's Secret: a namespace in any field that names one is refused all the same."""
+def test_case_098_local_template_cannot_read_or_write_other_namespaces(permits: Permits, field: str) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.create(ref("v1", "Secret", "theirs", other) | {"stringData": {"password": "hidden-wax"}})
@@ -46,8 +45,7 @@ def test_case_098_a_local_template_reads_and_writes_nothing_elsewhere(permits: P
     stage.api.get(ref("v1", "ConfigMap", "crafty", other)).expect(404)
 
 
-def test_case_098_a_global_template_reads_what_its_account_may(permits: Permits) -> None:
-    """Nobody's rights are lent with it: the read is the account's, and refused as the account's."""
+def test_case_098_global_template_reads_with_the_permissions_of_its_service_account(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.create(ref("v1", "Secret", "theirs", other) | {"stringData": {"password": "hidden-wax"}})
@@ -64,11 +62,10 @@ def test_case_098_a_global_template_reads_what_its_account_may(permits: Permits)
     assert f"{least.namespace}/{least.name} cannot get" in stuck(permits, permit, "TemplateContextFailed")
 
 
-# 100 and 106: twins.
+# 100 and 106: similar names.
 
 
-def test_case_100_accounts_of_the_same_name_are_two(permits: Permits) -> None:
-    """The one here may, the one there may not: who acts is known by namespace and name, for each permit anew."""
+def test_case_100_service_accounts_with_one_name_in_two_namespaces_are_distinct(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     here, there = stage.service_account("twin"), stage.service_account("twin", other)
@@ -83,8 +80,7 @@ def test_case_100_accounts_of_the_same_name_are_two(permits: Permits) -> None:
     stage.api.get(target(permits, "more")).expect(404)
 
 
-def test_case_100_a_local_template_acts_as_the_account_beside_it(permits: Permits) -> None:
-    """A namespace next to the name of the account is no field of such a template: it means the account here, or is refused."""
+def test_case_100_local_template_uses_the_service_account_of_its_own_namespace(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.service_account("twin")
@@ -97,8 +93,7 @@ def test_case_100_a_local_template_acts_as_the_account_beside_it(permits: Permit
     stage.api.get(target(permits)).expect(404)
 
 
-def test_case_100_an_approving_account_is_not_its_twin(permits: Permits) -> None:
-    """An approver is named with its namespace; the same name elsewhere approves nothing."""
+def test_case_100_approver_service_account_is_matched_with_its_namespace(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     here, there = stage.service_account("twin"), stage.service_account("twin", other)
@@ -114,8 +109,7 @@ def test_case_100_an_approving_account_is_not_its_twin(permits: Permits) -> None
 
 
 @pytest.mark.parametrize(("named", "has"), [("admin", "/tenant/admin"), ("/tenant/admin", "admin"), ("admin", "Admin")])
-def test_case_106_a_group_is_its_whole_name(permits: Permits, named: str, has: str) -> None:
-    """The last part of a path is another group, and so is another case of letters."""
+def test_case_106_group_name_must_match_exactly(permits: Permits, named: str, has: str) -> None:
     permits.stage.manager(permits=True)
     template = permits.template(approvals={"approvers": [{"kind": "Group", "name": named}]})
     asked = permits.asked(template)
@@ -124,11 +118,10 @@ def test_case_106_a_group_is_its_whole_name(permits: Permits, named: str, has: s
     permits.patch(asked, groups=(has, named), phase="Approved").expect(200)
 
 
-# 104: rights that nobody has.
+# 104: privilege escalation.
 
 
-def test_case_104_an_account_without_escalate_gives_no_rights_that_it_lacks(permits: Permits) -> None:
-    """The API server refuses the role, the permit fails before anybody reviews it, and the message says what is lacking."""
+def test_case_104_service_account_without_escalate_cannot_grant_permissions_that_it_lacks(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant(least, [MAPS], permits.home)
@@ -147,11 +140,11 @@ def test_case_104_an_account_without_escalate_gives_no_rights_that_it_lacks(perm
     assert {row["verb"] for row in failed["status"]["preview"]} >= {"Forbidden"}
     stage.api.get(ref(f"{RBAC}/v1", "Role", "given", permits.home)).expect(404)
     given(permits, permits.template("little", rights("configmaps"), impersonation=account))
-    eventually(lambda: permits.as_(permits.alice).get(target(permits)).status == 404)  # she may look, and nothing is there
+    eventually(lambda: permits.as_(permits.alice).get(target(permits)).status == 404)  # allowed, but not found
 
 
 def rights(plural: str) -> Manifest:
-    """A group that lets who asks get something."""
+    """A resource group that grants the requester `get` on a resource."""
     rules = [{"apiGroups": [""], "resources": [plural], "verbs": ["get"]}]
     role: Manifest = {"apiVersion": f"{RBAC}/v1", "kind": "Role", "metadata": {"name": "given"}, "rules": rules}
     bound: Manifest = {"apiVersion": f"{RBAC}/v1", "kind": "RoleBinding", "metadata": {"name": "given"}}
@@ -162,12 +155,12 @@ def rights(plural: str) -> Manifest:
     return {"targets": [role, bound]}
 
 
-# 107: rights that are given where they do nothing.
+# 107: permissions that have no effect.
 
 
 @pytest.mark.soak
-def test_case_107_a_manager_that_may_act_for_nobody_says_so_and_ends(permits: Permits, tmp_path: Path) -> None:
-    """A RoleBinding with the right to impersonate is accepted and gives nothing: the start names the right and the remedy."""
+def test_case_107_controller_that_cannot_impersonate_reports_it_and_exits(permits: Permits, tmp_path: Path) -> None:
+    """The API server accepts a RoleBinding for `impersonate`, but the binding has no effect here."""
     stage = permits.stage
     weak = stage.service_account("weak")
     rules = stage.read(ref(f"{RBAC}/v1", "ClusterRole", "copyhold-manager"))["rules"]

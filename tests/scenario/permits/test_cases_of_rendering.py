@@ -1,4 +1,4 @@
-"""How temporary access of other systems failed in public, as tests: what is rendered (the numbers are those of the cases)."""
+"""Known failures of other temporary access systems, by case number: rendering."""
 
 import json
 
@@ -13,11 +13,10 @@ from tests.support.stage import RBAC
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 
-# 97: kinds beyond the namespace.
+# 97: cluster-scoped kinds.
 
 
-def test_case_097_no_local_template_makes_what_is_cluster_scoped(permits: Permits) -> None:
-    """Each kind that the server has, rendered with a namespace of its own: forcing one onto it does not make it local."""
+def test_case_097_local_template_cannot_create_any_cluster_scoped_kind(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     text = (
@@ -50,8 +49,7 @@ ROLE: Manifest = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata":
         pytest.param({"template": json.dumps({"apiVersion": "v1", "kind": "List", "items": [ROLE]})}, id="a list in a text"),
     ],
 )
-def test_case_097_no_wrapping_lets_it_through(permits: Permits, group: Manifest) -> None:
-    """In a list, without a name, in a text: whatever it is wrapped in, it is refused, and what is beside it is not given."""
+def test_case_097_cluster_scoped_target_is_refused_in_a_list_or_a_text_template(permits: Permits, group: Manifest) -> None:
     stage = permits.stage
     template = ref("copyhold.dev/v1alpha1", "ResourcePermitTemplate", stage.name("wraps"), permits.home)
     template["spec"] = {"impersonation": {"name": permits.account}, "resources": [config_map(), group]}
@@ -68,7 +66,7 @@ def test_case_097_no_wrapping_lets_it_through(permits: Permits, group: Manifest)
     assert not [each for each in made if each["metadata"]["name"].startswith("crafty")]
 
 
-# 101: values are values.
+# 101: injection through values.
 
 CRAFTY = [
     "x\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: crafty}",
@@ -86,7 +84,6 @@ CRAFTY = [
 
 @pytest.mark.e2e
 def test_the_items_of_a_typed_list_are_targets(permits: Permits) -> None:
-    """The list has no name, and its item has no kind."""
     permits.stage.manager(permits=True)
     listed = {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": {"name": "item"}, "data": {"a": "b"}}]}
     given(permits, permits.template("listed", {"targets": [listed]}))
@@ -94,8 +91,7 @@ def test_the_items_of_a_typed_list_are_targets(permits: Permits) -> None:
 
 
 @pytest.mark.parametrize("text", CRAFTY)
-def test_case_101_a_parameter_is_spliced_as_what_it_is(permits: Permits, text: str) -> None:
-    """Lines, anchors, tags, templates: in `targets` and in `template` it is this very string."""
+def test_case_101_parameter_is_inserted_as_a_literal_string(permits: Permits, text: str) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: by-text}\ndata:\n"

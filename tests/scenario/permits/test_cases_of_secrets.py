@@ -1,4 +1,4 @@
-"""How temporary access of other systems failed in public, as tests: what of Secrets is seen (case 103)."""
+"""Known failures of other temporary access systems: leaked Secret values (case 103)."""
 
 import base64
 import json
@@ -14,8 +14,7 @@ from tests.support.permits import Permits
 WAX = "wax-under-the-seal"
 
 
-def test_case_103_a_secret_that_is_given_is_seen_nowhere(permits: Permits, capsys: pytest.CaptureFixture[str]) -> None:
-    """Read as context, given as a Secret, taken back: neither status, nor what is told, nor the log has a word of it."""
+def test_case_103_secret_target_is_not_in_the_status_events_or_log(permits: Permits, capsys: pytest.CaptureFixture[str]) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     asked = permits.asked(secretive(permits, "passes", {"password": "{{ context.it[0].data.password }}"}))
@@ -37,10 +36,9 @@ def test_case_103_a_secret_that_is_given_is_seen_nowhere(permits: Permits, capsy
         pytest.param(["{{ context.it[0].data.password }}"], id="a list"),
     ],
 )
-def test_case_103_a_secret_that_cannot_be_one_is_seen_nowhere(
+def test_case_103_invalid_secret_does_not_leak_through_the_server_error(
     permits: Permits, capsys: pytest.CaptureFixture[str], data: Any
 ) -> None:
-    """A server that refuses what is no Secret repeats what it was sent; that goes no further."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = secretive(permits, "malformed", data)
@@ -51,10 +49,9 @@ def test_case_103_a_secret_that_cannot_be_one_is_seen_nowhere(
 
 
 @pytest.mark.parametrize("trial", [True, False], ids=["dry run", "activation"])
-def test_case_103_a_refusal_that_repeats_a_secret_is_seen_nowhere(
+def test_case_103_secret_does_not_leak_through_an_admission_policy_message(
     permits: Permits, capsys: pytest.CaptureFixture[str], trial: bool
 ) -> None:
-    """Somebody's admission policy says what it refuses, the value included: the failure says that it was refused, and no more."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = secretive(permits, "refused", {"password": "{{ context.it[0].data.password }}"}, keepFor="1h")
@@ -98,7 +95,7 @@ def secretive(permits: Permits, word: str, data: Any, **spec: Any) -> Manifest:
 
 
 def seen_nowhere(*things: Any) -> None:
-    """No word of the Secret, in clear or encoded, is in any of these."""
+    """Assert that the arguments contain the Secret's value neither as plaintext nor encoded."""
     text = json.dumps(things, default=str)
     encoded = base64.b64encode(WAX.encode()).decode()
     assert WAX not in text

@@ -9,7 +9,6 @@ from tests.support.workloads import clean_up, job
 
 @pytest.mark.e2e
 def test_one_approval_runs_a_job_once(permits):
-    """The permit stays Active, and ends as usual."""
     stage, target = permits.stage, job(permits.home, ttlSecondsAfterFinished=0)
     manager = stage.manager(permits=True)
     permit = permits.asked(permits.template("migrate", group(target, policy={"protect": False}), defaultDuration="1h"))

@@ -60,7 +60,6 @@ def requested(permits: Permits, name: str) -> None:
 
 
 def test_a_requester_finds_requests_extends_and_ends_access(permits: Permits, user: Callable[[str, str], Run]) -> None:
-    """The template is global, so the requester cannot read it. Another requester cannot end the permit."""
     erin, frank, reviewer = user("erin", "requester"), user("frank", "requester"), user("grace", "reviewer")
     template = permits.global_template(paramSchema=SCHEMA, maxDuration="1h", keepFor="1d", approvals={"requireReason": True})
     name = template["metadata"]["name"]
@@ -91,7 +90,6 @@ def test_a_requester_finds_requests_extends_and_ends_access(permits: Permits, us
 
 
 def test_a_requester_withdraws_a_request_that_is_then_deleted(permits: Permits, user: Callable[[str, str], Run]) -> None:
-    """The command reports the transition, although the permit has no keepFor."""
     erin, mine = user("erin", "requester"), permits.stage.name("mine")
     done(erin("request", permits.template()["metadata"]["name"], "--name", mine))
     requested(permits, mine)
@@ -100,7 +98,6 @@ def test_a_requester_withdraws_a_request_that_is_then_deleted(permits: Permits, 
 
 
 def test_waiting_reports_a_denial_although_the_permit_is_deleted(permits: Permits, user: Callable[[str, str], Run]) -> None:
-    """The exit code is that of a denial, and not that of a missing permit."""
     erin, name = user("erin", "requester"), permits.template(keepFor="0s")["metadata"]["name"]
     mine = permits.stage.name("mine")
     with ThreadPoolExecutor(1) as pool:
@@ -112,7 +109,6 @@ def test_waiting_reports_a_denial_although_the_permit_is_deleted(permits: Permit
 
 
 def test_an_export_of_the_namespace_verifies(permits: Permits, user: Callable[[str, str], Run], tmp_path: Path) -> None:
-    """It has a permit that was ended by annotation, and one that waits."""
     erin, template = user("erin", "requester"), permits.template(keepFor="1d")
     permits.stage.grant_user(
         permits.stage.name("erin"), [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]}], NAMESPACE

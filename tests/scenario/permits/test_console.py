@@ -1,4 +1,4 @@
-"""The actions of the web console and what it withholds, over HTTP."""
+"""The actions of the web console and the data that it hides, over HTTP."""
 
 import re
 from collections.abc import Callable
@@ -12,7 +12,6 @@ Start = Callable[..., Console]
 
 
 def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: Start) -> None:
-    """Not another digest, no digest, or another permit with the same name. A denial works for any digest."""
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h", keepFor="1h", approvals={"required": 2}))
     with signed_in(console(permits.bob).address) as bob:
@@ -29,7 +28,6 @@ def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: S
 
 
 def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start) -> None:
-    """The requester may not write the status. The follow-up is Active already, so the console warns that access continues."""
     permits.stage.manager(permits=True)
     permits.stage.grant_user(
         permits.alice, [{"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits"], "verbs": ["patch"]}], permits.home
@@ -64,7 +62,6 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
 
 
 def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, console: Start) -> None:
-    """Neither in the preview, nor through a path of the Kubernetes API, nor by naming another kind."""
     stage = permits.stage
     stage.manager(permits=True)
     secret = ref("v1", "Secret", "database", permits.home)
@@ -87,7 +84,6 @@ def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, co
 
 
 def test_a_namespace_that_failed_to_render_is_failed_in_the_grid(permits: Permits, console: Start) -> None:
-    """One namespace has a target from before the failure, and one has none. Another namespace has a failed target."""
     stage = permits.stage
     stage.manager()
     old, new, taken = (stage.namespace(name) for name in ("old", "new", "taken"))
@@ -113,7 +109,6 @@ def test_a_namespace_that_failed_to_render_is_failed_in_the_grid(permits: Permit
 
 
 def test_a_refusal_points_to_an_input_and_not_to_a_flag(permits: Permits, console: Start) -> None:
-    """A request lacks its reason. Another one is above a lowered maximum, and the reviewer approves it for less."""
     permits.stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", approvals={"requireReason": True})
     permit = permits.asked(template, reason="INC-7")

@@ -126,7 +126,6 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
 
 @pytest.mark.essential
 def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Permits, console: Start, visit: Visit) -> None:
-    """For `edit`, for `cluster-admin` with a long reason, and for many subjects and roles. The page needs no JavaScript."""
     permits.stage.manager(permits=True)
     requester = permits.requester("alexandra.featherstonehaugh@platform.engineering.example.com")
     page = visit(console(permits.bob), 390, 660, java_script_enabled=False)
@@ -148,7 +147,6 @@ def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Perm
 
 
 def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
-    """Another approval updates the page, another duration needs a new review, and a denial stays readable after the deletion."""
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h", keepFor="0s", approvals={"required": 3}))
     page = visit(console(permits.bob))
@@ -174,7 +172,6 @@ def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: P
 
 
 def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permits, console: Start, visit: Visit) -> None:
-    """The cell has the reason and the remedy, the arrow keys move the selection, and a stopped console is reported."""
     stage = permits.stage
     stage.manager()
     good, bad = stage.namespace("a"), stage.namespace("z")
@@ -206,7 +203,6 @@ def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permit
 
 
 def test_an_open_page_follows_the_end_of_its_session(permits: Permits, browser: Browser, server: Access) -> None:
-    """A comment survives a new sign-in of its author, and no other user gets it. A proxy's error page stops no updates."""
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h"), reason="INC-4711")
     with sharing(server, origin="http://127.0.0.1:{}".format) as shared, browser.new_context() as context:

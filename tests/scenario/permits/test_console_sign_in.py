@@ -122,7 +122,6 @@ def whoami(scene: Scene) -> str:
 
 
 def test_three_taps_lead_from_the_chat_message_to_an_active_permit(scene: Scene, phone: Phone) -> None:
-    """The reviewer is bound in one namespace through a group claim, and has the same name as with kubectl."""
     page = phone.page
     phone.open_link(scene.link)
     phone.sign_in(REVIEWER)
@@ -142,7 +141,6 @@ def test_three_taps_lead_from_the_chat_message_to_an_active_permit(scene: Scene,
 
 
 def test_a_user_without_a_role_sees_nothing_of_the_permit(scene: Scene, phone: Phone) -> None:
-    """A reviewer has opened the same page just before."""
     page = phone.page
     phone.open_link(scene.link)
     phone.sign_in(REVIEWER)
@@ -160,7 +158,6 @@ def test_a_user_without_a_role_sees_nothing_of_the_permit(scene: Scene, phone: P
 
 
 def test_a_session_opens_links_from_another_site_until_the_sign_out(scene: Scene, phone: Phone) -> None:
-    """A second link needs no sign-in. After the sign-out, a copy of the cookie is worthless."""
     page, context = phone.page, phone.page.context
     phone.open_link(scene.link)
     phone.sign_in(REVIEWER)

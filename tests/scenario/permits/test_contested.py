@@ -8,8 +8,7 @@ from tests.support.permits import Permits, config_map
 
 
 @pytest.mark.soak
-def test_a_target_that_is_deleted_again_and_again_is_contested_and_the_permit_stays_active(permits: Permits) -> None:
-    """The target is created again after the delay."""
+def test_repeatedly_deleted_target_is_contested_and_the_permit_stays_active(permits: Permits) -> None:
     stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
     stage.manager(permits=True)
     permit = permits.asked(permits.template("reader", config_map(protect=False), defaultDuration="1h"))

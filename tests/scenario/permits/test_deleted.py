@@ -1,11 +1,10 @@
-"""A permit that somebody deletes while it gives access."""
+"""Deletion of an active permit."""
 
 from tests.support.api import ref
 from tests.support.permits import Permits
 
 
-def test_a_deleted_permit_ends_and_its_record_says_so(permits: Permits) -> None:
-    """An administrator may delete it: the access goes at once, and what is kept until `keepUntil` tells how it ended."""
+def test_deleted_permit_is_revoked_and_its_record_shows_the_deletion(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h", keepFor="1h"))

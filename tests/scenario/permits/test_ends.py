@@ -1,4 +1,4 @@
-"""The end of access holds against what else a manager does: it is neither late for others' work nor passed by its own."""
+"""Access ends on time, even if the controller is busy or an activation is slow."""
 
 import asyncio
 from collections.abc import Callable
@@ -16,14 +16,13 @@ from tests.support.stage import config_map as target
 
 @dataclass
 class Stuck:
-    """A judge for whom the apply of one ConfigMap is not answered until the gate is opened."""
+    """A fault injector that delays the apply of one ConfigMap until the gate is opened."""
 
     name: str
     calls: list[Call] = field(default_factory=list)
     gate: asyncio.Event = field(default_factory=asyncio.Event)
 
     def __call__(self, call: Call) -> Fault | None:
-        """Only the named one."""
         if call.verb != "apply" or call.name != self.name:
             return None
         self.calls.append(call)
@@ -36,13 +35,13 @@ class Stuck:
 
 @dataclass
 class Slow:
-    """A judge for whom the first ConfigMap that an activation makes takes until after its end; `applied` is what came then."""
+    """A fault injector that delays the first ConfigMap until the permit has ended. `applied` lists the later applies."""
 
     pass_time: Callable[[], None]
     applied: list[str] = field(default_factory=list)
 
     def __call__(self, call: Call) -> Fault | None:
-        """Trials do not say yet until when it is."""
+        """Dry runs are skipped: they have no end time yet."""
         annotations = call.body["metadata"].get("annotations") or {} if call.verb == "apply" else {}
         if not any(key.startswith("active-until.") for key in annotations):
             return None
@@ -56,7 +55,7 @@ class Slow:
 
 
 def judged(permits: Permits, judge: Callable[[Call], Fault | None], manager: RunningController) -> RunningController:
-    """A manager whose every request is judged, running until the end of the test."""
+    """Run a controller until the end of the test, and pass each of its requests to `judge`."""
     manager.wrap = lambda cluster: Faulty(cluster, judge)
     return permits.stage.stack.enter_context(manager)
 
@@ -66,7 +65,6 @@ async def _look(controller: Controller) -> None:
 
 
 def test_access_ends_while_every_worker_is_busy_with_something_else(permits: Permits) -> None:
-    """A fan-out that does not get on holds no permit beyond its end."""
     stage, stuck = permits.stage, Stuck("stuck")
     manager = judged(permits, stuck, stage.stopped_manager(permits=True, workers=1))
     permit = permits.asked(permits.template(defaultDuration="1h", keepFor="10h"))
@@ -93,8 +91,7 @@ def _binding(home: str) -> Manifest:
     return {"targets": [binding]}
 
 
-def test_an_activation_that_takes_too_long_gives_nothing_after_the_end(permits: Permits) -> None:
-    """What was made in time is taken back, and what was to follow is not even begun."""
+def test_slow_activation_creates_nothing_after_the_end_time(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
     slow = Slow(lambda: manager.clock.forward(hours=2))
@@ -112,12 +109,12 @@ def test_an_activation_that_takes_too_long_gives_nothing_after_the_end(permits: 
 
 @dataclass
 class Refusing:
-    """A judge that has the server refuse the ConfigMap of an activation; `applied` is what an activation sent."""
+    """A fault injector that refuses the ConfigMap of an activation. `applied` lists the objects that were sent."""
 
     applied: list[str] = field(default_factory=list)
 
     def __call__(self, call: Call) -> Fault | None:
-        """Trials do not say yet until when it is."""
+        """Dry runs are skipped: they have no end time yet."""
         annotations = call.body["metadata"].get("annotations") or {} if call.verb == "apply" else {}
         if not any(key.startswith("active-until.") for key in annotations):
             return None
@@ -128,8 +125,8 @@ class Refusing:
         raise Forbidden("configmaps is forbidden")
 
 
-def test_rights_are_not_given_when_something_else_of_the_permit_failed(permits: Permits) -> None:
-    """All or nothing: they come last, and do not come for a moment only to be taken back."""
+def test_rbac_targets_are_not_applied_after_another_target_failed(permits: Permits) -> None:
+    """RBAC objects are applied last, so a failed activation never grants access, even briefly."""
     stage, refusing = permits.stage, Refusing()
     judged(permits, refusing, stage.stopped_manager(permits=True))
     permit = permits.asked(permits.template("two", config_map(), _binding(permits.home), defaultDuration="1h", keepFor="10h"))

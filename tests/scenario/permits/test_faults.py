@@ -1,7 +1,6 @@
-"""The life of a permit on the embedded cluster: whatever the server does to any one request, it ends up the same.
+"""A permit reaches the same final state after a server-side fault at any request, on the embedded cluster.
 
-Unlike in `test_sweep.py` the fault is on the server's side of the wire. A run takes every `STRIDE`-th request, beginning
-elsewhere for each fault; COPYHOLD_STRIDE=1 takes all of them.
+Each fault is injected at every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests.
 """
 
 import asyncio
@@ -40,7 +39,7 @@ async def sweep(
     life: tuple[ScenarioStep, ...],
     numbers: Iterator[int],
 ) -> int:
-    """Tell a life with the fault at one request after the other; answers how often it struck."""
+    """Run a scenario with the fault at each request in turn. Returns the number of injected faults."""
 
     async def lane(story: PermitScenario, token: str, renderer: Renderer) -> int:
         stage = story.stage
@@ -61,7 +60,7 @@ async def sweep(
 
 @pytest.fixture(scope="module")
 def wired(tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultServer]:
-    """One server for all faults of this module, with the manager's namespace."""
+    """One server for all faults of this module, with the controller's namespace."""
     with wiring(tmp_path_factory.mktemp("embedded")) as running:
         with RestartSafeApi(running) as api:
             api.create(ref("v1", "Namespace", NAMESPACE)).expect(201)
@@ -70,7 +69,7 @@ def wired(tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultServer]:
 
 @pytest.fixture
 def stories(wired: FaultServer, request: pytest.FixtureRequest) -> Iterator[list[PermitScenario]]:
-    """Places in which a life is told side by side."""
+    """Scenarios that can run in parallel."""
     with ExitStack() as stack:
         api = stack.enter_context(RestartSafeApi(wired))
         webhook = stack.enter_context(serve_webhook(wired.access))
@@ -86,10 +85,9 @@ def stories(wired: FaultServer, request: pytest.FixtureRequest) -> Iterator[list
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
-def test_whatever_the_server_does_to_one_request_the_permit_ends_up_the_same(
+def test_permit_reaches_the_same_state_after_a_server_fault_at_any_request(
     wired: FaultServer, stories: list[PermitScenario], choose: Choose, match: Match, request: pytest.FixtureRequest
 ) -> None:
-    """The right phase, no access after the end, each step recorded once and proved, nothing left behind."""
     position = [param.id for param in FAULTS].index(request.node.callspec.id)
     first = 1 + position * 5 % STRIDE if match == Match() else 1 + position % min(STRIDE, 5)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
@@ -99,17 +97,16 @@ def test_whatever_the_server_does_to_one_request_the_permit_ends_up_the_same(
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), [fault for fault in FAULTS if fault.id == "503"])
-def test_whichever_write_of_its_status_is_refused_the_permit_ends_up_the_same(
+def test_permit_reaches_the_same_state_after_any_refused_status_write(
     wired: FaultServer, stories: list[PermitScenario], choose: Choose, match: Match
 ) -> None:
-    """Also the one that records a repair, without which the world looks right all the same."""
+    """This includes the write that records a repair, whose loss would not show in the targets."""
     status = replace(match, verb="patch", resource="resourcepermits")
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         assert runner.run(sweep(stories, wired, choose, status, KEPT, count(1))) > 0
 
 
-def test_no_request_of_the_people_in_a_story_meets_a_restart(wired: FaultServer, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Neither one under another name, nor the question to discovery that comes before it."""
+def test_restart_fault_never_hits_a_request_of_a_test_user(wired: FaultServer, monkeypatch: pytest.MonkeyPatch) -> None:
     calm: dict[str, bool] = {}
     monkeypatch.setitem(wired.faults, wired.access.token, lambda request: calm.update({request.path: wired.calm.locked()}))
     with RestartSafeApi(wired) as api:

@@ -1,4 +1,4 @@
-"""No way of deleting a permit keeps its access alive."""
+"""Every way of deleting a permit revokes its access."""
 
 from apis.meta import FINALIZER
 from tests.support.api import Manifest, ref
@@ -14,7 +14,6 @@ def active(permits: Permits) -> tuple[Manifest, Manifest]:
 
 
 def test_a_replaced_permit_gets_its_finalizer_back_and_orphaning_revokes_it(permits: Permits) -> None:
-    """Only an administrator can do either."""
     stage = permits.stage
     stage.manager(permits=True)
     permit, target = active(permits)
@@ -25,7 +24,6 @@ def test_a_replaced_permit_gets_its_finalizer_back_and_orphaning_revokes_it(perm
 
 
 def test_a_permit_that_is_deleted_before_its_finalizer_is_back_is_revoked(permits: Permits) -> None:
-    """The controller still has its records."""
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
     manager.wrap = cluster = NoFinalizers()

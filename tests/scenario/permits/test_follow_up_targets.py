@@ -62,7 +62,6 @@ def ends(permits: Permits, permit: Manifest) -> None:
 
 @pytest.mark.essential
 def test_a_chain_of_follow_ups_keeps_the_same_objects_until_the_last_one_ends(permits: Permits) -> None:
-    """The names are fixed, and the content differs in each rendering. One target is created only if it is absent."""
     manager = permits.stage.manager(permits=True)
     role = ref(f"{RBAC}/v1", "Role", "{{ request.name }}") | {"rules": READ}
     access = group(role, binding("Role", "{{ request.name }}"))
@@ -84,7 +83,6 @@ def test_a_chain_of_follow_ups_keeps_the_same_objects_until_the_last_one_ends(pe
 
 
 def test_a_follow_up_that_is_ended_does_not_interrupt_its_predecessor(permits: Permits) -> None:
-    """The predecessor then deletes the target at its own end."""
     manager = permits.stage.manager(permits=True)
     template = permits.template(**TERMS)
     permit = given(permits, template)
@@ -97,7 +95,6 @@ def test_a_follow_up_that_is_ended_does_not_interrupt_its_predecessor(permits: P
 
 @pytest.mark.soak
 def test_a_follow_up_that_fails_does_not_interrupt_its_predecessor(permits: Permits) -> None:
-    """It has joined the ConfigMap when its RoleBinding is refused."""
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
     refusing: list[bool] = []
@@ -126,7 +123,6 @@ def test_a_follow_up_that_fails_does_not_interrupt_its_predecessor(permits: Perm
 @pytest.mark.soak
 @pytest.mark.parametrize("how", ["by time", "by a reviewer"])
 def test_two_permits_that_end_together_delete_their_target(permits: Permits, how: str) -> None:
-    """Neither leaves it to the other."""
     manager = permits.stage.manager(permits=True)
     template = permits.template(**TERMS)
     permit = given(permits, template)
@@ -143,7 +139,7 @@ def test_two_permits_that_end_together_delete_their_target(permits: Permits, how
 
 @pytest.mark.soak
 def test_the_controller_leaves_targets_to_the_follow_up_when_the_account_has_lost_its_permissions(permits: Permits) -> None:
-    """It releases the RoleBinding. It may not edit the Role, which it deletes when the follow-up ends."""
+    """The controller releases the RoleBinding. It may not edit the Role, which it deletes when the follow-up ends."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     account = clerk(permits, *READ, {"apiGroups": [RBAC], "resources": ["roles", "rolebindings"], "verbs": ["*"]})
@@ -166,7 +162,6 @@ def test_the_controller_leaves_targets_to_the_follow_up_when_the_account_has_los
 
 @pytest.mark.soak
 def test_a_follow_up_that_starts_after_the_end_of_its_predecessor_needs_no_second_review(permits: Permits) -> None:
-    """The created targets are absent by then, and the adopted one lacks the fields of the predecessor."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     adopted = stage.create(ref("v1", "ConfigMap", "temporary", permits.home) | {"data": {"theirs": "1"}})
@@ -199,7 +194,6 @@ def test_a_forged_managed_fields_entry_does_not_keep_a_target_alive(permits: Per
 @pytest.mark.soak
 @pytest.mark.parametrize("change", ["no shared target", "template", "groups", "snapshot"])
 def test_a_follow_up_is_rendered_again_unless_it_can_continue_the_snapshot(permits: Permits, change: str) -> None:
-    """The old rendering is used only for shared targets, and only if its inputs are unchanged and it verifies."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("some", config_map("{{ request.name }}" if change == "no shared target" else "fixed"), **TERMS)

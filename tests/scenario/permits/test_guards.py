@@ -45,7 +45,7 @@ def last(permit: Manifest) -> tuple[str, str]:
 
 @pytest.mark.essential
 def test_a_user_cannot_approve_access_that_a_service_account_requested_for_him(team: Permits) -> None:
-    """With `edit` he can impersonate the requester. His approval is refused, so it does not count for the quorum."""
+    """With `edit`, the user can impersonate the requester."""
     team.stage.manager(permits=True)
     mallory, ci = team.bound("mallory", "edit", REVIEWER), team.stage.service_account("ci")
     in_force(team.stage.api, team.stage.create(role_binding("ci", team.home, REQUESTER, ci.user)))
@@ -59,7 +59,6 @@ def test_a_user_cannot_approve_access_that_a_service_account_requested_for_him(t
 
 
 def test_a_request_fails_if_it_grants_access_to_its_only_approver(team: Permits) -> None:
-    """Only the rendered snapshot shows that."""
     team.stage.manager(permits=True)
     template = team.template(
         "view", viewer(team), paramSchema=USER, approvals={"approvers": [{"kind": "User", "name": team.bob}]}
@@ -88,7 +87,6 @@ def test_a_restored_permit_grants_nothing(team: Permits, webhook_registered: boo
 
 @pytest.mark.essential
 def test_a_reviewer_can_only_lengthen_the_retention(team: Permits) -> None:
-    """The template's `keepFor` is the minimum."""
     team.stage.manager(permits=True)
     permit = team.asked(team.template(keepFor="365d"))
     assert "only lengthen" in team.patch(permit, phase="Approved", request={"keepFor": "0s"}).expect(422).message
@@ -97,7 +95,6 @@ def test_a_reviewer_can_only_lengthen_the_retention(team: Permits) -> None:
 
 @pytest.mark.essential
 def test_a_namespace_admin_ends_and_denies_local_permits_and_appoints_their_reviewers(team: Permits) -> None:
-    """The audit trail names the admin and the appointed reviewer, and still verifies."""
     stage = team.stage
     stage.manager(permits=True)
     admin, template = team.bound("admin", "admin"), team.template(keepFor="1h")
@@ -115,7 +112,6 @@ def test_a_namespace_admin_ends_and_denies_local_permits_and_appoints_their_revi
 
 
 def test_a_namespace_admin_cannot_review_global_permits(team: Permits) -> None:
-    """Not with a local template of the same name, and not by appointing a reviewer either."""
     team.stage.manager(permits=True)
     admin = team.bound("admin", "admin")
     team.template("same")
@@ -128,7 +124,6 @@ def test_a_namespace_admin_cannot_review_global_permits(team: Permits) -> None:
 
 @pytest.mark.essential
 def test_a_permit_does_not_start_after_its_namespace_stopped_matching_the_template(team: Permits) -> None:
-    """A retry starts it once the namespace matches again."""
     stage, home = team.stage, ref("v1", "Namespace", team.home)
     stage.api.merge_patch(home, {"metadata": {"labels": {"offer": stage.mark}}}).expect(200)
     manager = stage.manager(permits=True)
@@ -144,7 +139,6 @@ def test_a_permit_does_not_start_after_its_namespace_stopped_matching_the_templa
 
 
 def test_a_local_template_reports_that_it_does_not_restrict_editors(team: Permits) -> None:
-    """A user with `edit` may impersonate the ServiceAccounts of the namespace, and no others."""
     stage = team.stage
     stage.manager(permits=True)
     editor = team.as_(team.bound("editor", "edit"))
@@ -159,7 +153,6 @@ def test_a_local_template_reports_that_it_does_not_restrict_editors(team: Permit
 
 @pytest.mark.essential
 def test_a_denied_permit_is_kept_for_its_retention_and_then_deleted(team: Permits) -> None:
-    """Its requester cannot delete it earlier."""
     manager = team.stage.manager(permits=True)
     permit = team.asked(team.template(keepFor="2h"))
     team.patch(permit, phase="Denied").expect(200)
@@ -171,7 +164,6 @@ def test_a_denied_permit_is_kept_for_its_retention_and_then_deleted(team: Permit
 
 @pytest.mark.essential
 def test_a_requester_ends_or_withdraws_her_own_permit_and_no_other(team: Permits) -> None:
-    """The requester role allows nothing else. Another user cannot have the garbage collector withdraw the permit either."""
     stage = team.stage
     manager = stage.manager(permits=True)
     other, template = team.bound("other", "edit"), team.template(keepFor="1h")
@@ -192,14 +184,12 @@ def test_a_requester_ends_or_withdraws_her_own_permit_and_no_other(team: Permits
 
 
 def test_reviewers_may_read_events(team: Permits) -> None:
-    """Both reviewer roles allow it."""
     team.as_(team.bob).list("events.k8s.io/v1", "Event", team.home).expect(200)
     for user in (team.bob, team.bound("local", LOCAL_REVIEWER)):
         team.as_(user).list("v1", "Event", team.home).expect(200)
 
 
 def test_a_pending_request_to_end_a_permit_cannot_be_removed(team: Permits) -> None:
-    """The controller performs it after a restart."""
     manager = team.stage.manager(permits=True)
     permit = team.asked(team.template(approvals={"auto": True}, keepFor="1h"), "Active")
     manager.stop()
@@ -211,7 +201,6 @@ def test_a_pending_request_to_end_a_permit_cannot_be_removed(team: Permits) -> N
 
 
 def test_a_user_of_one_namespace_sees_the_templates_that_are_offered_there(team: Permits) -> None:
-    """She sees neither their targets nor the templates for other namespaces."""
     stage = team.stage
     stage.manager(permits=True)
     local, offered = team.template(), team.global_template(paramSchema=USER, maxDuration="1h")
@@ -226,7 +215,6 @@ def test_a_user_of_one_namespace_sees_the_templates_that_are_offered_there(team:
 
 
 def test_a_follow_up_does_not_bring_back_access_that_was_ended_early(team: Permits) -> None:
-    """It waits until five minutes before its start, and then expires."""
     manager = team.stage.manager(permits=True)
     template = team.template(approvals={"auto": True}, defaultDuration="1h", keepFor="1d")
     first = team.asked(template, "Active")

@@ -48,7 +48,6 @@ def has_access(permits: Permits, user: str) -> bool:
 
 
 def test_users_of_kubectl_are_warned_of_an_equal_permit(permits: Permits) -> None:
-    """The API server returns the warning for a request, and for an end by status or by annotation."""
     permits.stage.manager(permits=True)
     erin, reader = permits.bound("erin", "copyhold-permit-requester"), template(permits, "reader")
     first, second, third = (permits.asked(reader, "Active", by=erin, params={"user": erin}) for _ in range(3))
@@ -62,7 +61,6 @@ def test_users_of_kubectl_are_warned_of_an_equal_permit(permits: Permits) -> Non
 
 
 def test_a_permit_that_grants_the_same_access_is_named(permits: Permits, run: Run) -> None:
-    """When the second is requested, and when the first is ended. The access ends with the command in the warning."""
     erin, frank = (permits.bound(word, "copyhold-permit-requester") for word in ("erin", "frank"))
     reader, other = template(permits, "reader", description="Read ConfigMaps."), template(permits, "other")
     assert "  purpose    Read ConfigMaps.\n  binds      a Role that the template defines\n" in run(erin, "templates").stdout
@@ -84,7 +82,6 @@ def test_a_permit_that_grants_the_same_access_is_named(permits: Permits, run: Ru
 
 
 def test_every_permit_of_a_user_who_leaves_is_ended(permits: Permits, run: Run) -> None:
-    """Active, extended, booked, waiting, failed, and requested by a colleague. The colleague's own permit stays."""
     stage = permits.stage
     erin, frank = (permits.bound(word, "copyhold-permit-requester") for word in ("erin", "frank"))
     grace, mine = stage.name("grace"), {"by": erin, "params": {"user": erin}}
@@ -120,7 +117,6 @@ def test_every_permit_of_a_user_who_leaves_is_ended(permits: Permits, run: Run) 
 
 
 def test_a_requester_learns_why_a_global_template_is_not_ready(permits: Permits, run: Run) -> None:
-    """The requester may not read the template."""
     broken = template(permits, "broken", impersonation={"namespace": permits.home, "name": "absent"}, ready="False")
     result = run(permits.bound("erin", "copyhold-permit-requester"), "request", broken["metadata"]["name"])
     assert result.exit_code == 3

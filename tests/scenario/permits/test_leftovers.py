@@ -101,7 +101,6 @@ def force_away(permits: Permits, manager: RunningController, permit: Manifest) -
     ],
 )
 def test_a_restored_role_binding_is_deleted_at_its_end(permits: Permits, search: Search, origin: bool, entries: bool) -> None:
-    """The permit's ServiceAccount is deleted too. Until the end, the binding stays and its permit counts as overdue."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("viewer", group(binding(permits), policy={"protect": False}), **HOUR)
@@ -133,7 +132,6 @@ def test_a_restored_target_of_an_ended_permit_is_deleted_at_once(permits: Permit
 
 @pytest.mark.soak
 def test_the_protected_targets_of_a_permit_whose_finalizer_was_removed_are_deleted(permits: Permits, search: Search) -> None:
-    """Garbage collection keeps their labels. The ConfigMap is found by a list, and deleted as the ServiceAccount."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template("two", config_map(), group(binding(permits)), **HOUR))
@@ -157,7 +155,6 @@ def test_the_protected_targets_of_a_permit_whose_finalizer_was_removed_are_delet
 def test_an_adopted_or_orphaned_leftover_is_not_deleted(
     permits: Permits, search: Search, policy: dict[str, str], kept: set[str]
 ) -> None:
-    """The permit had no end, so its deletion has ended it."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     if "creation" in policy:
@@ -169,7 +166,6 @@ def test_an_adopted_or_orphaned_leftover_is_not_deleted(
 
 @pytest.mark.soak
 def test_a_leftover_that_an_existing_permit_continues_stays_until_that_permit_ends(permits: Permits, search: Search) -> None:
-    """Only the fields of the deleted permit are released."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("viewer", group(binding(permits)), keepFor="1h")
@@ -185,7 +181,7 @@ def test_a_leftover_that_an_existing_permit_continues_stays_until_that_permit_en
 
 @pytest.mark.soak
 def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search: Search) -> None:
-    """A terminating binding still grants access. Its permit is overdue until it is deleted."""
+    """A terminating binding still grants access."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template("viewer", group(binding(permits))))
@@ -200,7 +196,6 @@ def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search
 
 @pytest.mark.soak
 def test_a_leftover_that_cannot_be_deleted_stays_overdue(permits: Permits, search: Search) -> None:
-    """Neither the controller nor the ServiceAccount may delete the ConfigMap."""
     stage = permits.stage
     manager, account = stage.manager(permits=True), clerk(permits)
     permit = given(permits, permits.template(impersonation={"name": account.name}))
@@ -214,7 +209,7 @@ def test_a_leftover_that_cannot_be_deleted_stays_overdue(permits: Permits, searc
 
 @pytest.mark.soak
 def test_metadata_that_was_copied_to_another_object_deletes_nothing(permits: Permits, search: Search) -> None:
-    """An ordinary user may copy it, as a controller would. The copy sorts before the restored binding, and is decided first."""
+    """An ordinary user may copy the metadata. The copy sorts before the restored binding, so it is processed first."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("viewer", group(binding(permits), policy={"protect": False}))
@@ -230,7 +225,7 @@ def test_metadata_that_was_copied_to_another_object_deletes_nothing(permits: Per
 
 @pytest.mark.essential
 def test_a_namespace_admin_can_neither_forge_nor_change_the_metadata_of_a_permit(permits: Permits) -> None:
-    """The controller would delete the object, impersonate the ServiceAccount, or believe the later end."""
+    """Otherwise the controller would delete the object, impersonate the ServiceAccount, or accept the later end time."""
     stage = permits.stage
     stage.manager(permits=True)
     uid = given(permits, permits.template("open", config_map(protect=False), **HOUR))["metadata"]["uid"]

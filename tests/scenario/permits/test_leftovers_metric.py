@@ -15,7 +15,6 @@ __all__ = ["replicas", "space"]
 
 
 def test_a_restored_binding_is_counted_as_overdue_until_it_is_deleted(place: Place, replicas: list[Replica], space: str) -> None:
-    """No permit has run on these replicas. An administrator moves the end into the past."""
     end = f"{ACTIVE_UNTIL_PREFIX}f00d"
     binding = ref(f"{RBAC}/v1", "RoleBinding", "restored", space) | VIEW
     binding["metadata"] |= {

@@ -1,4 +1,4 @@
-"""The life of a permit from its request to its end, as the people involved see it."""
+"""The life cycle of a permit from its request to its end."""
 
 import pytest
 
@@ -8,8 +8,7 @@ from tests.support.permits import Permits
 pytestmark = pytest.mark.essential
 
 
-def test_a_permit_is_reviewed_given_and_taken_back(permits: Permits) -> None:
-    """Asked for by alice, approved by bob, given, ended by bob, gone."""
+def test_permit_is_requested_approved_activated_and_ended(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", keepFor="1h")
@@ -37,8 +36,7 @@ def test_a_permit_is_reviewed_given_and_taken_back(permits: Permits) -> None:
     assert [each["type"] for each in manager.transitions] == [each["type"] for each in done["status"]["transitions"]]
 
 
-def test_at_its_end_the_access_goes_by_itself(permits: Permits) -> None:
-    """Without anybody, at `until`; and without `keepFor` the permit goes with it."""
+def test_access_is_revoked_automatically_at_the_end_time(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(defaultDuration="1h")

@@ -80,7 +80,6 @@ def complete(receiver: Receiver, permit: Manifest) -> Manifest:
 def test_an_archive_and_a_chat_get_their_messages_while_another_receiver_hangs(
     permits: Permits, archive: Receiver, tmp_path: Path
 ) -> None:
-    """The last message verifies after the permit is deleted."""
     chat, slow = add_receiver(permits, "chat", format="slack").listen(), add_receiver(permits, "slow").listen()
     slow.respond = slow.hang
     archive.listen()
@@ -98,7 +97,7 @@ def test_an_archive_and_a_chat_get_their_messages_while_another_receiver_hangs(
 
 
 def deliver(manager: RunningController) -> None:
-    """Let the senders look at their outboxes now."""
+    """Make the senders process their outboxes now."""
 
     async def wake(running: Any) -> None:
         for sender in running.permits.notifier.senders.values():
@@ -123,8 +122,6 @@ def headlines(manager: RunningController, chat: Receiver, permit: Manifest, coun
 @pytest.mark.essential
 @pytest.mark.usefixtures("archive")
 def test_a_chat_is_reminded_and_warned_once_and_learns_of_a_follow_up(permits: Permits) -> None:
-    """The controller restarts after the reminder. The permit of another template is not selected."""
-
     async def doubts(running: Any) -> list[str]:
         return list(parse_receiver(chat.secret("chat", format="slack", **keys), "chat").doubts(running.cache))
 
@@ -164,7 +161,7 @@ def test_a_chat_is_reminded_and_warned_once_and_learns_of_a_follow_up(permits: P
 
 @pytest.mark.e2e
 @pytest.mark.usefixtures("archive")
-def test_admin_and_edit_read_differently_in_a_chat(permits: Permits) -> None:
+def test_chat_messages_for_admin_and_edit_differ(permits: Permits) -> None:
     """The roles are the cluster's own. Only admin can write RoleBindings."""
     chat = add_receiver(permits, "chat", format="slack").listen()
     manager = controller(permits, "chat").start()
@@ -180,7 +177,6 @@ def test_admin_and_edit_read_differently_in_a_chat(permits: Permits) -> None:
 
 @pytest.mark.soak
 def test_messages_outlive_the_namespace_and_the_controller(permits: Permits, archive: Receiver) -> None:
-    """The receiver is down until both are gone."""
     manager = controller(permits, "archive").start()
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="365d"))
     namespace = ref("v1", "Namespace", permits.home)
@@ -195,7 +191,6 @@ def test_messages_outlive_the_namespace_and_the_controller(permits: Permits, arc
 
 @pytest.mark.soak
 def test_a_withdrawal_is_announced(permits: Permits, archive: Receiver) -> None:
-    """The requester deletes a permit that waits for its review."""
     manager = controller(permits, "archive").start()
     permit = permits.asked(permits.template())
     permits.as_(permits.alice).delete(permit).expect(200)
@@ -209,7 +204,6 @@ def test_a_withdrawal_is_announced(permits: Permits, archive: Receiver) -> None:
 
 @pytest.mark.soak
 def test_an_end_by_the_requester_and_a_restored_copy_are_announced(permits: Permits, archive: Receiver) -> None:
-    """The copy has its own messages, without the transitions of the saved manifest."""
     archive.listen()
     controller(permits, "archive").start()
     saved = given(permits, permits.template(defaultDuration="1h"))
@@ -225,7 +219,6 @@ def test_an_end_by_the_requester_and_a_restored_copy_are_announced(permits: Perm
 
 @pytest.mark.soak
 def test_enabling_notifications_replays_nothing(permits: Permits, archive: Receiver) -> None:
-    """Without a receiver the controller writes no cursor and no Secret. With one, a restart repeats nothing."""
     before = controller(permits).start()
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="1h"))
     before.stop()
@@ -261,7 +254,7 @@ def with_broken_outbox(permits: Permits, fault: Fault) -> RunningController:
 @pytest.mark.soak
 @pytest.mark.parametrize("fault", [hang, fail(Forbidden("exceeded quota"))], ids=["hangs", "is refused"])
 def test_a_broken_outbox_delays_no_grant_and_no_revocation(permits: Permits, archive: Receiver, fault: Fault) -> None:
-    """Only the deletion of the Expired permit waits, because it is the only copy of the messages."""
+    """Only the deletion of the Expired permit waits, because the permit is the only copy of the messages."""
     manager = with_broken_outbox(permits, fault)
     permit = given(permits, permits.template(defaultDuration="1h"))
     permits.stage.read(target(permits))
@@ -295,7 +288,6 @@ def test_a_broken_outbox_blocks_a_deletion_only_for_a_while(permits: Permits) ->
 def test_no_message_is_lost_when_the_controller_is_killed_at_a_write(
     permits: Permits, archive: Receiver, fault: Fault, first: int
 ) -> None:
-    """Each round kills it at a later write of a permit's life, until the life has fewer writes."""
     archive.listen()
     manager = controller(permits, "archive").start()
     template = permits.template(defaultDuration="1h", approvals={"auto": True})

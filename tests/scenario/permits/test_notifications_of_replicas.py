@@ -31,7 +31,6 @@ def receiver(place: Place) -> Iterator[Receiver]:
 def test_every_transition_arrives_although_the_receiver_fails_and_the_sender_is_killed(
     place: Place, receiver: Receiver, space: str
 ) -> None:
-    """The receiver is down, then slow, then responds with 429 and 500. Access starts and ends meanwhile."""
     name = fresh("archive")
     place.api.create(receiver.secret(name)).expect(201)
 

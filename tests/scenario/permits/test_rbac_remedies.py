@@ -11,10 +11,9 @@ from tests.support.printed_rbac import follow_remedy
 
 
 @pytest.mark.e2e
-def test_a_permit_stands_for_its_template_and_can_be_revoked_after_an_edit(
+def test_rbac_for_a_permit_covers_its_template_and_its_revocation_after_an_edit(
     permits: Permits, server: Access, tmp_path: Path
 ) -> None:
-    """The roles of a template also cover what its active permits have applied."""
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template("reader", config_map("old"), impersonation={"name": "absent"}, ready="False")

@@ -40,7 +40,6 @@ def active(permits: Permits, template: Manifest, **spec: Any) -> Manifest:
 def test_a_corrected_request_becomes_active(
     permits: Permits, offer: Manifest, wrong: Manifest, advice: str, right: Manifest
 ) -> None:
-    """The template stays as it is."""
     permits.stage.manager(permits=True)
     template = permits.template(**offer)
     advises(permits.ask(template, **wrong), advice)
@@ -48,7 +47,6 @@ def test_a_corrected_request_becomes_active(
 
 
 def test_a_corrected_follow_up_is_accepted(permits: Permits) -> None:
-    """It starts when the extended permit ends."""
     permits.stage.manager(permits=True)
     template = permits.template(defaultDuration="1h")
     first = active(permits, template)
@@ -59,7 +57,6 @@ def test_a_corrected_follow_up_is_accepted(permits: Permits) -> None:
 
 
 def test_an_added_approver_makes_the_request_possible(permits: Permits) -> None:
-    """The requester was the only approver, and still cannot approve."""
     stage, (alice, bob) = permits.stage, ({"kind": "User", "name": name} for name in (permits.reviewer("alice"), permits.bob))
     stage.manager(permits=True)
     template = permits.template(approvals={"approvers": [alice]})
@@ -71,7 +68,6 @@ def test_an_added_approver_makes_the_request_possible(permits: Permits) -> None:
 
 
 def test_an_approval_passes_with_the_reviewed_digest(permits: Permits) -> None:
-    """The template requires it."""
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(approvals={"requireDigest": True}))
     advises(permits.patch(permit, phase="Approved"), "set it to the status.request.digest that you reviewed")
@@ -82,7 +78,6 @@ def test_an_approval_passes_with_the_reviewed_digest(permits: Permits) -> None:
     ("kind", "role"), [("template", "copyhold-permit-local-reviewer"), ("global_template", "copyhold-permit-reviewer")]
 )
 def test_the_advised_role_may_review(permits: Permits, kind: str, role: str) -> None:
-    """A local reviewer uses the annotation, and a global one the status."""
     permits.stage.manager(permits=True)
     permit, approval = permits.asked(getattr(permits, kind)()), {"metadata": {"annotations": {TRANSITION: "Approved"}}}
     user = permits.bound("carol", "copyhold-permit-requester")
@@ -97,7 +92,6 @@ def test_the_advised_role_may_review(permits: Permits, kind: str, role: str) -> 
 
 @pytest.mark.parametrize("phase", ["Created", "Requested", "Active"])
 def test_the_command_in_a_refused_deletion_ends_the_permit(permits: Permits, run: Run, phase: str) -> None:
-    """A permit that is not rendered yet cannot be denied."""
     permits.stage.manager(permits=True)
     missing = {"index": "s", "apiVersion": "v1", "kind": "ConfigMap", "name": "missing", "optional": False}
     template = permits.template(**{"context": {"resources": [missing]}} if phase == "Created" else {})
@@ -111,7 +105,6 @@ def test_the_command_in_a_refused_deletion_ends_the_permit(permits: Permits, run
 
 
 def test_a_service_account_can_be_deleted_after_its_permit_has_expired(permits: Permits, run: Run) -> None:
-    """The target is revoked first."""
     stage, owner = permits.stage, permits.as_(permits.bound("carol", "admin"))
     account = ref("v1", "ServiceAccount", permits.account, permits.home)
     stage.manager(permits=True)
@@ -123,7 +116,6 @@ def test_a_service_account_can_be_deleted_after_its_permit_has_expired(permits: 
 
 
 def test_the_advised_verb_removes_the_finalizer(permits: Permits) -> None:
-    """The user is no cluster administrator."""
     stage, user = permits.stage, permits.bound("carol", "copyhold-permit-requester")
     manager = stage.manager(permits=True)
     permit, removal = active(permits, permits.template()), {"metadata": {"finalizers": None}}

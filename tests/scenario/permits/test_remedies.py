@@ -36,7 +36,6 @@ def activate(permits: Permits, permit: Manifest) -> Manifest:
     [("set policy.creation: Merge", config_map(creation="Merge")), ("give the target another name", config_map("other"))],
 )
 def test_a_fix_of_the_template_needs_a_new_permit(permits: Permits, advice: str, fixed: Manifest) -> None:
-    """The object that is in the way survives."""
     stage = permits.stage
     theirs = stage.create(stages.config_map("temporary", {"theirs": "1"}, permits.home))
     stage.manager(permits=True)
@@ -49,7 +48,6 @@ def test_a_fix_of_the_template_needs_a_new_permit(permits: Permits, advice: str,
 
 
 def test_a_fix_in_the_cluster_needs_a_retry(permits: Permits, run: Run) -> None:
-    """The namespace of the target is missing."""
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.global_template("far", config_map(namespace=stage.name("later"))), "Failed")
@@ -61,7 +59,6 @@ def test_a_fix_in_the_cluster_needs_a_retry(permits: Permits, run: Run) -> None:
 
 
 def test_a_conflict_of_an_active_permit_ends_when_the_value_is_restored(permits: Permits) -> None:
-    """Its template can no longer help."""
     stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
     stage.manager(permits=True)
     permit = activate(permits, permits.asked(permits.template("open", config_map(protect=False))))
@@ -73,7 +70,6 @@ def test_a_conflict_of_an_active_permit_ends_when_the_value_is_restored(permits:
 
 
 def test_the_command_in_a_refusal_ends_the_permit(permits: Permits, run: Run) -> None:
-    """The refusal names no policy."""
     stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
     stage.manager(permits=True)
     activate(permits, permits.asked(permits.template("closed", config_map(protect=True))))
@@ -84,7 +80,6 @@ def test_the_command_in_a_refusal_ends_the_permit(permits: Permits, run: Run) ->
 
 
 def test_a_permit_continues_when_a_missing_object_is_created(permits: Permits) -> None:
-    """It has no snapshot yet, so it needs no retry."""
     stage = permits.stage
     stage.manager(permits=True)
     query = {"index": "s", "apiVersion": "v1", "kind": "ConfigMap", "name": "late", "optional": False}
@@ -124,7 +119,6 @@ PLAIN = stages.config_map("plain")
 def test_a_permit_continues_when_its_template_hides_the_secret(
     permits: Permits, before: Manifest, advice: str, after: Manifest
 ) -> None:
-    """It has no snapshot yet, so it uses the corrected template."""
     stage = permits.stage
     source = stage.create(ref("v1", "Secret", "source", permits.home) | {"stringData": {"key": "hidden"}})
     stage.manager(permits=True)
@@ -138,7 +132,6 @@ def test_a_permit_continues_when_its_template_hides_the_secret(
 
 @pytest.mark.parametrize("advice", ["render fewer or smaller targets", "divide the template into several"])
 def test_a_permit_continues_when_its_snapshot_fits(permits: Permits, advice: str) -> None:
-    """Each half fits alone."""
     stage = permits.stage
     first, second = (stages.group(stages.config_map(name, {"a": "{{ 'x' * 300000 }}"})) for name in ("first", "second"))
     stage.manager(permits=True)
@@ -152,8 +145,7 @@ def test_a_permit_continues_when_its_snapshot_fits(permits: Permits, advice: str
 
 
 @pytest.mark.parametrize("advice", ["create it", "expire the permit"])
-def test_a_permit_whose_template_was_deleted_before_its_review(permits: Permits, run: Run, advice: str) -> None:
-    """The controller was down between the request and the deletion."""
+def test_advice_works_if_the_template_was_deleted_before_the_review(permits: Permits, run: Run, advice: str) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template()
@@ -170,8 +162,7 @@ def test_a_permit_whose_template_was_deleted_before_its_review(permits: Permits,
         permits.over(permit)
 
 
-def test_an_approved_permit_whose_template_was_deleted(permits: Permits) -> None:
-    """The failed permit does not block the target of the new one."""
+def test_advice_works_if_the_template_was_deleted_after_the_approval(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template()
     permit = permits.asked(template)
@@ -181,7 +172,6 @@ def test_an_approved_permit_whose_template_was_deleted(permits: Permits) -> None
 
 
 def test_a_permit_that_fails_verification_is_replaced(permits: Permits, run: Run) -> None:
-    """The new permit creates the same target again."""
     stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
     manager = stage.manager(permits=True)
     template = permits.template(defaultDuration="1h")
@@ -196,8 +186,6 @@ def test_a_permit_that_fails_verification_is_replaced(permits: Permits, run: Run
 
 
 def test_the_commands_lead_from_a_wrong_template_name_to_a_permit(permits: Permits, run: Run) -> None:
-    """Each output names the next command."""
-
     def advised(output: str, before: str, after: str) -> list[str]:
         return output.partition(f"{before}copyhold ")[2].partition(after)[0].split()
 

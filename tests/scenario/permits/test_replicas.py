@@ -1,4 +1,4 @@
-"""Several replicas as processes: whoever dies when access ends, it ends, and each step of it is recorded once."""
+"""With several replicas, access ends on time and is recorded once, even if a replica is killed."""
 
 import threading
 from collections.abc import Iterator
@@ -52,7 +52,7 @@ def _replica(place: Place) -> Replica:
 
 
 def _unregister(place: Place) -> None:
-    """Who was killed could not withdraw itself."""
+    """Remove the webhook registration that a killed replica left behind."""
     for kind in ("Mutating", "Validating"):
         found = ref("admissionregistration.k8s.io/v1", f"{kind}WebhookConfiguration", "copyhold")
         place.api.delete(found).expect(200, 404)
@@ -60,7 +60,7 @@ def _unregister(place: Place) -> None:
 
 @pytest.fixture
 def space(place: Place) -> Iterator[str]:
-    """A namespace with an account that may give rights; answers its name."""
+    """The name of a namespace with a ServiceAccount that may grant permissions."""
     name = place.namespace(place.tenant())
     subject = {"kind": "ServiceAccount", "name": "giver", "namespace": name}
     place.api.create(ref("v1", "ServiceAccount", "giver", name)).expect(201)
@@ -72,7 +72,7 @@ def space(place: Place) -> Iterator[str]:
 
 
 def template(place: Place, space: str, duration: str) -> Manifest:
-    """A template that gives the right to view, approved by itself."""
+    """A template with automatic approval that grants `view`."""
     binding = ref(f"{RBAC}/v1", "RoleBinding", "{{ request.name }}")
     binding["roleRef"] = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"}
     binding["subjects"] = [{"apiGroup": RBAC, "kind": "User", "name": "alice"}]
@@ -88,7 +88,7 @@ def template(place: Place, space: str, duration: str) -> Manifest:
 
 
 def ask(place: Place, space: str) -> Manifest:
-    """A permit, as soon as the template is Ready and admission is in force."""
+    """Request a permit once the template is Ready and admission is active."""
     spec = {"template": {"kind": LOCAL, "name": "viewer"}}
     permit = ref(VERSION, KIND.kind, fresh("permit"), space) | {"spec": spec}
     made: Manifest = eventually(lambda: place.api.create(permit).expect(201)).body
@@ -96,7 +96,7 @@ def ask(place: Place, space: str) -> Manifest:
 
 
 def bindings(place: Place, space: str) -> list[str]:
-    """The bindings that permits have given."""
+    """The RoleBindings that permits have created."""
     items = place.api.list(f"{RBAC}/v1", "RoleBinding", space, labelSelector="copyhold.dev/managed").expect(200).body["items"]
     return [item["metadata"]["name"] for item in items]
 
@@ -116,8 +116,10 @@ def reached(time: datetime) -> None:
         tick.wait(left)
 
 
-def test_access_ends_when_the_replica_in_charge_is_killed_at_its_end(place: Place, replicas: list[Replica], space: str) -> None:
-    """SIGKILL at `until`, of the replica that also serves admission: the other one revokes all access before it takes over."""
+def test_access_ends_when_the_responsible_replica_is_killed_at_the_end_time(
+    place: Place, replicas: list[Replica], space: str
+) -> None:
+    """The killed replica also serves admission. The other replica revokes the access before it takes over the shards."""
     _, victim = replicas
     template(place, space, "30s")
     for _ in range(PERMITS):

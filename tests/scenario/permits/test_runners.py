@@ -16,7 +16,6 @@ MAPS = {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}
 
 @pytest.mark.essential
 def test_a_template_follows_its_service_account(permits: Permits) -> None:
-    """A request is refused with the template's message. An Active permit is not affected."""
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template(impersonation={"name": "late"}, ready="False")
@@ -38,8 +37,7 @@ def test_a_template_follows_its_service_account(permits: Permits) -> None:
     assert stage.condition(permits.reaches(permit, "Active"))["status"] == "True"
 
 
-def test_a_created_permit_says_why_and_continues_after_the_fix(permits: Permits) -> None:
-    """The ServiceAccount was deleted between the request and its first reconcile."""
+def test_created_permit_reports_a_missing_runner_and_continues_after_the_fix(permits: Permits) -> None:
     stage = permits.stage
     stage.grant(stage.service_account("late"), [MAPS], permits.home)
     with stage.stopped_manager(permits=True):
@@ -58,7 +56,6 @@ def test_a_created_permit_says_why_and_continues_after_the_fix(permits: Permits)
 @pytest.mark.e2e
 @pytest.mark.parametrize("flag", ["--default-service-account", "--allow-service-account"])
 def test_the_flag_in_the_message_makes_a_template_ready(permits: Permits, flag: str) -> None:
-    """The template names no ServiceAccount, or one in the controller's namespace."""
     stage, runner, named = permits.stage, permits.stage.account, flag == "--allow-service-account"
     accounts = Accounts(manager_namespace=runner.namespace)
     with stage.stopped_manager(permits=True, accounts=accounts):
@@ -72,7 +69,6 @@ def test_the_flag_in_the_message_makes_a_template_ready(permits: Permits, flag: 
 
 @pytest.mark.e2e
 def test_a_template_is_ready_when_the_controller_may_impersonate_its_runner(permits: Permits, server: Access) -> None:
-    """The controller has its shipped permissions, except on ServiceAccounts."""
     stage = permits.stage
     controller = stage.service_account("controller")
     accounts = {"apiGroups": [""], "resources": ["serviceaccounts"]}

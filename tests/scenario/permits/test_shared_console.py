@@ -22,7 +22,6 @@ def shared(permits: Permits, server: Access) -> Iterator[SharedConsole]:
 
 
 def test_a_token_that_expires_during_a_review_approves_nothing(permits: Permits, shared: SharedConsole) -> None:
-    """After a new sign-in, the reviewer is back at the permit. The audit trail names the user of the token."""
     permit = permits.asked(permits.template(defaultDuration="1h"))
     bob = shared.signed_in(permits.bob)
     shown = bob.get(path_of(permit))
@@ -39,7 +38,6 @@ def test_a_token_that_expires_during_a_review_approves_nothing(permits: Permits,
 
 
 def test_no_user_sees_what_was_read_for_another(permits: Permits, shared: SharedConsole) -> None:
-    """A reviewer, the requester and a user without a role load the same pages at once."""
     permit = permits.asked(permits.template(defaultDuration="1h"), reason="INC-4711")
     browsers = [shared.signed_in(user) for user in (permits.bob, permits.alice, "stranger")]
     paths = [path_of(permit), f"permits?namespace={permits.home}&list=all"] * 3
@@ -52,7 +50,6 @@ def test_no_user_sees_what_was_read_for_another(permits: Permits, shared: Shared
 
 
 def test_a_session_without_an_open_page_keeps_no_watch(permits: Permits, shared: SharedConsole, monkeypatch) -> None:
-    """The next page shows what has changed since."""
     template, bob = permits.template(defaultDuration="1h"), shared.signed_in(permits.bob)
     path = f"permits?namespace={permits.home}"
     bob.get(path)

@@ -11,8 +11,6 @@ from tests.support.permits import Permits, config_map
 
 @pytest.mark.soak
 def test_a_hanging_write_does_not_delay_the_end(permits: Permits) -> None:
-    """One target exists, and the write of the other never gets a response."""
-
     def hanging(cluster: Any) -> Any:
         apply = cluster.apply
 

@@ -1,4 +1,4 @@
-"""A replica revokes the overdue permits of a shard that it does not hold, and writes nothing else."""
+"""A replica revokes the overdue permits of another replica's shard, and writes nothing else."""
 
 import asyncio
 from dataclasses import replace
@@ -46,7 +46,6 @@ def lose_shard(manager: RunningController, permit: Manifest, hours: float) -> No
 
 @pytest.mark.parametrize("end", ["time", "status", "annotation", "deletion"])
 def test_access_ends_although_the_replica_of_the_permit_does_nothing(permits: Permits, end: str) -> None:
-    """The only write deletes the target. The holder of the shard records the end later."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="24h"))
@@ -67,7 +66,6 @@ def test_access_ends_although_the_replica_of_the_permit_does_nothing(permits: Pe
 
 @pytest.mark.parametrize("cached", ["ended", "unsigned annotation"])
 def test_an_active_permit_is_not_revoked(permits: Permits, cached: str) -> None:
-    """Neither an outdated cache nor a request without a valid signature ends access."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h"))
@@ -100,7 +98,6 @@ async def test_an_end_between_two_readings_of_the_clock_is_not_missed() -> None:
 
 
 def test_the_target_of_a_deleted_permit_is_revoked_by_any_replica(permits: Permits, search: Search) -> None:  # noqa: F811
-    """Only the responsible replica counts the permit as overdue."""
     stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h"))

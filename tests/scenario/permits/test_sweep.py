@@ -1,6 +1,6 @@
-"""Whatever happens to any one request, a permit ends up the same: a manager killed anywhere, an answer lost anywhere.
+"""A permit reaches the same final state after a controller crash or a lost response at any request.
 
-A run takes every `STRIDE`-th request, beginning elsewhere for each fault; COPYHOLD_STRIDE=1 takes all of them.
+Each fault is injected at every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests.
 """
 
 import asyncio
@@ -28,11 +28,11 @@ from tests.support.stage import Stage
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "41"))
 
 LANES = 4
-"""Tellings of the story side by side: enough that their waiting overlaps."""
+"""The number of scenarios that run in parallel, so that their waits overlap."""
 
 
 async def sweep(stories: list[PermitScenario], access: Access, life: tuple[ScenarioStep, ...], first: Once) -> int:
-    """Tell a life with the fault at one request after the other, until it has fewer. Answers how often it struck."""
+    """Run a scenario with the fault at each request in turn. Returns the number of injected faults."""
     numbers = count(first.number, STRIDE)
 
     async def lane(story: PermitScenario, renderer: Renderer) -> int:
@@ -56,7 +56,7 @@ async def sweep(stories: list[PermitScenario], access: Access, life: tuple[Scena
 def stories(
     api: Api, manager_access: Access, webhook: PermitWebhook, crds: object, policies: object
 ) -> Iterator[list[PermitScenario]]:
-    """A few places in which a life can be told side by side."""
+    """Scenarios that can run in parallel."""
     with ExitStack() as stack:
         made = []
         for _ in range(LANES):
@@ -71,10 +71,9 @@ def stories(
 @pytest.mark.soak
 @pytest.mark.parametrize("life", [pytest.param(KEPT, id="kept"), pytest.param(RETRIED, id="retried")])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
-def test_whatever_one_request_meets_the_permit_ends_up_the_same(
+def test_permit_reaches_the_same_state_after_a_fault_at_any_request(
     stories: list[PermitScenario], manager_access: Access, life: tuple[ScenarioStep, ...], fault: Fault, writes_only: bool
 ) -> None:
-    """At every request: the right phase, no access after the end, each step recorded once and proved, nothing left behind."""
     position = 2 * [param.values[0] for param in FAULTS].index(fault) + (life is RETRIED)
     first = Once(1 + position * 7 % STRIDE, fault, writes_only)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

@@ -51,7 +51,6 @@ def reports(team: Permits, permit: Manifest, reason: str) -> str:
 
 
 def test_an_automatic_permit_starts_within_a_day_unless_it_is_a_follow_up(team: Permits) -> None:
-    """The template can allow more."""
     manager = team.stage.manager(permits=True)
     template = team.template(approvals=AUTO, defaultDuration="3d")
     assert "maxStartDelay" in team.ask(template, groups=ON_CALL, startTime=later(manager, days=365)).expect(422).message
@@ -64,7 +63,6 @@ def test_an_automatic_permit_starts_within_a_day_unless_it_is_a_follow_up(team: 
 
 
 def test_a_booked_permit_does_not_start_after_its_requester_lost_the_role(team: Permits) -> None:
-    """A retry starts it when the user has the role again."""
     manager = team.stage.manager(permits=True)
     permit = team.approve(team.asked(team.template(), startTime=later(manager, hours=2)))
     leave(team, team.alice)
@@ -78,7 +76,6 @@ def test_a_booked_permit_does_not_start_after_its_requester_lost_the_role(team: 
 
 
 def test_a_permit_for_edit_cannot_renew_itself(team: Permits) -> None:
-    """A follow-up from before the removal fails. Later requests are refused, for any template."""
     stage = team.stage
     manager = stage.manager(permits=True)
     editor = {"targets": [role_binding("{{ request.name }}", team.home, "edit", "{{ request.username }}")]}
@@ -95,7 +92,6 @@ def test_a_permit_for_edit_cannot_renew_itself(team: Permits) -> None:
 
 @pytest.mark.e2e
 def test_a_requester_may_have_the_permission_by_a_group_or_as_an_administrator(team: Permits) -> None:
-    """The groups are those at the time of the request. `system:masters` needs no binding."""
     stage = team.stage
     stage.manager(permits=True)
     binding = role_binding("developers", team.home, "edit", "developers")
@@ -105,8 +101,7 @@ def test_a_requester_may_have_the_permission_by_a_group_or_as_an_administrator(t
         team.asked(team.template(group[:6], OWN, approvals={"auto": True}), "Active", by=stage.name("dana"), groups=(group,))
 
 
-def test_a_replaced_approver_cannot_approve_and_the_request_says_so(team: Permits) -> None:
-    """The message advises the new approver to ask for a new permit. The old one can approve after the edit is undone."""
+def test_replaced_approver_cannot_approve_and_the_request_reports_it(team: Permits) -> None:
     team.stage.manager(permits=True)
     carol, template = team.bound("carol", REVIEWER), team.template(approvals={"approvers": users(team.bob)})
     permit = team.asked(template)
@@ -122,8 +117,7 @@ def test_a_replaced_approver_cannot_approve_and_the_request_says_so(team: Permit
 
 
 @pytest.mark.e2e
-def test_a_waiting_request_says_that_its_template_is_no_longer_offered(team: Permits) -> None:
-    """Each remedy makes it approvable again."""
+def test_waiting_request_reports_that_its_template_is_no_longer_offered(team: Permits) -> None:
     team.stage.manager(permits=True)
     template = team.global_template()
     permit = team.asked(template)
@@ -138,7 +132,6 @@ def test_a_waiting_request_says_that_its_template_is_no_longer_offered(team: Per
 
 
 def test_a_waiting_request_needs_the_present_quorum_and_maximum(team: Permits) -> None:
-    """That also holds for an approval by annotation. The manifests stay as they were rendered."""
     team.stage.manager(permits=True)
     carol, template = team.bound("carol", LOCAL_REVIEWER), team.template(maxDuration="8h")
     permit = team.asked(template)
@@ -154,7 +147,7 @@ def test_a_waiting_request_needs_the_present_quorum_and_maximum(team: Permits) -
 
 
 @pytest.mark.e2e
-def test_an_approval_that_the_template_has_overtaken_blocks_no_other(team: Permits) -> None:
+def test_approval_by_a_removed_approver_blocks_no_other_approval(team: Permits) -> None:
     """The approver is removed after the webhook has signed the annotation, and before the controller performs it."""
     manager = team.stage.manager(permits=True)
     carol, dave = (team.bound(word, LOCAL_REVIEWER) for word in ("carol", "dave"))
@@ -170,7 +163,6 @@ def test_an_approval_that_the_template_has_overtaken_blocks_no_other(team: Permi
 
 
 def test_a_booked_permit_returns_to_review_if_its_approver_was_removed(team: Permits) -> None:
-    """It says so before its start."""
     manager = team.stage.manager(permits=True)
     carol = team.bound("carol", REVIEWER)
     template = team.template(approvals={"approvers": users(team.bob, carol)})
@@ -185,7 +177,6 @@ def test_a_booked_permit_returns_to_review_if_its_approver_was_removed(team: Per
 
 
 def test_the_requester_can_read_for_a_day_why_a_permit_was_denied(team: Permits) -> None:
-    """The template has no `keepFor`. That day does not delay an administrator's deletion."""
     manager = team.stage.manager(permits=True)
     template = team.template()
     denied, unwanted, witness = (
@@ -206,7 +197,6 @@ def test_the_requester_can_read_for_a_day_why_a_permit_was_denied(team: Permits)
 
 
 def test_auto_if_approves_at_once_and_otherwise_a_reviewer_does(team: Permits) -> None:
-    """The automatic approval replaces the quorum, and verifies. A start after a day needs a review."""
     manager = team.stage.manager(permits=True)
     condition = f"'break-glass' in requester.groups && now < timestamp('{later(manager, hours=1)}')"
     template = team.template("on-call", OWN, approvals={"autoIf": condition, "required": 2})

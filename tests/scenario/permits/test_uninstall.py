@@ -21,7 +21,6 @@ from tests.support.stage import RBAC, config_map, group
 
 @pytest.mark.soak
 def test_remove_revokes_the_access_and_names_the_command_that_deletes_the_record(server: Access, tmp_path: Path) -> None:
-    """The command does not wait for its timeout, and the named command finishes the work."""
     with beside(server) as own, places(own, tmp_path) as place:
         replica = place.replica(*SERVING)
         place.settled(replica)
@@ -68,7 +67,6 @@ def assert_ended(place, permit) -> None:
 
 @pytest.mark.soak
 def test_a_running_controller_revokes_the_access_before_it_is_stopped(active) -> None:
-    """It therefore reports the end as usual."""
     place, replica, permit, binding = active
     with ThreadPoolExecutor() as pool:
         run = pool.submit(uninstalled, administrator(place), "--keep-parents", "--stop=copyhold", "--yes")
@@ -81,8 +79,7 @@ def test_a_running_controller_revokes_the_access_before_it_is_stopped(active) ->
 
 
 @pytest.mark.e2e
-def test_without_a_controller_the_command_revokes_the_access_for_good(active) -> None:
-    """A binding that a finalizer keeps is emptied. The next installation reports the end, and grants nothing."""
+def test_without_a_controller_the_command_revokes_the_access_permanently(active) -> None:
     place, replica, permit, binding = active
     assert replica.terminate() == 0
     place.api.merge_patch(binding, {"metadata": {"finalizers": ["example.com/hold"]}}).expect(200)
@@ -115,7 +112,6 @@ def test_the_access_ends_after_parts_of_the_installation_were_deleted(active, de
 
 @pytest.mark.soak
 def test_the_uninstall_stops_at_access_that_it_cannot_revoke(active) -> None:
-    """It names the target, and continues after the cause is removed."""
     place, replica, permit, binding = active
     assert replica.terminate() == 0
     policy = AdmissionPolicy(

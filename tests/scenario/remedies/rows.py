@@ -186,7 +186,6 @@ def many_removed(scene: Scene) -> None:
 
 
 def many(count: int) -> list[Manifest]:
-    """So many targets."""
     return [config_map(f"n{number}") for number in range(count)]
 
 

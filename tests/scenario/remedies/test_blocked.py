@@ -39,7 +39,7 @@ def restart(scene: Scene, accounts: Accounts) -> None:
         (LOCAL, "allow it with --allow-service-account"),
     ],
 )
-def test_a_service_account_in_a_reserved_namespace(stage: Stage, kind: str, advice: str) -> None:
+def test_advice_works_for_a_service_account_in_a_reserved_namespace(stage: Stage, kind: str, advice: str) -> None:
     """A TenantResource can name only the ServiceAccounts of its own namespace, and all of them are refused."""
     scene = Scene(stage, kind)
     account, accounts = stage.service_account("deployer", scene.a, cluster_admin=True), Accounts(manager_namespace=scene.a)
@@ -69,7 +69,6 @@ def without_inventory(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> Manifest
 
 @pytest.mark.parametrize("kind", [GLOBAL, LOCAL])
 def test_a_lost_target_record_is_restored(stage: Stage, monkeypatch: pytest.MonkeyPatch, kind: str) -> None:
-    """The parent continues without an edit."""
     scene = Scene(stage, kind)
     backup = without_inventory(scene, monkeypatch)
     scene.says("Unresolved", "restore it from a backup")
@@ -81,7 +80,6 @@ def test_a_lost_target_record_is_restored(stage: Stage, monkeypatch: pytest.Monk
 def test_a_parent_without_its_target_record_is_replaced(
     stage: Stage, monkeypatch: pytest.MonkeyPatch, run: Run, kind: str
 ) -> None:
-    """The targets survive, and a new parent takes them over."""
     scene = Scene(stage, kind)
     without_inventory(scene, monkeypatch)
     delete_as_advised(stage, scene.parent)
@@ -96,8 +94,7 @@ def test_a_parent_without_its_target_record_is_replaced(
 @pytest.mark.parametrize(
     ("advice", "stays"), [("correct that", True), ("Orphan to keep it", True), ("Remove to delete it", False)]
 )
-def test_a_target_that_may_belong_to_an_orphan_group(stage: Stage, advice: str, stays: bool) -> None:
-    """Each alternative ends the deletion of the parent, and says what becomes of the target."""
+def test_advice_works_for_a_target_that_may_belong_to_an_orphan_group(stage: Stage, advice: str, stays: bool) -> None:
     it, opaque = Edits(stage), {"template": "apiVersion: v1\nkind: Config{{ 'Map' }}\nmetadata: {name: old}"}
     parent = it.parent("a", opaque, group(OTHER))
     uid, failing = it.uid(OLD), opaque | {"context": MISSING}
@@ -115,7 +112,7 @@ def test_a_target_that_may_belong_to_an_orphan_group(stage: Stage, advice: str, 
 
 
 def test_a_target_without_server_side_apply_is_removed(stage: Stage) -> None:
-    """The answer is that of an aggregated API server. The other target stays."""
+    """The test simulates the response of an aggregated API server."""
     request = RequestInfo("PATCH", "ConfigMap y", "configmaps", apply=True)
     unsupported = fail(problem(request, 415, b'{"kind": "Status", "status": "Failure", "message": "unsupported"}'))
     scene = Scene(stage)

@@ -21,7 +21,6 @@ def is_managed(scene: Scene) -> bool:
 
 
 def test_release_names_each_missing_flag(stage: Stage, run: Run) -> None:
-    """The parent exists, and the controller is down."""
     scene, release = Scene(stage), ("release", "configmap/x")
     scene.ready(group(X))
     stage.managers[0].stop()

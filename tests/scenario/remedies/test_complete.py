@@ -1,51 +1,51 @@
-"""Each reason has a row in `rows.py`, or is listed here with the test that follows its advice, or with why there is none."""
+"""Each reason has a row in `rows.py`, a test that follows its advice, or an explanation of why it needs none."""
 
 from apis.reasons import Reason
 from tests.docs.pages import ROOT
 from tests.scenario.remedies.rows import ROWS
 
 FOLLOWED = {
-    "test_accounts.py::test_without_any_account_the_parent_is_blocked_and_says_how_to_go_on": "AccountMissing",
+    "test_accounts.py::test_parent_without_a_service_account_is_blocked_and_reports_the_remedy": "AccountMissing",
     "test_capsule_tenants.py::test_a_cordoned_namespace_waits_and_the_others_continue": "NamespaceCordoned",
     "test_capsule_tenants.py::test_nothing_is_pruned_while_tenants_are_unknown": "TenantsUnknown",
     "test_cleaned_up_jobs.py::test_a_job_runs_again_only_when_its_manifest_changes": "CleanedUp",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
     "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
-    "test_rbac_remedies.py::test_a_kind_that_the_controller_may_not_watch": "WatchForbidden",
+    "test_rbac_remedies.py::test_remedy_works_for_a_kind_that_the_controller_may_not_watch": "WatchForbidden",
     "test_rollout_commands.py::test_the_commands_steer_a_rollout": "RolloutPaused RolloutPromotionNeeded",
     "test_rollout_halts.py::test_a_replaced_owner_loses_access_during_a_halt": "TargetsMissing",
     "test_rollout_halts.py::test_each_kind_of_fix_ends_a_halt": "RolloutHalted",
-    "test_rollout_waves.py::test_stages_a_pause_and_a_promotion_with_annotations": "RolloutPromotionIgnored",
+    "test_rollout_waves.py::test_stages_pause_and_are_promoted_with_annotations": "RolloutPromotionIgnored",
     "test_upgrade.py::test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade": "KeptSinceUpgrade",
     "test_upgrade.py::test_a_system_namespace_stays_closed_until_an_edit": "ClosedSinceUpgrade",
     "remedies/test_blocked.py::test_a_parent_without_its_target_record_is_replaced": "Unresolved",
-    "remedies/test_blocked.py::test_a_service_account_in_a_reserved_namespace": "AccountRefused",
-    "remedies/test_blocked.py::test_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
+    "remedies/test_blocked.py::test_advice_works_for_a_service_account_in_a_reserved_namespace": "AccountRefused",
+    "remedies/test_blocked.py::test_advice_works_for_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
     "remedies/test_blocked.py::test_a_target_without_server_side_apply_is_removed": "ApplyUnsupported",
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
-    "permits/test_acceptance_c.py::test_10_4_18_a_template_that_is_mended_lets_the_permit_go_on": "TemplateRenderingFailed",
+    "permits/test_acceptance_c.py::test_10_4_18_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
     "permits/test_attacks_meanwhile.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
     "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
     "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": "TemplateContextFailed",
-    "permits/test_runners.py::test_a_created_permit_says_why_and_continues_after_the_fix": "ImpersonationFailed",
+    "permits/test_runners.py::test_created_permit_reports_a_missing_runner_and_continues_after_the_fix": "ImpersonationFailed",
     "permits/test_remedies.py::test_a_permit_continues_when_its_snapshot_fits": "SnapshotTooLarge",
     "permits/test_remedies.py::test_a_permit_continues_when_its_template_hides_the_secret": "SecretInPlainTarget",
     "permits/test_remedies.py::test_a_permit_that_fails_verification_is_replaced": "TrailBroken",
-    "permits/test_remedies.py::test_a_permit_whose_template_was_deleted_before_its_review": "TemplateResolutionFailed",
-    "stakater/test_processes.py::test_a_family_does_not_start_beside_its_original": "OriginalAlive",
-    "stakater/test_remedies.py::test_an_object_with_another_controller": "ControllerTaken",
+    "permits/test_remedies.py::test_advice_works_if_the_template_was_deleted_before_the_review": "TemplateResolutionFailed",
+    "stakater/test_processes.py::test_api_group_does_not_start_while_template_operator_runs": "OriginalAlive",
+    "stakater/test_remedies.py::test_advice_works_for_an_object_with_another_controller": "ControllerTaken",
     "stakater/test_remedies.py::test_the_controller_is_granted_the_impersonation_of_a_reader": "ImpersonationNotPermitted",
     "stakater/test_remedies.py::test_the_advice_to_an_instance_works": (
         "InvalidParameter OverrideNotAllowed ParameterResolutionFailed InvalidDeletionPolicy NamespaceSelectorMatchedZero"
     ),
-    "stakater/v1/test_mapped.py::test_an_original_that_comes_later_is_copied_then": "ErrorMappingResources",
-    "stakater/v1/test_rendered.py::test_what_the_namespace_does_not_say_is_waited_for": "ErrorReplaceParameters",
-    "stakater/v1/test_statuses.py::test_a_template_that_comes_later_is_waited_for": "TemplateNotFound",
+    "stakater/v1/test_mapped.py::test_missing_source_is_copied_once_it_is_created": "ErrorMappingResources",
+    "stakater/v1/test_rendered.py::test_instance_recovers_when_a_missing_namespace_label_is_added": "ErrorReplaceParameters",
+    "stakater/v1/test_statuses.py::test_instance_waits_for_a_template_that_is_created_later": "TemplateNotFound",
     "stakater/v2/guides/test_deploying_private_helm_charts.py::"
     "test_the_advice_for_a_chart_that_cannot_be_pulled_works": "RepositoryUnreachable",
     "stakater/v2/guides/test_orphan_resource_handling.py::"
     "test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed": ("DisposalFailed"),
-    "stakater/v2/test_lifecycle.py::test_what_another_living_instance_holds_is_not_taken_from_it": "TakenOver",
+    "stakater/v2/test_lifecycle.py::test_object_of_another_existing_instance_is_not_taken_over": "TakenOver",
     "stakater/v2/test_lifecycle_page.py::"
     "test_lifecycle_page_a_template_stays_while_three_instances_refer_to_it": "DeletionBlocked",
     "stakater/v2/test_parameters.py::"

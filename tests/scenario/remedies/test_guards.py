@@ -12,7 +12,7 @@ from tests.support.stage import VERSION, Stage, group
 pytestmark = pytest.mark.soak
 
 
-def test_a_parent_in_a_reserved_namespace_is_not_told_to_name_another_account(stage: Stage) -> None:
+def test_parent_in_a_reserved_namespace_is_not_advised_to_name_another_service_account(stage: Stage) -> None:
     """Every ServiceAccount that it can name is refused."""
 
     def parent(namespace: str) -> Manifest:
@@ -23,7 +23,7 @@ def test_a_parent_in_a_reserved_namespace_is_not_told_to_name_another_account(st
     stage.api.create(parent(stage.home), dryRun="All").expect(201)
 
 
-def test_a_global_parent_names_another_account_or_an_allowed_one(stage: Stage) -> None:
+def test_global_parent_is_accepted_with_another_or_an_allowed_service_account(stage: Stage) -> None:
     """The policies of the tests are installed with one allowed ServiceAccount."""
 
     def parent(namespace: str, name: str) -> Manifest:
@@ -38,7 +38,6 @@ def test_a_global_parent_names_another_account_or_an_allowed_one(stage: Stage) -
 
 
 def test_a_user_without_assign_creates_and_labels_a_namespace(stage: Stage) -> None:
-    """She leaves out the label of the Tenant, and does not use the subresource."""
     name, namespace = stage.name("alice"), ref("v1", "Namespace", stage.name("hers"))
     rule = {"apiGroups": [""], "resources": ["namespaces", "namespaces/finalize"], "verbs": ["create", "update"]}
     stage.grant_user(name, [rule])
@@ -55,7 +54,6 @@ def test_a_user_without_assign_creates_and_labels_a_namespace(stage: Stage) -> N
 
 
 def test_both_finalizers_of_an_orphaning_parent_are_removed_together(stage: Stage) -> None:
-    """The controller is down, and the target survives."""
     scene = Scene(stage)
     scene.ready(group(X))
     before = stage.there(in_a(scene, X))

@@ -1,4 +1,4 @@
-"""A refused request to a protected object names the least change that lets it pass."""
+"""The refusal of a request to a protected object names the smallest change that would allow it."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -60,7 +60,6 @@ SOAK = pytest.mark.soak
 def test_the_advised_policy_lets_the_request_pass(
     stage: Stage, kind: str, protection: str, send: Request, advice: str, policy: dict[str, object]
 ) -> None:
-    """The parent stays Ready, and does not undo an edit."""
     scene = Scene(stage, kind)
     scene.ready(group(X, policy={"protection": protection}))
     message = refused(send(scene), PROTECTION)
@@ -74,7 +73,6 @@ def test_the_advised_policy_lets_the_request_pass(
 
 @SOAK
 def test_a_change_in_the_parent_has_the_effect_of_the_request(stage: Stage) -> None:
-    """This is the first alternative for an applied field, and for a deletion."""
     scene = Scene(stage)
     scene.ready(group(X, Y))
     assert "make the change in the spec of the parent" in refused(change_key(scene), PROTECTION)
@@ -87,7 +85,6 @@ def test_a_change_in_the_parent_has_the_effect_of_the_request(stage: Stage) -> N
 
 @SOAK
 def test_each_of_two_parents_needs_the_change(stage: Stage) -> None:
-    """One is not enough."""
     scene = Scene(stage)
     scene.ready(group(X), word="first")
     scene.ready(group(X))
@@ -99,7 +96,6 @@ def test_each_of_two_parents_needs_the_change(stage: Stage) -> None:
 
 @SOAK
 def test_the_command_in_a_refusal_unlocks_the_target_of_a_deleted_parent(stage: Stage, server: Access, tmp_path: Path) -> None:
-    """The content stays."""
     scene = Scene(stage)
     scene.ready(group(X))
     stage.stack.close()
@@ -111,7 +107,6 @@ def test_the_command_in_a_refusal_unlocks_the_target_of_a_deleted_parent(stage: 
 
 @SOAK
 def test_the_command_in_an_event_unlocks_the_targets(stage: Stage, server: Access, tmp_path: Path) -> None:
-    """The ServiceAccount and its binding were deleted before the parent."""
     scene, account = Scene(stage), stage.service_account("brief", cluster_admin=True)
     scene.ready(group(X), serviceAccount={"name": account.name, "namespace": account.namespace})
     stage.delete([each for each in stage.made if each["kind"] == "ClusterRoleBinding"][-1])

@@ -21,7 +21,6 @@ def cases() -> Iterator[object]:
 
 @pytest.mark.parametrize(("row", "kind", "advice"), list(cases()))
 def test_the_advice_works(stage: Stage, row: Row, kind: str, advice: str) -> None:
-    """The status also has the other alternatives, and no harmful one."""
     scene = Scene(stage, kind)
     row.provoke(scene)
     status = scene.says(*row.remedies)

@@ -15,5 +15,5 @@ __all__ = ["helm", "helm4", "serve", "tls"]
 
 @pytest.fixture
 def stage(api: Api, families_access: Access, family_policies: None) -> Iterator[TemplateStage]:
-    """A stage of the test's own; `stage.manager()` runs all families on it."""
+    """A stage for one test. `stage.manager()` serves all API groups on it."""
     yield from templates.stage(api, families_access)

@@ -1,4 +1,4 @@
-"""What the API server refuses because we say so: our handlers behind real registrations, on both servers."""
+"""The admission webhooks for Templates and instances, on both servers."""
 
 from collections.abc import Iterator
 
@@ -18,13 +18,13 @@ CLUSTER_KIND = {V1: "ClusterTemplateInstance", LEGACY: "TemplateGroupInstance"}
 
 @pytest.fixture
 def admission(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
-    """Admission in force for what the stage makes from now on."""
+    """Enables admission for the objects that the stage creates from now on."""
     with template_webhook(stage) as made:
         yield made
 
 
 def try_instance(stage: TemplateStage, group: str, template: str, kind: str = "TemplateInstance") -> Reply:
-    """Try to make an instance of the Template of this name, as a dry run."""
+    """Create an instance of the named Template as a dry run."""
     namespace = stage.home if kind == "TemplateInstance" else None
     body = ref(f"{group}/{VERSION}", kind, stage.name("trial"), namespace) | {"spec": {"template": template}}
     return stage.api.create(stage.marked(body), dryRun="All")
@@ -32,7 +32,6 @@ def try_instance(stage: TemplateStage, group: str, template: str, kind: str = "T
 
 @BOTH
 def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
-    """Also one that names none, and one for many namespaces; with a Template there it is let in."""
     reply = try_instance(stage, group, "missing").expect(403)
     assert f"TemplateInstance {stage.home}/{stage.name('trial')}: spec.template: there is no Template missing" in reply.message
     assert "create it first" in reply.message
@@ -45,8 +44,9 @@ def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admi
 
 
 @BOTH
-def test_the_template_of_an_instance_stays(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
-    """The answer names the way to another one; what else the spec says may change."""
+def test_template_reference_of_an_instance_is_immutable(
+    stage: TemplateStage, admission: TemplateWebhookServer, group: str
+) -> None:
     one, other = (stage.template(word, config_map("x"), group=group) for word in ("one", "other"))
     made = stage.instance("app", one, stage.home)
     change = {"spec": {"template": other["metadata"]["name"]}}
@@ -57,10 +57,7 @@ def test_the_template_of_an_instance_stays(stage: TemplateStage, admission: Temp
 
 
 @BOTH
-def test_case_a27_a_template_that_is_named_is_not_deleted(
-    stage: TemplateStage, admission: TemplateWebhookServer, group: str
-) -> None:
-    """The answer lists who names it; when nobody does any more, it goes."""
+def test_case_a27_template_in_use_cannot_be_deleted(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     template = stage.template("app", config_map("x"), group=group)
     instance = stage.instance("app", template, stage.home)
     many = stage.cluster_instance("app", template, labelled(nowhere=stage.mark))
@@ -74,8 +71,7 @@ def test_case_a27_a_template_that_is_named_is_not_deleted(
 
 
 @BOTH
-def test_an_outage_keeps_nothing_from_ending(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
-    """Finalizers come off, and instances go, while nobody answers; new instances wait."""
+def test_webhook_outage_does_not_block_deletions(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     template = stage.template("app", config_map("x"), group=group)
     instance = stage.instance("app", template, stage.home)
     stage.api.merge_patch(instance, {"metadata": {"finalizers": ["example.com/x"]}}).expect(200)
@@ -91,7 +87,7 @@ def test_an_outage_keeps_nothing_from_ending(stage: TemplateStage, admission: Te
 
 @pytest.fixture
 def strict(stage: TemplateStage, admission: TemplateWebhookServer) -> Manifest:
-    """An output of a Template in mode strict that leaves `data.free` alone, made by a manager."""
+    """An output of a strict Template that ignores `data.free`, created by a controller."""
     stage.manager()
     label = "\n".join(f"    {key}: {value}" for key, value in stage.marks.items())
     text = f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n  labels:\n{label}\ndata: {{bound: a, free: b}}\n"
@@ -103,8 +99,7 @@ def strict(stage: TemplateStage, admission: TemplateWebhookServer) -> Manifest:
 
 
 @pytest.mark.essential
-def test_a_strict_output_is_changed_by_nobody_else(stage: TemplateStage, strict: Manifest) -> None:
-    """The consumer is denied at once, and told whose it is; ignored fields are his."""
+def test_users_can_change_only_the_ignored_fields_of_a_strict_output(stage: TemplateStage, strict: Manifest) -> None:
     reply = stage.api.merge_patch(strict, {"data": {"bound": "x"}}).expect(403)
     named = f"{stage.home}/{stage.name('app')}"
     assert (
@@ -120,8 +115,7 @@ def test_a_strict_output_is_changed_by_nobody_else(stage: TemplateStage, strict:
     assert stage.read(strict)["data"] == {"bound": "a", "free": "mine"}
 
 
-def test_the_manager_changes_and_removes_a_strict_output(stage: TemplateStage, strict: Manifest) -> None:
-    """The Template's edit comes through, and so does the end of the instance; what others were given stays theirs."""
+def test_controller_can_change_and_delete_a_strict_output(stage: TemplateStage, strict: Manifest) -> None:
     stage.api.merge_patch(strict, {"data": {"free": "mine"}}).expect(200)
     template = ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home)
     text = stage.read(template)["spec"]["gotemplate"]
@@ -147,21 +141,19 @@ def test_strict_template_can_render_a_template_and_its_instance(stage: TemplateS
         stage.gone(each)
 
 
-def test_a_strict_output_ends_with_its_namespace(stage: TemplateStage, strict: Manifest) -> None:
-    """The namespace controller is let out, and so is whoever clears up in a namespace that ends."""
+def test_strict_output_is_deleted_with_its_namespace(stage: TemplateStage, strict: Manifest) -> None:
     stage.api.delete(ref("v1", "Namespace", stage.home)).expect(200, 202)
     stage.gone(strict, timeout=40)
 
 
-def test_a_template_that_is_not_strict_any_more_binds_nobody(stage: TemplateStage, strict: Manifest) -> None:
-    """At once: the Template is read live."""
+def test_output_is_editable_as_soon_as_its_template_is_no_longer_strict(stage: TemplateStage, strict: Manifest) -> None:
     template = ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home)
     stage.edit(template, sync={"mode": "off"})
     stage.api.merge_patch(strict, {"data": {"bound": "x"}}, dryRun="All").expect(200)
 
 
-def test_a_strict_output_whose_template_was_forced_away_binds_nobody(stage: TemplateStage, strict: Manifest) -> None:
-    """Nobody could say any more what is allowed, and a refusal would lock the object for good."""
+def test_strict_output_is_editable_after_its_template_is_force_deleted(stage: TemplateStage, strict: Manifest) -> None:
+    """Without the Template, a refusal would lock the object forever."""
     force_away(stage, ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home))
     stage.api.merge_patch(strict, {"data": {"bound": "x"}}).expect(200)
     assert stage.read(strict)["data"]["bound"] == "x"

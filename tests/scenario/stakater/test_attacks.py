@@ -1,4 +1,4 @@
-"""What a tenant might try with Templates: Secrets of others, forged marks and statuses, foreign owners, reserved places."""
+"""Attacks by tenants through Templates: reading Secrets, forged labels, statuses and owners, and reserved namespaces."""
 
 from typing import Any
 
@@ -23,7 +23,7 @@ DENIED = {"Ready": ("False", "ParameterAccessDenied")}
 
 
 def operator(stage: TemplateStage, *places: str) -> Identity:
-    """The operator-wide account of a cluster that is careful: it writes and reads in these namespaces."""
+    """The operator-wide ServiceAccount, with read and write access to these namespaces only."""
     account = stage.service_account("operator")
     for place in places:
         stage.grant(account, [*CONFIG_MAPS, *SECRETS], place)
@@ -32,14 +32,13 @@ def operator(stage: TemplateStage, *places: str) -> Identity:
 
 
 def consumer(stage: TemplateStage, namespace: str) -> Api:
-    """A user who may make instances in this namespace, and nothing else."""
+    """A user who may only create instances in this namespace."""
     user = stage.name("alice")
     stage.grant_user(user, [{"apiGroups": [V2], "resources": ["templateinstances"], "verbs": ALL}], namespace)
     return stage.api.as_user(user)
 
 
-def test_a_consumer_reads_no_secret_that_the_operators_account_may_not(stage: TemplateStage) -> None:
-    """An instance reads as the account, wherever its author says: what that may not read is nobody's to read through it."""
+def test_consumer_cannot_read_a_secret_that_the_operator_service_account_cannot(stage: TemplateStage) -> None:
     other, alice = stage.namespace("other"), consumer(stage, stage.home)
     account = operator(stage, stage.home)
     for place in (stage.home, other):
@@ -62,11 +61,11 @@ def test_a_consumer_reads_no_secret_that_the_operators_account_may_not(stage: Te
     assert stage.read(config("shown", stage.home))["data"] == {"a": f"of {stage.home}"}
 
 
-# Forged marks and statuses.
+# Forged labels and statuses.
 
 
 def dressed(victim: Manifest, instance: Manifest) -> Manifest:
-    """An object with everything that an output of the instance bears, as far as anybody can write it."""
+    """The object with all metadata of an output of the instance that a user can forge."""
     metadata, uid = instance["metadata"], instance["metadata"]["uid"]
     labels = {
         INSTANCE_UID: uid,
@@ -82,14 +81,13 @@ def dressed(victim: Manifest, instance: Manifest) -> Manifest:
 
 
 def wiped(stage: TemplateStage, instance: Manifest) -> None:
-    """Have the manager forget all it made, so that what is its own is looked for."""
+    """Delete the inventory, so that the controller searches for the instance's objects."""
     status = {"renderedResources": None, "records": None, "size": None}
     stage.api.merge_patch(instance, {"status": status}, subresource="status").expect(200)
 
 
 @pytest.mark.parametrize("forgets", [False, True], ids=["remembers", "has forgotten"])
-def test_an_object_that_bears_the_marks_of_an_instance_is_not_its_own(stage: TemplateStage, forgets: bool) -> None:
-    """Whoever stamps a foreign object has nothing removed by that, neither at the next pass nor when the instance goes."""
+def test_object_with_forged_instance_labels_is_not_deleted(stage: TemplateStage, forgets: bool) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, settings("mine"), sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home)
@@ -114,8 +112,7 @@ def test_an_object_that_bears_the_marks_of_an_instance_is_not_its_own(stage: Tem
         assert left["data"] == {"a": "1"}
 
 
-def test_a_status_that_names_a_foreign_object_removes_nothing(stage: TemplateStage) -> None:
-    """Where no policy guards it, or an administrator writes it: what is listed there is shown, and never believed."""
+def test_unmanaged_object_in_a_forged_status_is_not_deleted(stage: TemplateStage) -> None:
     stage.manager()
     victim = stage.api.create(config_map("victim", {"a": "1"}, stage.home)).expect(201).body
     instance = stage.v2_instance("app", stage.v2_template("app", stage.home, settings("mine"), sync=REVERT), stage.home)
@@ -131,7 +128,7 @@ def test_a_status_that_names_a_foreign_object_removes_nothing(stage: TemplateSta
     assert stage.read(victim) == victim
 
 
-# Owners, places and names.
+# Owners, namespaces and names.
 
 
 def owned_by(of: Manifest, *, controller: bool) -> Manifest:
@@ -147,8 +144,7 @@ def owned_by(of: Manifest, *, controller: bool) -> Manifest:
     }
 
 
-def test_a_manifest_that_names_another_controller_is_not_made_ours(stage: TemplateStage) -> None:
-    """v1: an object has one controller, which is the instance; nothing is created under somebody else."""
+def test_manifest_with_another_controller_reference_is_not_created(stage: TemplateStage) -> None:
     stage.manager()
     foreign = stage.api.create(config_map("foreign", {}, stage.home)).expect(201).body
     made = config_map("mine", {"a": "1"}, ownerReferences=[owned_by(foreign, controller=True)])
@@ -158,8 +154,7 @@ def test_a_manifest_that_names_another_controller_is_not_made_ours(stage: Templa
     stage.api.get(config("mine", stage.home)).expect(404)
 
 
-def test_an_owner_that_a_manifest_names_stands_beside_the_instance(stage: TemplateStage) -> None:
-    """v1 and v2: a plain owner is data; the marks by which the manager knows its own do not depend on it."""
+def test_owner_reference_in_a_manifest_is_kept_next_to_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     foreign = stage.api.create(config_map("foreign", {}, stage.home)).expect(201).body
     plain = owned_by(foreign, controller=False)
@@ -184,8 +179,7 @@ def test_an_owner_that_a_manifest_names_stands_beside_the_instance(stage: Templa
         pytest.param("{apiVersion: v1, kind: Namespace, metadata: {name: copyhold-system}}", id="itself"),
     ],
 )
-def test_no_template_of_v2_reaches_the_managers_namespace(stage: TemplateStage, text: str) -> None:
-    """Though the account may write there: its keys and records are not for authors of Templates."""
+def test_v2_template_cannot_write_to_the_controller_namespace(stage: TemplateStage, text: str) -> None:
     stage.manager()
     instance = stage.v2_instance("app", stage.v2_template("app", stage.home, text, sync=REVERT), stage.home)
     said = message(becomes(stage, instance, {"Ready": ("False", "TemplateExecutionFailed")}))
@@ -193,8 +187,7 @@ def test_no_template_of_v2_reaches_the_managers_namespace(stage: TemplateStage, 
     stage.api.get(config("seized", "copyhold-system")).expect(404)
 
 
-def test_kube_system_is_reached_as_far_as_the_accounts_rights_go(stage: TemplateStage) -> None:
-    """v2 may name any namespace; the account decides, and is named."""
+def test_v2_template_writes_to_kube_system_only_with_rbac_permission(stage: TemplateStage) -> None:
     account = operator(stage, stage.home)
     text = settings(stage.name("seized"), namespace="kube-system")
     instance = stage.v2_instance("app", stage.v2_template("app", stage.home, text, sync=REVERT), stage.home)
@@ -203,8 +196,7 @@ def test_kube_system_is_reached_as_far_as_the_accounts_rights_go(stage: Template
     stage.api.get(config(stage.name("seized"), "kube-system")).expect(404)
 
 
-def test_v1_reaches_no_reserved_namespace(stage: TemplateStage) -> None:
-    """A manifest names no other namespace, and no selector matches kube-system or the manager's own."""
+def test_v1_cannot_write_to_reserved_namespaces(stage: TemplateStage) -> None:
     stage.manager()
     named = stage.instance("named", stage.template("named", config_map("x", namespace="kube-system")), stage.home)
     said = stage.failed(named)["status"]
@@ -223,8 +215,7 @@ def test_v1_reaches_no_reserved_namespace(stage: TemplateStage) -> None:
         stage.api.get(config(name, place)).expect(404)
 
 
-def test_names_may_be_as_long_as_the_server_takes_them(stage: TemplateStage) -> None:
-    """253 characters for Templates, instances and objects of all kinds; no label or field manager is too long for it."""
+def test_names_of_253_characters_work(stage: TemplateStage) -> None:
     stage.manager()
     word = "a" * (253 - len(stage.name("")))
     space = stage.namespace("long", long=stage.mark)

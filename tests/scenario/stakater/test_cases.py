@@ -1,4 +1,4 @@
-"""The cases that are drawn from the documentation's examples are all here."""
+"""Every case from the examples in Template Operator's documentation has a test."""
 
 import re
 from collections import Counter
@@ -11,7 +11,6 @@ NAMED = re.compile(r"^(?:async )?def test_case_([al])(\d+)_", re.MULTILINE)
 
 
 def test_each_case_is_one_test() -> None:
-    """By its name; whoever moves one leaves none behind."""
     sources = (path.read_text() for path in Path(__file__).parent.rglob("test_*.py"))
     found = Counter((letter, int(number)) for source in sources for letter, number in NAMED.findall(source))
     assert found == {(letter, number): 1 for letter, last in LAST.items() for number in range(1, last + 1)}

@@ -1,4 +1,4 @@
-"""Families beside each other: in processes of their own, and in one process where one of them is slow."""
+"""Several API groups, served by separate processes or by one process."""
 
 import asyncio
 from typing import Any
@@ -14,8 +14,7 @@ from tests.support.templates import V1, TemplateStage, labelled
 CHART = {"chart": {"repository": {"name": "x", "repoUrl": "https://charts.example.com"}}}
 
 
-def test_a_process_knows_the_parents_of_the_families_that_it_does_not_serve(stage: TemplateStage) -> None:
-    """What one of them still holds is given back and not removed, as between parents of one process."""
+def test_target_shared_with_a_parent_of_another_process_is_released_and_not_deleted(stage: TemplateStage) -> None:
     stage.manager(families=frozenset())
     stage.manager(families=frozenset({Family.V1}), kinds=frozenset(parents(frozenset({Family.V1}))))
     space = stage.namespace("shared", stage.tenant(of=stage.mark))
@@ -34,8 +33,7 @@ def test_a_process_knows_the_parents_of_the_families_that_it_does_not_serve(stag
     stage.delete(instance)
 
 
-def test_what_the_original_has_deployed_is_taken_over_without_a_search(stage: TemplateStage) -> None:
-    """Its finalizer and its status say nothing of ours: no kind is looked through for marks, and what was deployed stays."""
+def test_objects_deployed_by_template_operator_are_taken_over_without_a_search(stage: TemplateStage) -> None:
     template = stage.template("app", config_map("settings"))
     instance = stage.instance("app", template, stage.home)
     stage.api.merge_patch(instance, {"metadata": {"finalizers": [f"{V1}/ti"]}}).expect(200)
@@ -47,21 +45,19 @@ def test_what_the_original_has_deployed_is_taken_over_without_a_search(stage: Te
 
 
 class Stuck(Charts):
-    """Charts that take for ever."""
+    """A chart renderer that never finishes."""
 
     def __init__(self) -> None:
         super().__init__()
         self.asked = 0
 
     async def render(self, *_: Any, **__: Any) -> str:
-        """Not within this test."""
         self.asked += 1
         await asyncio.Event().wait()
         return ""
 
 
-def test_a_family_whose_passes_hang_holds_up_no_other(stage: TemplateStage) -> None:
-    """Each has takers of its own, also when there is one each."""
+def test_hanging_reconciles_of_one_api_group_do_not_block_another(stage: TemplateStage) -> None:
     stuck: list[Stuck] = []
 
     def charts() -> Stuck:

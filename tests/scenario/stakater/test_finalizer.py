@@ -19,7 +19,7 @@ def of_v1(stage: TemplateStage) -> Manifest:
 
 
 def of_v2(stage: TemplateStage) -> Manifest:
-    """The same of v2."""
+    """A deployed instance of v2 with the ConfigMap `settings`."""
     template = stage.v2_template("app", stage.home, settings("settings"), sync={"mode": "revert"})
     return stage.phase(stage.v2_instance("app", template, stage.home))
 
@@ -29,7 +29,6 @@ def of_v2(stage: TemplateStage) -> Manifest:
 def test_a_replaced_instance_gets_its_finalizer_back_and_can_orphan_its_objects(
     stage: TemplateStage, deployed: Callable[[TemplateStage], Manifest]
 ) -> None:
-    """They keep their content, and lose Copyhold's labels, finalizer and owner reference."""
     stage.manager()
     instance = deployed(stage)
     replace(stage, instance)

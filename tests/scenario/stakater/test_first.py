@@ -1,4 +1,4 @@
-"""The shortest stories of each family: a Template, an instance of it, what comes of that, and its end."""
+"""The basic life cycle of a Template and an instance, in each API group."""
 
 import pytest
 
@@ -10,8 +10,7 @@ pytestmark = pytest.mark.essential
 
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
-def test_an_instance_gets_what_its_template_says(stage: TemplateStage, group: str) -> None:
-    """And loses it with the instance."""
+def test_v1_instance_creates_and_deletes_the_objects_of_its_template(stage: TemplateStage, group: str) -> None:
     stage.manager()
     template = stage.template("settings", config_map("settings", {"where": "${NAMESPACE}"}), group=group)
     instance = stage.instance("settings", template, stage.home)
@@ -22,8 +21,7 @@ def test_an_instance_gets_what_its_template_says(stage: TemplateStage, group: st
     stage.delete(template)
 
 
-def test_an_instance_of_v2_gets_what_its_template_says(stage: TemplateStage) -> None:
-    """And loses it with the instance."""
+def test_v2_instance_creates_and_deletes_the_objects_of_its_template(stage: TemplateStage) -> None:
     stage.manager()
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {for: '{{ .instance.name }}'}\n"
     template = stage.v2_template("settings", stage.home, text)

@@ -20,7 +20,6 @@ from tests.support.v2 import settings
 
 @pytest.mark.essential
 def test_a_new_object_is_not_observed_until_the_controller_reports(stage: TemplateStage) -> None:
-    """A v2 instance observes a generation only when it succeeds."""
     template, v2 = stage.template("app", config_map("a")), stage.v2_template("app", stage.home, settings("b"))
     made = [
         v2,
@@ -46,7 +45,6 @@ def test_only_the_kinds_that_get_no_status_have_no_default() -> None:
 
 
 def test_the_refusal_of_an_instance_without_its_template_names_the_setting(stage: TemplateStage) -> None:
-    """Velero's label is enough for a restore of an instance that never had a finalizer."""
     with template_webhook(stage):
         instance = stage.marked(ref(f"{V1}/v1alpha1", "TemplateInstance", "app", stage.home) | {"spec": {"template": "none"}})
         assert "admission.missingTemplate: warn" in stage.api.create(instance, dryRun="All").expect(403).body["message"]
@@ -56,7 +54,6 @@ def test_the_refusal_of_an_instance_without_its_template_names_the_setting(stage
 
 @pytest.mark.soak
 def test_with_warn_an_instance_waits_for_its_template(server: Access, tmp_path: Path) -> None:
-    """The flag of `copyhold run` lets the dry run pass with a warning."""
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         api.create(ref("v1", "Namespace", "copyhold-system")).expect(201, 409)
         stage, kubeconfig = TemplateStage(api, own.access), own.access.kubeconfig(tmp_path / "kubeconfig")

@@ -1,4 +1,4 @@
-"""Templates that would run for ever, or eat all memory: each ends with an error in its instance, and stalls no other."""
+"""A Template with endless run time or memory use fails its own instance and blocks no other."""
 
 from tests.support.api import Manifest, ref
 from tests.support.chart_hosts import Serve, Start
@@ -15,7 +15,7 @@ GOTEMPLATES = {
     "repeat": ('{{ repeat 1000000000 "x" }}', "1000000000 bytes or elements"),
     "bytes": ('{{ printf "%s" "\\xff" }}', "not valid UTF-8"),
 }
-"""What each is called, the text, and the words of its end."""
+"""The name, the template text and the expected error of each case."""
 
 BOMB = "".join(
     [
@@ -23,11 +23,11 @@ BOMB = "".join(
         *(f"a{at}: &a{at} [{', '.join([f'*a{at - 1}'] * 10)}]\n" for at in range(1, 9)),
     ]
 )
-"""A value that is small as it is written, and has a thousand million elements when it is read."""
+"""A short value that expands to a billion elements."""
 
 
 def failed(stage: TemplateStage, instance: Manifest, reason: str) -> str:
-    """Wait until an instance of v1 or v2 has failed for this reason; answers its message."""
+    """Wait until an instance of v1 or v2 has failed for this reason. Returns the message."""
     if instance["apiVersion"].startswith(V1):
         said: str = stage.failed(instance, timeout=60)["status"]["message"]
     else:
@@ -37,7 +37,7 @@ def failed(stage: TemplateStage, instance: Manifest, reason: str) -> str:
 
 
 def others_work(stage: TemplateStage) -> None:
-    """An instance of each family, and a parent of ours, that come now are made what they say."""
+    """Assert that a new instance of each API group and a new Copyhold parent are still reconciled."""
     space = stage.namespace("beside", stage.tenant(of=stage.mark))
     v1 = stage.instance("good", stage.template("good", config_map("of-v1"), gotemplate=settings("of-v1-too")), space)
     v2 = stage.v2_instance("good", stage.v2_template("good", space, settings("of-v2")), space)
@@ -47,8 +47,7 @@ def others_work(stage: TemplateStage) -> None:
     stage.ready(native, timeout=60)
 
 
-def test_a_hostile_template_of_v2_fails_its_instance_alone(stage: TemplateStage) -> None:
-    """Recursion, ranges, giant texts and bytes that are no text: the stage is named, and what was wrong."""
+def test_hostile_v2_template_fails_only_its_own_instance(stage: TemplateStage) -> None:
     stage.manager()
     made = {
         word: stage.v2_instance(word, stage.v2_template(word, stage.home, text), stage.home)
@@ -59,8 +58,7 @@ def test_a_hostile_template_of_v2_fails_its_instance_alone(stage: TemplateStage)
         assert GOTEMPLATES[word][1] in failed(stage, instance, "TemplateExecutionFailed")
 
 
-def test_a_hostile_template_of_v1_fails_its_instance_alone(stage: TemplateStage) -> None:
-    """The same as Go templates of v1, and a value of a few hundred bytes that would be thousands of millions of elements."""
+def test_hostile_v1_template_fails_only_its_own_instance(stage: TemplateStage) -> None:
     stage.manager()
     made = {
         word: stage.instance(word, stage.template(word, gotemplate=text), stage.home) for word, (text, _) in GOTEMPLATES.items()
@@ -73,8 +71,7 @@ def test_a_hostile_template_of_v1_fails_its_instance_alone(stage: TemplateStage)
     assert "more than 100000 values" in failed(stage, bomb, "ErrorReplaceParameters")
 
 
-def test_a_hostile_chart_fails_its_instances_alone(stage: TemplateStage, helm: Start, serve: Serve) -> None:
-    """A chart that calls itself for ever ends helm, of v1 and of v2."""
+def test_hostile_chart_fails_only_its_own_instances(stage: TemplateStage, helm: Start, serve: Serve) -> None:
     repository = Repository()
     repository.add(chart("deep", templates={"a.yaml": RECURSION}), "deep")
     url = f"https://127.0.0.1:{serve(repository).port}"

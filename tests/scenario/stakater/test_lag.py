@@ -1,4 +1,4 @@
-"""What is given once and for all does not depend on how far behind a watch is (ADR 31)."""
+"""Content that is applied only once does not depend on the lag of a watch (ADR 31)."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -22,7 +22,7 @@ OLD, NEW = config_map("settings", {"a": "old"}), config_map("settings", {"a": "n
 
 
 class Behind:
-    """As the cluster that it wraps, but that the watches of Templates stand still until one was read twice."""
+    """Wraps a cluster, and pauses the watches of Templates until a Template has been read twice."""
 
     def __init__(self, inner: ApiCluster) -> None:
         self._inner = inner
@@ -33,22 +33,20 @@ class Behind:
         return getattr(self._inner, name)
 
     async def get(self, resource: Resource, *which: str, **how: Any) -> Manifest | None:
-        """As of every cluster."""
         self._reads += resource.kind == "Template" and how.get("metadata", False)
         if self._reads == 2:
             self._moving.set()
         return await self._inner.get(resource, *which, **how)
 
     async def watch(self, resource: Resource, *where: str, **how: Any) -> AsyncIterator[Event]:
-        """As of every cluster, once it moves."""
         if resource.kind == "Template":
             await self._moving.wait()
         async for event in self._inner.watch(resource, *where, **how):
             yield event
 
 
-def test_an_instance_of_v1_is_frozen_with_an_edit_that_came_before_it(stage: TemplateStage) -> None:
-    """One `kubectl apply` brings both, and the manager hears of the instance first."""
+def test_v1_instance_is_frozen_with_the_latest_template_despite_watch_lag(stage: TemplateStage) -> None:
+    """One `kubectl apply` edits the Template and creates the instance, and the event of the instance arrives first."""
     template = stage.template("settings", OLD)
     stage.wrapped_manager(Behind)
     stage.retext(template, NEW)
@@ -57,8 +55,7 @@ def test_an_instance_of_v1_is_frozen_with_an_edit_that_came_before_it(stage: Tem
 
 
 @pytest.mark.parametrize("before", ["off", "revert"])
-def test_an_instance_of_v2_is_frozen_with_an_edit_that_came_before_it(stage: TemplateStage, before: str) -> None:
-    """Also where only that edit says that it is to be frozen."""
+def test_v2_instance_is_frozen_with_the_latest_template_despite_watch_lag(stage: TemplateStage, before: str) -> None:
     template = stage.v2_template("settings", stage.home, yaml.safe_dump(OLD), sync={"mode": before})
     stage.wrapped_manager(Behind)
     stage.edit(template, gotemplate=yaml.safe_dump(NEW), sync={"mode": "off"})
@@ -66,22 +63,20 @@ def test_an_instance_of_v2_is_frozen_with_an_edit_that_came_before_it(stage: Tem
     assert stage.read(config_map("settings", namespace=stage.home))["data"] == NEW["data"]
 
 
-def test_a_template_that_was_just_made_is_not_said_to_be_missing(stage: TemplateStage) -> None:
-    """Who waits for the instance would take that failure for the verdict."""
+def test_new_template_is_not_reported_as_missing(stage: TemplateStage) -> None:
+    """A client that waits for the instance would treat that failure as final."""
     manager = stage.wrapped_manager(Behind)
     stage.deployed(stage.instance("settings", stage.template("settings", NEW), stage.home, sync=True))
     assert [told for told in manager.told if told.type == "Warning"] == []
 
 
 @pytest.mark.parametrize("name", ["..", "a/status", "100%", "A b?c"])
-def test_a_template_that_cannot_have_its_name_is_missing(stage: TemplateStage, name: str) -> None:
-    """Whatever an instance names, the manager reads nothing but a Template by it."""
+def test_template_with_an_invalid_name_is_reported_as_missing(stage: TemplateStage, name: str) -> None:
     stage.manager()
     stage.failed(stage.instance("odd", ref(f"{V1}/v1alpha1", "Template", name), stage.home), "TemplateNotFound")
 
 
 def test_nothing_is_frozen_while_the_watch_does_not_catch_up(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The instance says what it waits for."""
     monkeypatch.setattr(cache_sync, "PAUSES", (0.0,))
     template = stage.template("settings", OLD)
     manager = stage.wrapped_manager(partial(LaggingWatches, unseen=lambda resource, _event: resource.kind == "Template"))
@@ -98,8 +93,8 @@ def _an_end(resource: Resource, event: Event) -> bool:
     return resource.kind in ("ConfigMap", "Namespace") and event.type != "ADDED"
 
 
-def test_a_namespace_that_is_made_anew_is_not_frozen_with_the_targets_of_the_former(stage: TemplateStage) -> None:
-    """The manager hears of the new namespace while it still takes those for alive."""
+def test_recreated_namespace_is_not_frozen_with_the_targets_of_the_old_one(stage: TemplateStage) -> None:
+    """The event of the new namespace arrives while the old targets are still in the cache."""
     place = stage.namespace("again", mark=stage.mark)
     stage.wrapped_manager(partial(LaggingWatches, unseen=_an_end))
     stage.ready(stage.cluster_instance("settings", stage.template("settings", NEW), labelled(mark=stage.mark)))
@@ -109,7 +104,7 @@ def test_a_namespace_that_is_made_anew_is_not_frozen_with_the_targets_of_the_for
 
 
 def test_a_write_that_a_lagging_server_refuses_freezes_nothing(stage: TemplateStage) -> None:
-    """Its admission may take a namespace that was made anew for the former one, which was terminating."""
+    """Admission in the API server may mistake a recreated namespace for the old, terminating one."""
     once = Once(1, fail(Forbidden("its namespace is being terminated", namespace_terminating=True)))
     stage.wrapped_manager(
         partial(Faulty, judge=lambda call: once(call) if call.resource.kind == "ConfigMap" and call.writes else None)

@@ -1,4 +1,4 @@
-"""The layers also hold at run time, where the import contracts cannot see: through callbacks and registered reconcilers."""
+"""The layering also applies at run time, to callbacks and registered reconcilers that import contracts cannot check."""
 
 import sys
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""How targets of Templates are written, where that is not as everything else: over what others do to the same object."""
+"""How the targets of Templates are written when other clients write the same object."""
 
 import asyncio
 from functools import partial
@@ -32,7 +32,7 @@ SETTINGS = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {
 
 
 def held(live: Manifest) -> set[str]:
-    """The UIDs of the parents whose labels an object bears."""
+    """The UIDs of the parents in an object's labels."""
     labels = live["metadata"].get("labels") or {}
     return {label.removeprefix(PARENT_PREFIX) for label in labels if label.startswith(PARENT_PREFIX)}
 
@@ -47,8 +47,9 @@ def role(name: str) -> Manifest:
 
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("group", [V1, LEGACY])
-def test_what_several_namespaces_render_stays_until_the_last_of_them_leaves(stage: TemplateStage, group: str, sync: bool) -> None:
-    """Also when the others keep what they have, and say nothing any more."""
+def test_object_rendered_by_several_namespaces_stays_until_the_last_one_leaves(
+    stage: TemplateStage, group: str, sync: bool
+) -> None:
     stage.manager()
     spaces = [stage.namespace(word, mark=stage.mark) for word in ("a", "b")]
     shared, settings = role(stage.name("shared")), config_map("settings", {"a": "1"})
@@ -68,12 +69,11 @@ def test_what_several_namespaces_render_stays_until_the_last_of_them_leaves(stag
 
 
 def unlabel(stage: TemplateStage, namespace: str) -> None:
-    """The namespace leaves."""
+    """Remove the label by which the namespace is selected."""
     stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": {"mark": None}}}).expect(200)
 
 
-def test_what_an_uninstall_keeps_outlives_its_instance(server: Access, stage: TemplateStage) -> None:
-    """Also what garbage collection would take with the instance or its Template, and what bears the finalizer of version 2."""
+def test_objects_kept_by_an_uninstall_outlive_their_instance(server: Access, stage: TemplateStage) -> None:
     manager = stage.manager()
     shared, settings = role(stage.name("kept")), config_map("settings", {"a": "1"})
     template = stage.template("kept", shared, settings)
@@ -84,7 +84,7 @@ def test_what_an_uninstall_keeps_outlives_its_instance(server: Access, stage: Te
     stage.phase(instances[1])
     manager.stop()
     assert asyncio.run(_uninstalled(server, stage)) == []
-    for instance in instances:  # gone, or as good as gone: the rest is for garbage collection, where it runs
+    for instance in instances:  # deleted or terminating; the garbage collector does the rest
         left = stage.api.get(instance)
         assert left.status == 404 or left.body["metadata"].get("deletionTimestamp")
     kept = [
@@ -108,8 +108,7 @@ async def _uninstalled(server: Access, stage: TemplateStage) -> list[UninstallFa
 # version 2
 
 
-def test_an_ignored_field_of_an_element_is_left_to_others(stage: TemplateStage) -> None:
-    """Whatever was injected before that element, and while the rest of it is written."""
+def test_ignored_field_of_a_list_item_is_not_overwritten(stage: TemplateStage) -> None:
     stage.manager()
     sync = {"mode": "revert", "ignoreFields": ["spec.template.spec.containers[*].env"]}
     template = stage.v2_template("app", stage.home, DEPLOYMENT.replace("IMAGE", "example.com/a:1"), sync=sync)
@@ -131,8 +130,7 @@ def _container(live: Manifest, name: str) -> Manifest:
     return found
 
 
-def test_what_another_family_holds_too_outlives_the_instance(stage: TemplateStage) -> None:
-    """The instance gives back its part, and nothing of it keeps the object from being deleted later."""
+def test_object_shared_with_another_api_group_outlives_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     settings = config_map("settings", namespace=stage.home)
     template = stage.v2_template("settings", stage.home, SETTINGS, sync={"mode": "revert"})
@@ -149,8 +147,7 @@ def test_what_another_family_holds_too_outlives_the_instance(stage: TemplateStag
     assert OUTPUT_FINALIZER not in live["metadata"].get("finalizers", [])
 
 
-def test_what_an_instance_left_behind_can_be_deleted_after_the_sweep(stage: TemplateStage) -> None:
-    """Somebody took the finalizer off the instance: its outputs stay, and nothing holds them any more."""
+def test_outputs_of_a_force_deleted_instance_can_be_deleted_after_the_sweep(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("settings", stage.home, SETTINGS, sync={"mode": "revert"})
     instance = stage.v2_instance("settings", template, stage.home)
@@ -171,8 +168,7 @@ async def _swept(key: Key, dead: str, controller: Controller) -> None:
     assert await release(controller.cluster, resource, key, lambda uid: uid != dead)
 
 
-def test_an_output_that_somebody_deletes_is_made_anew(stage: TemplateStage) -> None:
-    """Our finalizer is taken off, and the next pass misses the object; a foreign one is waited for."""
+def test_deleted_output_is_recreated(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("settings", stage.home, SETTINGS, sync={"mode": "revert"})
     stage.phase(stage.v2_instance("settings", template, stage.home))

@@ -1,4 +1,4 @@
-"""Nobody but the manager writes what it remembers of instances."""
+"""Only the controller can write the inventory of instances."""
 
 from functools import partial
 
@@ -13,8 +13,7 @@ INSTANCES = parents(EVERY - NATIVE)
 
 
 @pytest.mark.parametrize("kind", INSTANCES, ids=str)
-def test_a_status_is_written_by_the_manager_alone(stage: TemplateStage, kind: Kind) -> None:
-    """Who may write it by RBAC is refused all the same, and told which right that needs."""
+def test_only_the_controller_can_write_the_status(stage: TemplateStage, kind: Kind) -> None:
     user = stage.name("writer")
     stage.grant_user(user, [{"apiGroups": [kind.group], "resources": [f"{kind.plural}/status"], "verbs": ["patch", "update"]}])
     spec = {"templateRef": {"name": "x", "namespace": stage.home}} if "v2" in kind.group else {"template": "x"}

@@ -12,7 +12,9 @@ from tests.support.templates import TemplateStage
 
 
 @pytest.mark.parametrize("deployed", [of_v1, of_v2])
-def test_an_instance_does_not_wait_for_ever(stage: TemplateStage, deployed: Callable[[TemplateStage], Manifest]) -> None:
+def test_deletion_of_an_instance_does_not_wait_forever(
+    stage: TemplateStage, deployed: Callable[[TemplateStage], Manifest]
+) -> None:
     """The object is adopted, so that garbage collection does not delete it for the instance."""
     stage.create(config_map("settings", namespace=stage.home))
     manager = stage.manager(account_grace=0.0)

@@ -1,4 +1,4 @@
-"""`copyhold run` for families: a process for each controller, as Template Operator has it, and the original beside it."""
+"""`copyhold run` with one process per controller, as in Template Operator, and next to a running Template Operator."""
 
 from collections.abc import Iterator
 from functools import partial
@@ -23,7 +23,7 @@ NAMESPACE = "copyhold-system"
 
 @pytest.fixture
 def families(place: Place) -> Iterator[Place]:
-    """A control plane without replicas, with the kinds and roles of all families."""
+    """A control plane without replicas, with the CRDs and roles of all API groups."""
     place.end()
     for kind in kinds(EVERY - NATIVE):
         place.api.apply(crd(kind), force=True).expect(200, 201)
@@ -42,14 +42,13 @@ def _served(api: Api, path: str) -> bool:
 
 
 def made(api: Api, manifest: Manifest) -> Manifest:
-    """Create an object; answers it as stored."""
+    """Create an object, and return it as stored."""
     body: Manifest = api.create(manifest).expect(201).body
     return body
 
 
 @pytest.mark.soak
 def test_each_controller_runs_in_a_process_of_its_own(families: Place) -> None:
-    """None excludes another, each does its own part, and nobody does what no process was started for."""
     api, account = families.api, f"--template-service-account={families.home}/runner"
     keeper = families.replica(TEMPLATE_CONTROLLER="true")
     instances = families.replica(account, TEMPLATEINSTANCE_CONTROLLER="true")
@@ -80,7 +79,6 @@ def test_each_controller_runs_in_a_process_of_its_own(families: Place) -> None:
 
 @pytest.mark.soak
 def test_the_webhooks_run_in_a_process_of_their_own(families: Place) -> None:
-    """They are registered for their groups alone, and go with a process that is asked by URL."""
     api = families.api
     webhook = families.replica("--admission-url", "https://127.0.0.1:0", ENABLE_WEBHOOKS="true", ENABLE_ADMISSION_WEBHOOKS="true")
     webhook.ready()
@@ -102,8 +100,7 @@ def _configurations(api: Api) -> list[Manifest]:
 
 
 @pytest.mark.soak
-def test_a_family_does_not_start_beside_its_original(families: Place) -> None:
-    """It says what lives and how to go on, and goes on when it is told to."""
+def test_api_group_does_not_start_while_template_operator_runs(families: Place) -> None:
     holder = "template-operator-manager-5d7c-x_0a1b"
     spec = {"holderIdentity": holder, "leaseDurationSeconds": 15, "renewTime": "2999-01-01T00:00:00.000000Z"}
     lease = made(families.api, ref("coordination.k8s.io/v1", "Lease", "abc.stakater.com", families.home) | {"spec": spec})
@@ -120,8 +117,7 @@ def test_a_family_does_not_start_beside_its_original(families: Place) -> None:
 
 
 @pytest.mark.e2e
-def test_one_process_serves_all_families(families: Place) -> None:
-    """An instance of each, and a parent of ours, beside each other."""
+def test_one_process_serves_all_api_groups(families: Place) -> None:
     api, account = families.api, f"{families.home}/runner"
     every = [f"--family=stakater-{word}" for word in ("v1", "legacy", "v2")]
     families.replica(*every, f"--template-service-account={account}", f"--template-v2-service-account={account}").ready()
@@ -144,11 +140,11 @@ def test_one_process_serves_all_families(families: Place) -> None:
     api.delete(ref("v1", "Namespace", home)).expect(200, 202)
 
 
-# One ends, the others go on.
+# One process ends, and the others continue.
 
 
 def v1_deployed(api: Api, home: str, template: Manifest) -> Manifest:
-    """Make an instance of v1, and wait until it is Deployed; answers it."""
+    """Create an instance of v1, and return it once it is Deployed."""
     spec = {"template": template["metadata"]["name"]}
     instance = made(api, ref(f"{V1}/{VERSION}", "TemplateInstance", fresh("app"), home) | {"spec": spec})
     eventually(lambda: (api.get(instance).body.get("status") or {}).get("status") == "Deployed", timeout=40)
@@ -156,14 +152,13 @@ def v1_deployed(api: Api, home: str, template: Manifest) -> Manifest:
 
 
 def of_v2(families: Place) -> Replica:
-    """A process for v2 alone."""
+    """A process that serves only v2."""
     account = f"--template-v2-service-account={families.home}/runner"
     return families.replica("--family=stakater-v2", f"--kind={V2}", account, *SHORT_LEASES)
 
 
 @pytest.mark.soak
 def test_a_process_that_is_killed_stalls_no_other(families: Place) -> None:
-    """Processes by `--family` and `--kind`: what falls to the dead one waits for its next start, all else is done."""
     api, v2 = families.api, of_v2(families)
     v1 = families.replica("--family=stakater-v1", f"--kind={V1}", f"--template-service-account={families.home}/runner")
     for replica in (families.replica(), v1, v2):
@@ -195,7 +190,6 @@ def test_a_process_that_is_killed_stalls_no_other(families: Place) -> None:
 
 @pytest.mark.soak
 def test_a_controller_that_is_killed_stalls_no_other(families: Place) -> None:
-    """The process layout of the original: Templates and instances do not need each other's process."""
     api, account = families.api, f"--template-service-account={families.home}/runner"
     keeper = families.replica(TEMPLATE_CONTROLLER="true")
     instances = families.replica(account, TEMPLATEINSTANCE_CONTROLLER="true")
@@ -213,23 +207,19 @@ def test_a_controller_that_is_killed_stalls_no_other(families: Place) -> None:
 
 
 @pytest.mark.soak
-def test_replicas_of_different_families_that_share_leases_say_so(families: Place) -> None:
-    """Each would leave to the other what that does not serve; the remedy is in the log."""
+def test_replicas_that_share_leases_but_serve_different_api_groups_log_the_remedy(families: Place) -> None:
+    """Each replica would own shards with objects that it does not serve."""
     one, other = families.replica("--family=stakater-v1"), families.replica("--family=stakater-v2")
     told = one.told("replicas with another --family share these Leases")
     assert told["replicas"][0].startswith(other.name)
     assert "--kind" in told["remedy"]
 
 
-# A family that is not served any more.
+# An API group that is no longer served.
 
 
 @pytest.mark.soak
-def test_a_family_that_is_handed_over_is_anybodys(families: Place, tmp_path: Path) -> None:
-    """Its webhooks, which nobody answers, the policy over its status and our finalizer go; what was made stays as it is.
-
-    Or it is drained alone: then the instances go, and what they made bears nothing of ours.
-    """
+def test_handover_of_an_api_group_removes_its_webhooks_policy_and_finalizers(families: Place, tmp_path: Path) -> None:
     api, kubeconfig = families.api, families.server.access.kubeconfig(tmp_path / "admin", token=families.server.access.token)
     space = fresh("team")
     made(api, {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": space, "labels": {"team": space}}})

@@ -79,7 +79,6 @@ def parameters(*given: Manifest) -> Fix:
 def test_the_advice_to_an_instance_works(
     stage: TemplateStage, spec: Manifest, given: list[Manifest], advice: str, fix: Fix
 ) -> None:
-    """The instance becomes Ready."""
     stage.manager()
     template = stage.v2_template("app", stage.home, **{"gotemplate": TEXT} | spec)
     instance = stage.v2_instance("app", template, stage.home, *given)
@@ -104,7 +103,6 @@ def reading_as_reader(stage: TemplateStage, namespace: str) -> Manifest:
 
 
 def test_the_controller_is_granted_the_impersonation_of_a_reader(stage: TemplateStage, server: Access) -> None:
-    """Its own role names the ServiceAccounts that it may impersonate."""
     controller = stage.service_account("controller")
     others = {"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list", "watch", "create", "update", "patch", "delete"]}
     extra = {"apiGroups": ["authentication.k8s.io"], "resources": ["*"], "verbs": ["impersonate"]}
@@ -119,7 +117,7 @@ def test_the_controller_is_granted_the_impersonation_of_a_reader(stage: Template
 
 
 @pytest.mark.parametrize("advice", ["create the parent in another namespace", "--allow-service-account"])
-def test_a_reader_in_a_reserved_namespace(stage: TemplateStage, advice: str) -> None:
+def test_advice_works_for_a_reader_in_a_reserved_namespace(stage: TemplateStage, advice: str) -> None:
     """The instance can name only the ServiceAccounts of its own namespace."""
     reserved = stage.namespace("reserved")
     accounts = Accounts(manager_namespace=reserved, families={Family.V2: stage.account})
@@ -135,8 +133,7 @@ def test_a_reader_in_a_reserved_namespace(stage: TemplateStage, advice: str) -> 
 
 
 @pytest.mark.parametrize("advice", ["give the target another name", "remove that owner reference"])
-def test_an_object_with_another_controller(stage: TemplateStage, advice: str) -> None:
-    """The object of the first instance survives."""
+def test_advice_works_for_an_object_with_another_controller(stage: TemplateStage, advice: str) -> None:
     stage.manager()
     own, theirs = (stage.template(word, config_map("app", {word: "1"})) for word in ("own", "theirs"))
     stage.deployed(stage.instance("first", theirs, stage.home))
@@ -156,8 +153,9 @@ def test_an_object_with_another_controller(stage: TemplateStage, advice: str) ->
     [(None, False), ({"allow": {"literal": ["*"]}}, True), ({"deny": {"literal": ["other"]}}, True)],
     ids=["remove it", "allow", "deny"],
 )
-def test_an_empty_explicit_of_the_first_release(stage: TemplateStage, explicit: Manifest | None, allowed: bool) -> None:
-    """Each alternative ends the warning. Removing the field opens the Template to no other namespace."""
+def test_advice_works_for_an_empty_explicit_field_from_the_first_release(
+    stage: TemplateStage, explicit: Manifest | None, allowed: bool
+) -> None:
     template = stage.v2_template("app", stage.home, TEXT, targetNamespaces={"explicit": {}})
     valid = {"type": "Valid", "status": "True", "reason": "Valid", "message": "", "observedGeneration": 1}
     status = {"observedGeneration": 1, "conditions": [valid | {"lastTransitionTime": "2026-01-01T00:00:00Z"}]}
@@ -172,7 +170,6 @@ def test_an_empty_explicit_of_the_first_release(stage: TemplateStage, explicit: 
 
 @pytest.mark.parametrize("version", ["v1", "v2"])
 def test_an_instance_without_its_target_record_is_deleted(stage: TemplateStage, run: Run, version: str) -> None:
-    """Its object survives the garbage collector, and is unlocked."""
     stage.manager()
     if version == "v1":
         instance = stage.deployed(stage.instance("app", stage.template("app", config_map("app", {"a": "1"})), stage.home))

@@ -67,7 +67,6 @@ def with_metadata(saved: Manifest, **fields: object) -> Manifest:
 @pytest.mark.essential
 @pytest.mark.parametrize("kind", CASES)
 def test_a_restore_in_veleros_order_keeps_the_password(stage: TemplateStage, kind: str) -> None:
-    """Admission accepts the instance before its Template. Turning sync on afterwards applies the Template."""
     with template_webhook(stage):
         backup = Backup(stage, kind).lose()
         restore(stage.api, backup.secret)
@@ -102,7 +101,7 @@ def test_every_order_keeps_the_password(stage: TemplateStage, kind: str, entries
 
 @pytest.mark.parametrize("kind", CASES)
 def test_a_restored_status_does_not_block_the_instance(stage: TemplateStage, kind: str) -> None:
-    """It lists the TargetRecords of the old UID."""
+    """The restored status lists the TargetRecords of the old UID."""
     backup = Backup(stage, kind).lose()
     backup.manager.stop()
     for saved in (backup.secret, backup.instance, backup.template):
@@ -114,7 +113,6 @@ def test_a_restored_status_does_not_block_the_instance(stage: TemplateStage, kin
 
 @pytest.mark.parametrize("kind", CASES)
 def test_a_lost_status_keeps_the_password(stage: TemplateStage, kind: str) -> None:
-    """The API server replaces it with the default."""
     backup = Backup(stage, kind)
     backup.manager.stop()
     stage.api.merge_patch(backup.instance, {"status": None}, subresource="status").expect(200)
@@ -135,7 +133,6 @@ def test_an_instance_from_git_keeps_a_restored_password(stage: TemplateStage, ki
 
 @pytest.mark.parametrize("kind", CASES)
 def test_a_target_that_is_not_restored_is_created_after_the_wait(stage: TemplateStage, kind: str) -> None:
-    """Until then the instance is not Ready, and says why."""
     backup = Backup(stage, kind).lose()
     for saved in (backup.template, backup.instance):
         restore(stage.api, saved)
@@ -151,7 +148,6 @@ def test_a_target_that_is_not_restored_is_created_after_the_wait(stage: Template
 @pytest.mark.e2e
 @pytest.mark.parametrize("entries", [True, False])
 def test_an_ignored_field_keeps_its_restored_value(stage: TemplateStage, entries: bool) -> None:
-    """A v2 instance in mode revert applies the rest."""
     backup = Backup(stage, "v2", mode="revert", ignoreFields=["data.password"]).lose()
     for saved in (backup.secret, backup.instance, backup.template):
         restore(stage.api, saved, entries=entries)
@@ -160,7 +156,6 @@ def test_an_ignored_field_keeps_its_restored_value(stage: TemplateStage, entries
 
 @pytest.mark.e2e
 def test_an_edit_that_sync_ignores_survives_a_restore(stage: TemplateStage) -> None:
-    """The object has the label `ignore-resource-updates`."""
     label = "name: db, labels: {multi-tenant-operator/ignore-resource-updates: ''}"
     backup = Backup(stage, "v1", PASSWORD.replace("name: db", label).replace("{{ randAlphaNum 24 }}", ""), sync=True).lose()
     backup.secret["data"] = {"password": "bWluZQ=="}
@@ -171,7 +166,6 @@ def test_an_edit_that_sync_ignores_survives_a_restore(stage: TemplateStage) -> N
 
 @pytest.mark.e2e
 def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage: TemplateStage) -> None:
-    """The instance itself was never deleted."""
     backup = Backup(stage, "cluster")
     namespace = stage.read(ref("v1", "Namespace", backup.space))
     stage.delete(namespace)
@@ -183,7 +177,7 @@ def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage:
 
 @pytest.mark.parametrize("kind", CASES)
 def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: TemplateStage, kind: str) -> None:
-    """Velero restores it in a later request."""
+    """Velero restores the status in a later request."""
     backup = Backup(stage, kind).lose()
     for saved in (backup.secret, backup.template, backup.instance):
         restore(stage.api, saved)

@@ -1,4 +1,4 @@
-"""What a Secret holds is in no status, condition, Event or line of the log, at whatever stage an instance of v1 fails."""
+"""Secret values never appear in a status, an Event or the log when an instance of v1 fails."""
 
 from base64 import b64encode
 from collections.abc import Callable
@@ -13,13 +13,13 @@ from tests.support.templates import TemplateStage
 CANARY = "canary-471147114711"
 NUMBER = 471147114711
 WORDS = (CANARY, b64encode(CANARY.encode()).decode(), str(NUMBER))
-"""What must be found nowhere, as it is and as Secrets hold it."""
+"""The values that must not appear, as plaintext and as base64."""
 
 Make = Callable[[TemplateStage], Manifest]
 
 
 def manifest(**fields: object) -> Make:
-    """An instance whose Template holds a Secret as it is."""
+    """An instance whose Template contains a literal Secret."""
 
     def make(stage: TemplateStage) -> Manifest:
         return stage.instance("app", stage.template("app", ref("v1", "Secret", "mine") | fields), stage.home)
@@ -33,7 +33,7 @@ def gotemplate(text: str) -> Make:
 
 
 def copied(stage: TemplateStage) -> Manifest:
-    """A copy that the server refuses, since an immutable Secret of the same name is there."""
+    """A copy that the server refuses, because an immutable Secret with the same name exists."""
     source = stage.namespace("source")
     stage.create(ref("v1", "Secret", "shared", source) | {"stringData": {"key": CANARY}, "type": "example.com/a"})
     held = ref("v1", "Secret", "shared", stage.home) | {"immutable": True, "stringData": {"key": f"{CANARY}-too"}}
@@ -43,7 +43,7 @@ def copied(stage: TemplateStage) -> Manifest:
 
 
 def told(stage: TemplateStage) -> Manifest:
-    """A Secret that was made, beside a ConfigMap that is refused."""
+    """A Secret that is created, and a ConfigMap that is refused."""
     wrong = config_map("wrong") | {"immutable": "surely"}
     return stage.instance("app", stage.template("app", SECRET, wrong), stage.home)
 
@@ -62,8 +62,7 @@ STAGES: dict[str, Make] = {
 
 
 @pytest.mark.parametrize("make", STAGES.values(), ids=STAGES.keys())
-def test_no_stage_that_fails_tells_what_a_secret_holds(stage: TemplateStage, make: Make) -> None:
-    """The status says what is wrong and where, not what stands there."""
+def test_failure_at_any_stage_reveals_no_secret_value(stage: TemplateStage, make: Make) -> None:
     with capture_logs() as lines:
         manager = stage.manager()
         instance = make(stage)

@@ -1,4 +1,4 @@
-"""What the documents of v1 use again and again: Templates of a NetworkPolicy, of a LimitRange and of a pull secret."""
+"""Templates that Template Operator's v1 documentation uses often: a NetworkPolicy, a LimitRange and a pull secret."""
 
 import base64
 from collections.abc import Sequence
@@ -20,7 +20,7 @@ DOCKERCFG = base64.b64encode(b'{"https://index.docker.io/v1/": {"auth": "eDp5"}}
 
 
 def deny_cross_traffic(namespace: str | None = None, cidr: str = "${{CIDR_IP}}") -> Manifest:
-    """The NetworkPolicy of the first example: the manifest, or what it is in a namespace."""
+    """The NetworkPolicy of the first example, as a manifest or as the object in `namespace`."""
     senders: list[Manifest] = [
         {"ipBlock": {"cidr": cidr, "except": ["172.17.1.0/24"]}},
         {"namespaceSelector": {"matchLabels": {"project": "myproject"}}},
@@ -36,24 +36,24 @@ def deny_cross_traffic(namespace: str | None = None, cidr: str = "${{CIDR_IP}}")
 
 
 def limit_range() -> Manifest:
-    """The LimitRange that is called like its namespace."""
+    """The LimitRange that is named after its namespace."""
     cpu = {"default": {"cpu": "${{DEFAULT_CPU_LIMIT}}"}, "defaultRequest": {"cpu": "${{DEFAULT_CPU_REQUESTS}}"}}
     return ref("v1", "LimitRange", "namespace-limit-range-${namespace}") | {"spec": {"limits": [{"type": "Container", **cpu}]}}
 
 
 def limits_at(namespace: str) -> Manifest:
-    """Where that is in a namespace."""
+    """A reference to that LimitRange in a namespace."""
     return ref("v1", "LimitRange", f"namespace-limit-range-{namespace}", namespace)
 
 
 def limits_of(stage: TemplateStage, namespace: str) -> tuple[Any, Any]:
-    """(limit, request) of it, once it is there."""
+    """Wait for the LimitRange, and return its limit and its request."""
     (limits,) = stage.there(limits_at(namespace))["spec"]["limits"]
     return limits["default"]["cpu"], limits["defaultRequest"]["cpu"]
 
 
 def pull_secret(namespace: str | None = None) -> Manifest:
-    """The Secret with which images are pulled: a manifest, or where it is in a namespace."""
+    """The image pull secret, as a manifest or as the object in `namespace`."""
     return ref("v1", "Secret", "docker-pull-secret", namespace) | {
         "type": "kubernetes.io/dockercfg",
         "data": {".dockercfg": DOCKERCFG},

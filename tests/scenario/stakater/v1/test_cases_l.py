@@ -1,4 +1,4 @@
-"""The older group, tenantoperator.stakater.com, as its documents use it (cases L1-L3; L4, the way out, is in test_leaving)."""
+"""The legacy API group tenantoperator.stakater.com, as documented (cases L1 to L3; L4 is in test_leaving)."""
 
 from apis.stakater import VERSION
 from tests.scenario.stakater.v1.published import CIDR, CIDR_PARAMETER, deny_cross_traffic, pull_secret
@@ -11,11 +11,10 @@ API_VERSION = f"{LEGACY}/{VERSION}"
 OTHER = [{"name": "CIDR_IP", "value": "172.16.0.0/12"}]
 
 COLLECTION = 90
-"""Seconds that garbage collection may take: a real one looks for new kinds of owners every half minute."""
+"""The timeout of garbage collection in seconds. A real collector discovers new kinds every 30 seconds."""
 
 
 def test_case_l1_a_group_instance_distributes_manifests_parameters_and_copies(stage: TemplateStage) -> None:
-    """A1, A11 and A15 under the old group: the same results in every namespace that matches, and in one that comes later."""
     one, two = stage.namespace("n1"), stage.namespace("n2")
     credentials = {"type": "kubernetes.io/basic-auth", "stringData": {"username": "robot"}}
     stage.create(ref("v1", "Secret", "secret-s1", one) | credentials)
@@ -42,8 +41,8 @@ def test_case_l1_a_group_instance_distributes_manifests_parameters_and_copies(st
         assert {space: deployed[space]["status"] for space in spaces} == dict.fromkeys(spaces, "Deployed")
 
 
-def test_case_l2_parameters_beside_the_spec_are_pruned_and_within_it_they_count(stage: TemplateStage) -> None:
-    """As the documents print it, the server drops them and the defaults hold; `spec.parameters` is where they belong."""
+def test_case_l2_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage: TemplateStage) -> None:
+    """Template Operator's documentation shows them outside the spec, where the server drops them."""
     build, matched = stage.namespace("build"), stage.namespace("matched", kind=stage.mark)
     stage.manager()
     template = stage.template("networkpolicy", deny_cross_traffic(), group=LEGACY, parameters=CIDR_PARAMETER)
@@ -62,7 +61,7 @@ def test_case_l2_parameters_beside_the_spec_are_pruned_and_within_it_they_count(
 
 
 def test_case_l3_a_tenants_labelled_namespaces_have_the_mandatory_instance(stage: TemplateStage) -> None:
-    """What `templateInstances` of a Tenant did a GlobalTenantResource does: an instance per namespace, once it has the label."""
+    """A GlobalTenantResource replaces the `templateInstances` field of a Tenant."""
     bluesky, alpha = stage.tenant("bluesky", mandatory=stage.mark), stage.tenant("alpha")
     build = stage.namespace("bluesky-build", bluesky, kind="build")
     sandbox = stage.namespace("bluesky-anna-aurora-sandbox", bluesky)

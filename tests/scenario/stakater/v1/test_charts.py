@@ -29,18 +29,18 @@ def at(url: str, name: str, version: str = "14.6.0", **rest: object) -> Manifest
 
 
 def credentials(stage: TemplateStage, secret: str, login: Login, namespace: str) -> Manifest:
-    """A Secret with a login in a namespace; answers the fields that name it."""
+    """Create a Secret with a login, and return the fields that refer to it."""
     stage.create(ref("v1", "Secret", secret, namespace) | {"stringData": asdict(login)})
     return {field: {"name": secret, "key": field, "namespace": namespace} for field in ("username", "password")}
 
 
 def random_chart() -> bytes:
-    """The chart of the documents: what is in it is ours."""
+    """The chart that Template Operator's documentation names, with content written for this test."""
     return chart("random-chart", "0.0.15", templates={"settings.yaml": REDIS}, values={"port": 1, "redisPort": 2})
 
 
 def distributed(stage: TemplateStage, helm: Start, url: str, login: Login) -> None:
-    """Have it in two namespaces of the kind `system`."""
+    """Deploy the chart to two namespaces of the kind `system`."""
     spaces, shared = [stage.namespace(word, **{KIND: stage.mark}) for word in ("one", "two")], stage.namespace("shared-ns")
     source = at(url, "random-chart", "0.0.15", **credentials(stage, "repo-user", login, shared))
     stage.manager(charts=helm)
@@ -54,7 +54,6 @@ def distributed(stage: TemplateStage, helm: Start, url: str, login: Login) -> No
 
 
 def test_case_a07_credentials_settings_and_values_reach_the_chart(stage: TemplateStage, helm: Start, serve: Serve) -> None:
-    """Read from a Secret of another namespace; the release is called as the Template says."""
     login = Login()
     repository = Repository(login)
     repository.add(chart("redis", "14.6.0", templates={"settings.yaml": REDIS}), "redis", "14.6.0")
@@ -73,7 +72,6 @@ def test_case_a07_credentials_settings_and_values_reach_the_chart(stage: Templat
 def test_case_a08_a_chart_of_a_registry_is_rendered_into_each_namespace_that_matches(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
-    """Pulled once for all of them, with a login; the address ends with the chart's name, as the documents write it."""
     login = Login()
     registry = Registry(login)
     registry.add(random_chart(), "stakater/charts/random-chart", "0.0.15")
@@ -86,7 +84,6 @@ def test_case_a08_a_chart_of_a_registry_is_rendered_into_each_namespace_that_mat
 def test_case_a09_a_chart_of_a_repository_is_rendered_into_each_namespace_that_matches(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
-    """Pulled once for all of them, with a login."""
     login = Login()
     repository = Repository(login)
     repository.add(random_chart(), "random-chart", "0.0.15")
@@ -95,10 +92,9 @@ def test_case_a09_a_chart_of_a_repository_is_rendered_into_each_namespace_that_m
     assert host.count(".tgz") == 1
 
 
-def test_a_release_without_a_name_is_called_like_its_template_and_its_values_take_parameters(
+def test_release_name_defaults_to_the_template_name_and_values_accept_parameters(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
-    """A number stays a number in the chart's eyes."""
     repository = Repository()
     repository.add(random_chart(), "random-chart", "0.0.15")
     source = at(f"https://127.0.0.1:{serve(repository).port}", "random-chart", "0.0.15")
@@ -110,10 +106,7 @@ def test_a_release_without_a_name_is_called_like_its_template_and_its_values_tak
     assert live["data"] == {"port": "1", "redisPort": "6381", "types": "float64 float64", "place": stage.home}
 
 
-def test_a_repository_that_refuses_the_login_says_so_without_the_password(
-    stage: TemplateStage, helm: Start, serve: Serve
-) -> None:
-    """In the status, with what to do; nothing of it is applied."""
+def test_refused_repository_login_is_reported_without_the_password(stage: TemplateStage, helm: Start, serve: Serve) -> None:
     repository = Repository(Login())
     repository.add(chart("redis", "14.6.0"), "redis", "14.6.0")
     stage.create(ref("v1", "Secret", "creds", stage.home) | {"stringData": {"user": "robot", "password": "wrong-horse"}})

@@ -1,4 +1,4 @@
-"""One Template for every namespace that a selector matches: as the documents do it (cases A6, A15-A17, A29)."""
+"""One Template for every namespace that matches a selector, as documented (cases A6, A15 to A17, A29)."""
 
 import pytest
 import yaml
@@ -29,21 +29,21 @@ spec:
     - name: CIDR_IP
       value: "172.17.0.0/16"
 """
-"""The manifest of the documents' page on ClusterTemplateInstances."""
+"""The manifest from Template Operator's page on ClusterTemplateInstances."""
 
 DISTRIBUTE = "distribute-image-pull-secret"
-"""The label of the documents' guide to sealed pull secrets."""
+"""The label from Template Operator's guide to sealed pull secrets."""
 
 
 def policy(name: str, *blocks: str) -> Manifest:
-    """A NetworkPolicy that lets these addresses in."""
+    """A NetworkPolicy that allows ingress from these addresses."""
     sources = [{"ipBlock": {"cidr": block}} for block in blocks]
     rules = {"podSelector": {}, "policyTypes": ["Ingress"], "ingress": [{"from": sources}] if sources else []}
     return ref("networking.k8s.io/v1", "NetworkPolicy", name) | {"spec": rules}
 
 
 def sealed_secrets() -> Manifest:
-    """The definition of SealedSecrets, without what no test looks at."""
+    """A minimal CRD for SealedSecrets."""
     loose = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": loose}}}
     names = {"kind": "SealedSecret", "plural": "sealedsecrets", "singular": "sealedsecret", "listKind": "SealedSecretList"}
@@ -53,13 +53,12 @@ def sealed_secrets() -> Manifest:
 
 
 def sealed_secret(namespace: str | None = None) -> Manifest:
-    """A pull secret that only its controller can read: a manifest, or where it is in a namespace."""
+    """A sealed pull secret, as a manifest or as the object in `namespace`."""
     sealed = {"encryptedData": {".dockerconfigjson": "AgA8"}, "template": {"type": "kubernetes.io/dockerconfigjson"}}
     return ref("bitnami.com/v1alpha1", "SealedSecret", "docker-secret", namespace) | {"spec": sealed}
 
 
-def test_case_a06_the_example_of_the_documents_names_a_parameter_that_its_template_does_not_declare(stage: TemplateStage) -> None:
-    """As it is printed it fails in every namespace, by that name; once the Template declares it, it works as it is printed."""
+def test_case_a06_documented_example_fails_until_its_template_declares_the_parameter(stage: TemplateStage) -> None:
     stage.marks = {LABEL: stage.mark}
     stage.manager()
     spaces = {word: stage.namespace(word, **{TENANT_LABEL: word}) for word in ("alpha", "beta", "gamma")}
@@ -93,7 +92,6 @@ def test_case_a06_the_example_of_the_documents_names_a_parameter_that_its_templa
 
 @pytest.mark.parametrize("operator", ["matchLabels", "In", "Exists"])
 def test_case_a15_a_pull_secret_is_in_every_namespace_that_matches(stage: TemplateStage, operator: str) -> None:
-    """By a label, by its values or by its key; in those that come later, too."""
     key = f"kind-{stage.mark}"
     requirement = {"key": key, "operator": operator} | ({"values": ["build"]} if operator == "In" else {})
     selector = labelled(**{key: "build"}) if operator == "matchLabels" else {"matchExpressions": [requirement]}
@@ -105,8 +103,7 @@ def test_case_a15_a_pull_secret_is_in_every_namespace_that_matches(stage: Templa
     stage.there(pull_secret(stage.namespace("later", **{key: "build"})))
 
 
-def test_case_a16_an_instance_that_names_a_template_by_another_name_is_refused(stage: TemplateStage) -> None:
-    """The Template is called docker-secret and the instance names docker-pull-secret, which has to be there first."""
+def test_case_a16_instance_with_a_wrong_template_name_is_refused(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("build", **{f"kind-{stage.mark}": "build"})
     selector = {"matchExpressions": [{"key": f"kind-{stage.mark}", "operator": "In", "values": ["build"]}]}
@@ -125,7 +122,7 @@ def test_case_a16_an_instance_that_names_a_template_by_another_name_is_refused(s
 
 
 def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateStage) -> None:
-    """A SealedSecret, by a label as the guide has it but for its unquoted `true`, which no server takes."""
+    """The guide has an unquoted `true` as the label value, which no API server accepts, so the test quotes it."""
     stage.create(sealed_secrets())
     eventually(lambda: stage.api.list("bitnami.com/v1alpha1", "SealedSecret").expect(200))
     build = ref("v1", "Namespace", stage.namespace("build"))
@@ -143,8 +140,7 @@ def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateSta
 
 
 @pytest.mark.essential
-def test_case_a29_a_label_brings_all_objects_of_a_template(stage: TemplateStage) -> None:
-    """Three policies with one label, which the namespace is given while the instance stands."""
+def test_case_a29_labelling_a_namespace_creates_all_objects_of_a_template(stage: TemplateStage) -> None:
     space = stage.namespace("tenant")
     stage.manager()
     names = ("deny-all", "allow-same", "allow-ingress")

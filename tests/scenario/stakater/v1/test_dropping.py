@@ -1,4 +1,4 @@
-"""What a Template of v1 does not render any more, cannot render any more, or may not render at all."""
+"""Objects that a Template of v1 no longer renders, fails to render, or may not render."""
 
 import pytest
 
@@ -7,8 +7,7 @@ from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
 
 
-def test_an_object_that_a_template_drops_goes_with_sync(stage: TemplateStage) -> None:
-    """The other one stays, and what was there before is given back."""
+def test_object_removed_from_a_template_is_pruned_with_sync(stage: TemplateStage) -> None:
     mine = stage.create(config_map("mine", {"own": "1"}, stage.home))
     template = stage.template(
         "app", config_map("made", {"a": "1"}), config_map("kept", {"a": "1"}), config_map("mine", {"a": "1"})
@@ -43,8 +42,7 @@ def test_a_key_that_an_earlier_release_retained_is_removed(stage: TemplateStage,
     assert written == [f"/api/v1/namespaces/{stage.home}/secrets/login"]
 
 
-def test_a_copy_outlives_its_original_until_the_mapping_goes(stage: TemplateStage) -> None:
-    """That an original is missing is a failure, and no wish to have its copies removed."""
+def test_copy_outlives_its_source_until_the_mapping_is_removed(stage: TemplateStage) -> None:
     space = stage.namespace("source")
     original = stage.create(config_map("shared", {"a": "1"}, space))
     mappings = {"configMaps": [{"name": "shared", "namespace": space}]}
@@ -63,7 +61,7 @@ def test_a_copy_outlives_its_original_until_the_mapping_goes(stage: TemplateStag
 
 
 def test_a_manifest_of_another_namespace_is_refused(stage: TemplateStage) -> None:
-    """Its owner would be in another namespace, where garbage collection does not find it."""
+    """Its owner would be in another namespace, where the garbage collector does not find it."""
     other = stage.namespace("other")
     template = stage.template("app", config_map("settings", {"a": "1"}, other))
     stage.manager()

@@ -1,4 +1,4 @@
-"""`copyhold explain` on a server with instances of Templates: the way back from a field to a parameter."""
+"""`copyhold explain` traces a field of an instance's target back to a parameter."""
 
 import json
 from pathlib import Path
@@ -20,7 +20,7 @@ def kubeconfig(server: Access, tmp_path: Path) -> str:
 
 
 def explained(kubeconfig: str, *words: str) -> Manifest:
-    """What is said, with no account given: the records say who acts."""
+    """The output of `explain` without a ServiceAccount flag. The command takes the ServiceAccount from the records."""
     result = CliRunner().invoke(main, ["explain", "--kubeconfig", kubeconfig, "-o", "json", *words])
     assert result.exit_code == 0, result.output
     found: Manifest = json.loads(result.stdout)
@@ -29,7 +29,6 @@ def explained(kubeconfig: str, *words: str) -> Manifest:
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_a_field_leads_back_to_instance_line_and_parameter(stage: TemplateStage, kubeconfig: str, group: str) -> None:
-    """Frozen, too: what it was given came from there."""
     stage.manager()
     parameters = [{"name": "COLOUR", "value": "blue"}, {"name": "SIZE", "value": "1"}]
     text = {"colour": "${COLOUR}", "size": "${SIZE}"}
@@ -50,8 +49,7 @@ def test_a_field_leads_back_to_instance_line_and_parameter(stage: TemplateStage,
     ]
 
 
-def test_an_instance_lists_its_targets_from_memory(stage: TemplateStage, kubeconfig: str) -> None:
-    """Its records are in TargetRecords alone, and this is the way to read them."""
+def test_instance_lists_its_targets_from_its_target_records(stage: TemplateStage, kubeconfig: str) -> None:
     stage.manager()
     spaces = sorted(stage.namespace(word, mark=stage.mark) for word in ("north", "south"))
     template = stage.template("settings", config_map("settings", {"a": "1"}))
@@ -68,7 +66,7 @@ def test_an_instance_lists_its_targets_from_memory(stage: TemplateStage, kubecon
 
 
 def test_an_output_of_v2_is_explained_by_its_instance(stage: TemplateStage, kubeconfig: str) -> None:
-    """Several instances share one field manager: the label says whose it is."""
+    """Several instances share one field manager, so only the label identifies the instance."""
     stage.manager()
     text = (
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: '{{ .instance.name }}'}\n"

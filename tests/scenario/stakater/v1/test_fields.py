@@ -1,4 +1,4 @@
-"""How a field leaves a live object: nulls and lists in a Deployment, which the server defaults and merges by keys (A22-A24)."""
+"""Removing fields from a live Deployment, which has defaults and keyed lists (cases A22 to A24)."""
 
 from typing import Any
 
@@ -12,7 +12,7 @@ FIRST, SECOND = {"name": "FIRST", "value": "1"}, {"name": "SECOND", "value": "2"
 
 
 def app(context: dict[str, Any] | None, *variables: Manifest, namespace: str | None = None) -> Manifest:
-    """A Deployment with this security context and these variables: a manifest, or where it is in a namespace."""
+    """A Deployment with this security context and these variables, as a manifest or as the object in `namespace`."""
     labels = {"app": "web"}
     container = {"name": "web", "image": "example.com/web:1", "env": list(variables)}
     pod = {"metadata": {"labels": labels}, "spec": {"securityContext": context, "containers": [container]}}
@@ -22,7 +22,7 @@ def app(context: dict[str, Any] | None, *variables: Manifest, namespace: str | N
 
 
 def pod_of(live: Manifest) -> Manifest:
-    """What the pods of a Deployment shall be."""
+    """The pod spec of a Deployment."""
     spec: Manifest = live["spec"]["template"]["spec"]
     return spec
 
@@ -33,8 +33,7 @@ def variables_of(live: Manifest) -> list[Manifest]:
     return container.get("env") or []
 
 
-def test_case_a22_a_null_removes_a_field_and_a_line_that_is_dropped_does_not(stage: TemplateStage) -> None:
-    """What stands beside the field stays either way."""
+def test_case_a22_null_removes_a_field_and_omitting_it_does_not(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("web", app(CONTEXT, FIRST))
     stage.deployed(stage.instance("web", template, stage.home, sync=True))
@@ -50,7 +49,6 @@ def test_case_a22_a_null_removes_a_field_and_a_line_that_is_dropped_does_not(sta
 
 @pytest.mark.parametrize("value", [None, pytest.param("null", marks=pytest.mark.soak)], ids=["unset", "null"])
 def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, value: str | None) -> None:
-    """The instance stays Deployed, and a plain reference to an unset parameter is empty."""
     stage.manager()
     manifest = app(CONTEXT | {"runAsUser": "${{UID}}"}, {"name": "NOTE", "value": "<${UNSET}>"})
     template = stage.template("web", manifest, parameters=[{"name": "UID"}, {"name": "UNSET"}])
@@ -65,8 +63,7 @@ def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, v
     stage.deployed(instance)
 
 
-def test_case_a23_a_null_removes_all_that_is_below_it(stage: TemplateStage) -> None:
-    """What the server puts in its place is empty."""
+def test_case_a23_null_removes_all_nested_fields(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("web", app(CONTEXT, FIRST))
     stage.deployed(stage.instance("web", template, stage.home, sync=True))
@@ -76,8 +73,7 @@ def test_case_a23_a_null_removes_all_that_is_below_it(stage: TemplateStage) -> N
     assert variables_of(now) == [FIRST]
 
 
-def test_case_a24_an_entry_that_is_dropped_from_a_list_goes(stage: TemplateStage) -> None:
-    """No null is needed; the entries that are left stay in their order. The adopted object had the dropped entry too."""
+def test_case_a24_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.manager()
     third = {"name": "THIRD", "value": "3"}
     stage.create(app(CONTEXT, FIRST, SECOND, namespace=stage.home))

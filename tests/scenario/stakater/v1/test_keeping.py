@@ -1,4 +1,4 @@
-"""What stays as it is rendered, what is left alone, and what is frozen: sync, nulls, drift, and the two exceptions from it."""
+"""Sync, nulls and drift repair in v1, and the two exceptions from drift repair."""
 
 from functools import partial
 
@@ -21,7 +21,7 @@ def at(stage: TemplateStage, kind: str = "ConfigMap", name: str = "settings", na
 
 
 def _of(instance: Manifest, namespace: str) -> Manifest:
-    """What a cluster instance says of a namespace."""
+    """The status of a cluster instance for one namespace."""
     told: Manifest = (instance.get("status") or {}).get("deployedNamespaces") or {}
     return told.get(namespace) or {}
 
@@ -32,7 +32,6 @@ def _with_a_status(resource: Resource, event: Event) -> bool:
 
 @GROUPS
 def test_with_sync_an_edit_of_the_template_is_applied_and_drift_repaired(stage: TemplateStage, group: str) -> None:
-    """An edited object is brought back, a deleted one comes back."""
     stage.manager()
     template = stage.template("settings", SETTINGS, group=group)
     stage.deployed(stage.instance("settings", template, stage.home, sync=True))
@@ -46,8 +45,7 @@ def test_with_sync_an_edit_of_the_template_is_applied_and_drift_repaired(stage: 
 
 
 @GROUPS
-def test_without_sync_what_is_deployed_stays_as_it_is(stage: TemplateStage, group: str) -> None:
-    """Neither edits of the Template nor drift nor a deletion are looked at, also after a restart."""
+def test_without_sync_deployed_objects_are_not_updated_or_repaired(stage: TemplateStage, group: str) -> None:
     running = stage.manager()
     template = stage.template("settings", SETTINGS, group=group)
     instance = stage.instance("settings", template, stage.home)
@@ -64,8 +62,7 @@ def test_without_sync_what_is_deployed_stays_as_it_is(stage: TemplateStage, grou
     stage.there(at(stage, name="more"))
 
 
-def test_case_a28_each_namespace_keeps_the_text_of_its_first_day(stage: TemplateStage) -> None:
-    """Without sync a namespace that joins later has the later text."""
+def test_case_a28_without_sync_each_namespace_keeps_its_first_rendering(stage: TemplateStage) -> None:
     stage.manager()
     early = stage.namespace("early", mark=stage.mark)
     template = stage.template("settings", SETTINGS)
@@ -79,8 +76,7 @@ def test_case_a28_each_namespace_keeps_the_text_of_its_first_day(stage: Template
     assert stage.read(at(stage, namespace=early))["data"] == {"a": "1"}
 
 
-def test_what_is_deployed_is_frozen_before_a_watch_has_told_of_it(stage: TemplateStage) -> None:
-    """What the manager has written itself it knows: an edit that comes right after finds the namespace frozen."""
+def test_deployed_namespace_is_frozen_before_the_watch_event_arrives(stage: TemplateStage) -> None:
     running = stage.wrapped_manager(partial(LaggingWatches, unseen=_with_a_status))
     early = stage.namespace("early", mark=stage.mark)
     template = stage.template("settings", SETTINGS)
@@ -96,8 +92,7 @@ def test_what_is_deployed_is_frozen_before_a_watch_has_told_of_it(stage: Templat
 
 @GROUPS
 @pytest.mark.parametrize("running", [True, False], ids=["while it runs", "while it does not"])
-def test_a_namespace_that_is_made_anew_gets_its_share_anew(stage: TemplateStage, group: str, running: bool) -> None:
-    """Without sync, too: what was given to the namespace of that name before it went with it."""
+def test_recreated_namespace_gets_its_objects_again(stage: TemplateStage, group: str, running: bool) -> None:
     manager = stage.manager()
     place = stage.namespace("again", mark=stage.mark)
     template = stage.template("settings", SETTINGS, group=group)
@@ -117,7 +112,6 @@ def test_a_namespace_that_is_made_anew_gets_its_share_anew(stage: TemplateStage,
 
 @GROUPS
 def test_a_dropped_data_key_is_removed_and_a_dropped_label_stays(stage: TemplateStage, group: str) -> None:
-    """The key is removed although the object had it before it was adopted. A key that was never rendered stays."""
     stage.manager()
     stage.create(config_map("settings", {"a": "1", "theirs": "1"}, stage.home))
     first = config_map("settings", {"a": "1", "b": "1"}, labels={"tier": "web"}) | {"binaryData": {"c": "MQ=="}}
@@ -130,8 +124,7 @@ def test_a_dropped_data_key_is_removed_and_a_dropped_label_stays(stage: Template
     stage.becomes(at(stage), lambda live: live["data"] == {"theirs": "1"})
 
 
-def test_null_removes_what_somebody_else_has_written(stage: TemplateStage) -> None:
-    """Also a field that was never ours, and a whole map."""
+def test_null_removes_a_field_of_another_field_manager(stage: TemplateStage) -> None:
     stage.manager()
     stage.create(config_map("settings", {"theirs": "1", "kept": "1"}, stage.home))
     template = stage.template("settings", config_map("settings", {"theirs": None, "ours": "1"}))
@@ -141,8 +134,8 @@ def test_null_removes_what_somebody_else_has_written(stage: TemplateStage) -> No
     stage.becomes(at(stage), lambda live: not live.get("data"))
 
 
-def test_an_empty_data_beside_string_data_takes_nothing_away(stage: TemplateStage) -> None:
-    """As charts write it that have values for one of the two: from the second apply on, too."""
+def test_empty_data_next_to_string_data_removes_nothing(stage: TemplateStage) -> None:
+    """Charts render this when they have values for only one of the two fields."""
     stage.manager()
     empty: Manifest = {"data": None}
     template = stage.template("words", ref("v1", "Secret", "words") | empty | {"stringData": {"a": "1"}})
@@ -151,8 +144,7 @@ def test_an_empty_data_beside_string_data_takes_nothing_away(stage: TemplateStag
     stage.becomes(at(stage, "Secret", "words"), lambda live: live.get("data") == {"a": "Mg=="})
 
 
-def test_an_entry_that_is_dropped_from_a_list_goes(stage: TemplateStage) -> None:
-    """Lists are replaced, also those that the server merges by a key."""
+def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.manager()
     ports = [{"name": "a", "port": 80}, {"name": "b", "port": 81}]
     service: Manifest = ref("v1", "Service", "web") | {"spec": {"selector": {"app": "web"}, "ports": ports}}
@@ -162,8 +154,8 @@ def test_an_entry_that_is_dropped_from_a_list_goes(stage: TemplateStage) -> None
     stage.becomes(at(stage, "Service", "web"), lambda live: [port["name"] for port in live["spec"]["ports"]] == ["a"])
 
 
-def test_case_a18_a_service_account_is_not_repaired_and_comes_back_when_it_is_deleted(stage: TemplateStage) -> None:
-    """Others write into it. A Secret beside it is repaired."""
+def test_case_a18_service_account_is_recreated_but_not_repaired(stage: TemplateStage) -> None:
+    """Other controllers write to ServiceAccounts."""
     running = stage.manager()
     space = stage.namespace("there", mark=stage.mark)
     account = ref("v1", "ServiceAccount", "robot") | {"automountServiceAccountToken": False}
@@ -194,10 +186,9 @@ def test_case_a18_a_service_account_is_not_repaired_and_comes_back_when_it_is_de
         ),
     ],
 )
-def test_case_a19_what_asks_to_be_left_alone_is_written_only_when_something_else_is_wanted(
+def test_case_a19_object_that_ignores_updates_is_written_only_after_a_spec_change_or_deletion(
     stage: TemplateStage, target: Manifest, edit: Manifest
 ) -> None:
-    """Edits stay; an edit of the Template or of the instance, and a deletion, write again."""
     running = stage.manager()
     label = {"multi-tenant-operator/ignore-resource-updates": ""}
     asking = target | {"metadata": {**target["metadata"], "labels": label}}
@@ -226,7 +217,6 @@ def test_case_a19_what_asks_to_be_left_alone_is_written_only_when_something_else
 
 
 def test_case_a12_copies_follow_their_sources(stage: TemplateStage) -> None:
-    """Same name and type, in present and future namespaces; an edit of the source reaches all with sync."""
     stage.manager()
     body = {"type": "kubernetes.io/basic-auth", "stringData": {"username": "robot", "password": "one"}}
     source = stage.create(ref("v1", "Secret", "registry", stage.home) | body)
@@ -243,8 +233,7 @@ def test_case_a12_copies_follow_their_sources(stage: TemplateStage) -> None:
         stage.becomes(at(stage, "Secret", "registry", space), lambda live: live["data"]["password"] == "dHdv")
 
 
-def test_what_was_there_before_is_adopted_and_given_back(stage: TemplateStage) -> None:
-    """Fields of others stay; nothing makes garbage collection take it."""
+def test_existing_object_is_adopted_and_released(stage: TemplateStage) -> None:
     stage.manager()
     stage.create(config_map("settings", {"theirs": "1"}, stage.home))
     template = stage.template("settings", SETTINGS)

@@ -1,4 +1,4 @@
-"""How it ends: namespaces leave, instances and Templates are deleted, and one group of APIs takes over from the other."""
+"""Cleanup when namespaces leave or instances and Templates are deleted, and takeover between API groups."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 GROUPS = pytest.mark.parametrize("group", [V1, LEGACY])
 
 COLLECTION = 90
-"""Seconds that garbage collection may take: a real one looks for new kinds of owners every half minute."""
+"""The timeout of garbage collection in seconds. A real collector discovers new kinds every 30 seconds."""
 
 SETTINGS = config_map("settings", {"a": "1"})
 
@@ -20,25 +20,24 @@ def at(stage: TemplateStage, namespace: str = "") -> Manifest:
 
 
 def role(stage: TemplateStage) -> Manifest:
-    """A cluster-scoped target, and where it is."""
+    """A cluster-scoped target."""
     rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]
     return ref("rbac.authorization.k8s.io/v1", "ClusterRole", stage.name("role")) | {"rules": rules}
 
 
 def owners(live: Manifest) -> list[tuple[str, str, bool]]:
-    """Kind, name, and whether it controls."""
+    """The kind, the name and the controller flag of each owner reference."""
     found = live["metadata"].get("ownerReferences") or []
     return [(one["kind"], one["name"], one.get("controller", False)) for one in found]
 
 
 def marks(live: Manifest) -> list[str]:
-    """Our labels."""
+    """Copyhold's labels on an object."""
     return [key for key in live["metadata"].get("labels") or {} if "copyhold.dev" in key]
 
 
 @GROUPS
-def test_what_an_instance_has_made_goes_with_it(stage: TemplateStage, group: str) -> None:
-    """By garbage collection: it controls what it made, and blocks nothing."""
+def test_objects_are_deleted_with_their_instance(stage: TemplateStage, group: str) -> None:
     running = stage.manager()
     template = stage.template("settings", SETTINGS, group=group)
     instance = stage.instance("settings", template, stage.home)
@@ -51,8 +50,7 @@ def test_what_an_instance_has_made_goes_with_it(stage: TemplateStage, group: str
 
 
 @GROUPS
-def test_what_an_instance_of_many_has_made_goes_with_it(stage: TemplateStage, group: str) -> None:
-    """In every namespace, and what is cluster-scoped."""
+def test_objects_are_deleted_with_their_cluster_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
     spaces = [stage.namespace(word, mark=stage.mark) for word in ("north", "south")]
     template = stage.template("settings", SETTINGS, role(stage), group=group)
@@ -67,8 +65,9 @@ def test_what_an_instance_of_many_has_made_goes_with_it(stage: TemplateStage, gr
 
 
 @GROUPS
-def test_case_a26_a_cluster_scoped_object_of_an_instance_goes_with_its_template(stage: TemplateStage, group: str) -> None:
-    """It stays when the instance is deleted, bare of our marks, since the Template owns it."""
+def test_case_a26_cluster_scoped_object_is_deleted_with_its_template_and_not_its_instance(
+    stage: TemplateStage, group: str
+) -> None:
     stage.manager()
     template = stage.template("role", role(stage), group=group)
     instance = stage.instance("role", template, stage.home)
@@ -82,8 +81,7 @@ def test_case_a26_a_cluster_scoped_object_of_an_instance_goes_with_its_template(
     stage.gone(role(stage), timeout=COLLECTION)
 
 
-def test_dependents_that_shall_be_orphaned_stay(stage: TemplateStage) -> None:
-    """`kubectl delete --cascade=orphan`: with their content, without our marks."""
+def test_cascade_orphan_keeps_the_objects(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
     instance = stage.instance("settings", template, stage.home)
@@ -96,8 +94,7 @@ def test_dependents_that_shall_be_orphaned_stay(stage: TemplateStage) -> None:
 
 
 @pytest.mark.parametrize("sync", [False, True])
-def test_case_a25_a_namespace_that_leaves_loses_what_it_was_given(stage: TemplateStage, sync: bool) -> None:
-    """Whatever sync says; the others keep theirs."""
+def test_case_a25_objects_are_deleted_from_a_namespace_that_leaves(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
     leaves, stays = (stage.namespace(word, mark=stage.mark) for word in ("leaves", "stays"))
     template = stage.template("settings", SETTINGS)
@@ -117,8 +114,7 @@ def test_case_a25_a_namespace_that_leaves_loses_what_it_was_given(stage: Templat
     assert stage.read(at(stage, stays))["data"] == {"a": "1"}
 
 
-def test_a_namespace_that_leaves_settles_what_was_disputed(stage: TemplateStage) -> None:
-    """Two render one cluster-scoped object in two ways: neither has it until one leaves, then the other has it at once."""
+def test_conflict_over_a_cluster_scoped_object_ends_when_one_namespace_leaves(stage: TemplateStage) -> None:
     stage.manager()
     leaves, stays = (stage.namespace(word, mark=stage.mark) for word in ("leaves", "stays"))
     disputed = role(stage)
@@ -138,7 +134,6 @@ def test_a_namespace_that_leaves_settles_what_was_disputed(stage: TemplateStage)
 
 @GROUPS
 def test_a_template_in_use_waits_for_its_last_instance(stage: TemplateStage, group: str) -> None:
-    """Where admission is not asked its finalizer holds it, and what it owns; meanwhile it renders as before."""
     stage.manager()
     template = stage.template("settings", SETTINGS, role(stage), group=group)
     instance = stage.instance("settings", template, stage.home, sync=True)
@@ -153,20 +148,18 @@ def test_a_template_in_use_waits_for_its_last_instance(stage: TemplateStage, gro
     stage.gone(role(stage), timeout=COLLECTION)
 
 
-def test_a_template_that_nobody_names_has_nothing_to_wait_for(stage: TemplateStage) -> None:
-    """It is gone at once."""
+def test_unused_template_is_deleted_at_once(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
     stage.becomes(template, lambda live: "templates.stakater.com/template" in (live["metadata"].get("finalizers") or []))
     stage.delete(template)
 
 
-# One group takes over from the other.
+# One API group takes over from the other.
 
 
 @pytest.mark.parametrize("sync", [False, True])
 def test_case_l4_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: TemplateStage, sync: bool) -> None:
-    """The same under the new group; then the old one is deleted, and nothing else goes."""
     stage.manager()
     old = stage.template("settings", SETTINGS, role(stage), group=LEGACY)
     before = stage.instance("settings", old, stage.home, sync=sync)
@@ -186,8 +179,7 @@ def test_case_l4_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: 
     stage.gone(at(stage), timeout=COLLECTION)
 
 
-def test_an_instance_of_many_takes_over_from_the_group_instance(stage: TemplateStage) -> None:
-    """As in L4: from TemplateGroupInstance to ClusterTemplateInstance."""
+def test_cluster_instance_takes_over_from_the_group_instance(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("there", mark=stage.mark)
     old = stage.template("settings", SETTINGS, group=LEGACY)
@@ -204,8 +196,7 @@ def test_an_instance_of_many_takes_over_from_the_group_instance(stage: TemplateS
     assert stage.read(at(stage, space))["metadata"]["uid"] == uid
 
 
-def test_two_instances_of_different_names_do_not_both_control(stage: TemplateStage) -> None:
-    """The second says ControllerTaken, by name, and leaves what is there."""
+def test_second_instance_of_the_same_object_reports_controller_taken(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
     first = stage.instance("first", template, stage.home)

@@ -1,4 +1,4 @@
-"""Secrets and ConfigMaps that instances of v1 copy: from where, as what, and who may have them (cases A11, A13, A14)."""
+"""Secrets and ConfigMaps that instances of v1 copy: sources, types and access (cases A11, A13, A14)."""
 
 import pytest
 
@@ -10,7 +10,6 @@ from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 
 
 def secret(name: str, namespace: str) -> Manifest:
-    """A Secret somewhere."""
     return ref("v1", "Secret", name, namespace)
 
 
@@ -20,7 +19,6 @@ def mapped(name: str, namespace: str, kind: str = "secrets") -> Manifest:
 
 
 def test_case_a11_objects_of_two_namespaces_are_copied_under_their_names(stage: TemplateStage) -> None:
-    """Without tenants an instance may copy from everywhere; what belongs to the original stays there."""
     one, two = stage.namespace("n1"), stage.namespace("n2")
     stage.create(secret("secret-s1", one) | {"stringData": {"a": "1"}})
     stage.create(config_map("configmap-c1", {"b": "2"}, two))
@@ -34,7 +32,6 @@ def test_case_a11_objects_of_two_namespaces_are_copied_under_their_names(stage: 
 
 
 def test_case_a13_a_secret_is_copied_with_its_type_into_every_namespace_that_matches(stage: TemplateStage) -> None:
-    """A pull secret, which would be of no use as another type."""
     build = stage.namespace("build")
     stage.create(pull_secret(build))
     spaces = [stage.namespace(word, kind=stage.mark) for word in ("bluesky-anna-aurora-sandbox", "alpha-dave-aurora-sandbox")]
@@ -49,7 +46,6 @@ def test_case_a13_a_secret_is_copied_with_its_type_into_every_namespace_that_mat
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_case_a14_an_instance_copies_within_its_tenant_and_keeps_the_type(stage: TemplateStage, group: str) -> None:
-    """A pull secret for the next namespace of the same tenant; one of another tenant does not get it, and says why."""
     build = stage.namespace("build", **{TENANT_LABEL: stage.name("bluesky")})
     dev = stage.namespace("dev", **{TENANT_LABEL: stage.name("bluesky")})
     foreign = stage.namespace("foreign", **{TENANT_LABEL: stage.name("redsky")})
@@ -68,8 +64,7 @@ def test_case_a14_an_instance_copies_within_its_tenant_and_keeps_the_type(stage:
     stage.there(ref("v1", "ConfigMap", "beside", foreign))  # the rest of the Template is applied
 
 
-def test_an_original_that_comes_later_is_copied_then(stage: TemplateStage) -> None:
-    """One that is missing is named, and nobody has to touch the instance."""
+def test_missing_source_is_copied_once_it_is_created(stage: TemplateStage) -> None:
     elsewhere = stage.namespace("elsewhere")
     stage.manager()
     instance = stage.instance("late", stage.template("late", resourceMappings=mapped("late", elsewhere)), stage.home)
@@ -81,8 +76,7 @@ def test_an_original_that_comes_later_is_copied_then(stage: TemplateStage) -> No
     stage.deployed(instance)
 
 
-def test_a_key_that_is_taken_out_of_the_original_goes_from_its_copies(stage: TemplateStage) -> None:
-    """A password that was revoked lives on nowhere; what others have added to a copy stays."""
+def test_key_removed_from_the_source_is_removed_from_its_copies(stage: TemplateStage) -> None:
     elsewhere = stage.namespace("elsewhere")
     original = stage.create(secret("keys", elsewhere) | {"stringData": {"old": "1", "new": "2"}})
     space = stage.namespace("here", mapped=stage.mark)
@@ -97,8 +91,8 @@ def test_a_key_that_is_taken_out_of_the_original_goes_from_its_copies(stage: Tem
     assert sorted(live["data"]) == ["new", "theirs"]
 
 
-def test_copies_follow_an_immutable_original_that_is_made_anew(stage: TemplateStage) -> None:
-    """There is no other way to renew one: a copy that cannot be changed would keep what was revoked."""
+def test_copies_follow_a_recreated_immutable_source(stage: TemplateStage) -> None:
+    """Recreating is the only way to rotate an immutable Secret."""
     elsewhere = stage.namespace("elsewhere")
     original = secret("keys", elsewhere) | {"immutable": True}
     stage.create(original | {"stringData": {"a": "1"}})
@@ -114,7 +108,6 @@ def test_copies_follow_an_immutable_original_that_is_made_anew(stage: TemplateSt
 
 
 def test_a_copy_that_cannot_be_written_fails_as_a_mapping(stage: TemplateStage) -> None:
-    """One of another type is there: the reason of the documents, beside the entry of the copy."""
     elsewhere = stage.namespace("elsewhere")
     stage.create(secret("typed", elsewhere) | {"type": "example.com/one"})
     stage.create(secret("typed", stage.home) | {"type": "example.com/other"})
@@ -126,8 +119,8 @@ def test_a_copy_that_cannot_be_written_fails_as_a_mapping(stage: TemplateStage) 
     stage.there(config_map("beside", namespace=stage.home))
 
 
-def test_a_value_of_a_parameter_is_never_the_name_of_what_is_copied(stage: TemplateStage) -> None:
-    """Which Secret is read is for the author of the Template to say."""
+def test_parameter_cannot_choose_the_source_of_a_copy(stage: TemplateStage) -> None:
+    """Only the author of the Template may decide which Secret is read."""
     elsewhere = stage.namespace("elsewhere")
     stage.create(secret("hidden", elsewhere) | {"stringData": {"a": "1"}})
     stage.manager()

@@ -7,7 +7,6 @@ from tests.support.templates import TemplateStage
 
 
 def test_a_large_mapped_config_map_is_copied_without_tracking_metadata(stage: TemplateStage) -> None:
-    """It has 900 kB of binary data, and both Argo CD and Flux track it."""
     labels = {"kustomize.toolkit.fluxcd.io/name": "platform", "app": "web"}
     annotations = {"argocd.argoproj.io/tracking-id": "platform:/ConfigMap:platform/bundle"}
     data = {"blob": b64encode(bytes(900_000)).decode()}

@@ -1,4 +1,4 @@
-"""What changes while an instance of many is being carried out."""
+"""Changes during the reconcile of a ClusterTemplateInstance."""
 
 import pytest
 
@@ -12,8 +12,8 @@ SHARING = pytest.mark.parametrize("shared", [False, True], ids=["each its own", 
 
 
 @SHARING
-def test_a_namespace_that_changes_while_it_is_given_its_share_is_deployed(stage: TemplateStage, shared: bool) -> None:
-    """It changes when the records are about to be written, before anything is made; that is no failure."""
+def test_namespace_that_changes_during_the_reconcile_is_deployed(stage: TemplateStage, shared: bool) -> None:
+    """The namespace changes just before the records are written."""
     space = stage.namespace("here", mark=stage.mark)
     template = stage.template("settings", SETTINGS, *([role(stage)] if shared else []))
     many = stage.cluster_instance("settings", template, labelled(mark=stage.mark))
@@ -30,8 +30,8 @@ def test_a_namespace_that_changes_while_it_is_given_its_share_is_deployed(stage:
 
 
 @SHARING
-def test_a_namespace_is_pending_until_it_has_its_share(stage: TemplateStage, shared: bool) -> None:
-    """Deployed freezes a namespace: said too early, when another one joins, a crash would leave it empty for ever."""
+def test_namespace_is_pending_until_its_objects_are_applied(stage: TemplateStage, shared: bool) -> None:
+    """Deployed freezes a namespace. If it were reported too early, a crash would leave the namespace empty forever."""
     spaces = [*(stage.namespace(word, mark=stage.mark) for word in "abc"), stage.namespace("joins")]
     template = stage.template("settings", SETTINGS, *([role(stage)] if shared else []))
     many = stage.cluster_instance("settings", template, labelled(mark=stage.mark))

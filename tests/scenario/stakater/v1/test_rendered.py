@@ -1,4 +1,4 @@
-"""What Templates of v1 put into a cluster: parameters in all their forms, and Go templates (cases A1-A5, A10, A20, A21)."""
+"""Rendering in v1: all forms of parameters, and Go templates (cases A1 to A5, A10, A20, A21)."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -20,8 +20,7 @@ from tests.support.templates import TemplateStage
 
 
 @pytest.mark.parametrize("given", [{}, {"CIDR_IP": "172.16.0.0/12"}], ids=["the default", "what the instance sets"])
-def test_case_a01_an_expression_that_yaml_reads_as_text_is_a_text(stage: TemplateStage, given: dict[str, str]) -> None:
-    """A CIDR is no number; the rest of the policy is as it is written."""
+def test_case_a01_expression_that_yaml_parses_as_a_string_stays_a_string(stage: TemplateStage, given: dict[str, str]) -> None:
     build = stage.namespace("build")
     stage.manager()
     template = stage.template("networkpolicy", deny_cross_traffic(), parameters=CIDR_PARAMETER)
@@ -31,8 +30,7 @@ def test_case_a01_an_expression_that_yaml_reads_as_text_is_a_text(stage: Templat
     stage.deployed(instance)
 
 
-def test_case_a02_numbers_are_parsed_and_names_hold_the_namespace(stage: TemplateStage) -> None:
-    """Values of the instance, which the server has as quantities."""
+def test_case_a02_numbers_are_parsed_and_names_contain_the_namespace(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("limits", limit_range(), parameters=LIMITS)
     instance = stage.instance("limits", template, stage.home, DEFAULT_CPU_LIMIT="1.5", DEFAULT_CPU_REQUESTS="1")
@@ -40,8 +38,7 @@ def test_case_a02_numbers_are_parsed_and_names_hold_the_namespace(stage: Templat
     stage.deployed(instance)
 
 
-def test_case_a03_each_namespace_that_a_selector_matches_has_its_own(stage: TemplateStage) -> None:
-    """Rendered for each anew, with its own name in it."""
+def test_case_a03_each_matching_namespace_is_rendered_separately(stage: TemplateStage) -> None:
     tenants = [stage.name(word) for word in ("alpha", "beta", "gamma")]
     alpha, beta, gamma = (stage.namespace(f"of-{tenant}", **{TENANT_LABEL: tenant}) for tenant in tenants)
     stage.manager()
@@ -52,8 +49,7 @@ def test_case_a03_each_namespace_that_a_selector_matches_has_its_own(stage: Temp
     stage.api.get(limits_at(gamma)).expect(404)
 
 
-def test_case_a04_what_the_instance_leaves_out_has_its_default(stage: TemplateStage) -> None:
-    """Both of them."""
+def test_case_a04_omitted_parameters_get_their_defaults(stage: TemplateStage) -> None:
     stage.manager()
     instance = stage.instance("limits", stage.template("limits", limit_range(), parameters=LIMITS), stage.home)
     assert limits_of(stage, stage.home) == ("1", "500m")
@@ -61,7 +57,6 @@ def test_case_a04_what_the_instance_leaves_out_has_its_default(stage: TemplateSt
 
 
 def test_case_a05_a_value_that_does_not_fit_its_validation_fails(stage: TemplateStage) -> None:
-    """With the reason of the documents, and nothing applied; an edit mends it."""
     stage.manager()
     template = stage.template("limits", limit_range(), parameters=LIMITS)
     instance = stage.instance("limits", template, stage.home, DEFAULT_CPU_REQUESTS="abc")
@@ -76,7 +71,6 @@ def test_case_a05_a_value_that_does_not_fit_its_validation_fails(stage: Template
 
 
 def test_case_a10_a_go_template_has_parameters_as_root_fields_and_the_functions_of_sprig(stage: TemplateStage) -> None:
-    """With the date of the day."""
     text = """
 apiVersion: v1
 kind: ConfigMap
@@ -109,15 +103,13 @@ data:
         pytest.param("a: [", "ErrorParsingGoTemplate", id="executes to no YAML"),
     ],
 )
-def test_a_go_template_that_fails_says_at_which_stage(stage: TemplateStage, text: str, reason: str) -> None:
-    """The reasons of the documents."""
+def test_failed_go_template_reports_the_stage(stage: TemplateStage, text: str, reason: str) -> None:
     stage.manager()
     instance = stage.instance("broken", stage.template("broken", gotemplate=text), stage.home)
     assert stage.failed(instance)["status"]["reason"] == reason
 
 
-def test_case_a20_an_escaped_reference_stays_and_so_does_one_that_nobody_declares(stage: TemplateStage) -> None:
-    """What shells read is theirs."""
+def test_case_a20_escaped_and_undeclared_references_stay_unchanged(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("env", config_map("env", {"a": "$${HOME}", "b": "${PATH}:${NAMESPACE}", "c": "${{X}}"}))
     stage.instance("env", template, stage.home)
@@ -126,8 +118,7 @@ def test_case_a20_an_escaped_reference_stays_and_so_does_one_that_nobody_declare
 
 
 @pytest.mark.parametrize(("written", "good"), [("${{REPLICA_COUNT}}", True), ("${REPLICA_COUNT}", False)])
-def test_case_a21_an_expression_is_a_number_and_a_reference_a_text(stage: TemplateStage, written: str, good: bool) -> None:
-    """The server refuses a text where it wants a number, and the status says so."""
+def test_case_a21_expression_yields_a_number_and_a_reference_a_string(stage: TemplateStage, written: str, good: bool) -> None:
     labels = {"matchLabels": {"app": "web"}}
     pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "nginx"}]}}
     deployment = {
@@ -145,8 +136,7 @@ def test_case_a21_an_expression_is_a_number_and_a_reference_a_text(stage: Templa
         assert "replicas" in stage.failed(instance)["status"]["message"]
 
 
-def test_what_the_namespace_does_not_say_is_waited_for(stage: TemplateStage) -> None:
-    """A label that is missing fails by name; once it is there, nobody has to touch the instance."""
+def test_instance_recovers_when_a_missing_namespace_label_is_added(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("stage", config_map("stage", {"stage": "${namespace.metadata.labels.stage}"}))
     instance = stage.instance("stage", template, stage.home)

@@ -1,4 +1,4 @@
-"""One instance over three hundred namespaces: what is written for a change is what the change means, by count of requests."""
+"""With 300 namespaces, a change causes only the necessary writes."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -15,20 +15,17 @@ from tests.support.stage import config_map
 from tests.support.templates import TemplateStage, labelled
 
 NAMESPACES = {"embedded": 300, "realserver": 60}
-"""The bench has 300 on a real server of its own: to end so many takes that long that other tests wait too long for theirs."""
+"""The real server gets fewer, because deleting 300 namespaces delays other tests. The benchmark uses 300."""
 
 PATIENCE = 120
 """Seconds."""
 
 OURS = frozenset({"clustertemplateinstances", "targetrecords"})
-"""What is written down of a change: the status, and the memory of what is held."""
+"""The resources that store the status and the inventory."""
 
 
 @pytest.mark.soak
-def test_a_change_over_many_namespaces_writes_what_it_means_and_no_more(
-    stage: TemplateStage, request: pytest.FixtureRequest
-) -> None:
-    """Who leaves costs its own objects, manifests and mappings are written apart, and a look at what is right writes nothing."""
+def test_change_in_many_namespaces_causes_only_the_necessary_writes(stage: TemplateStage, request: pytest.FixtureRequest) -> None:
     size = NAMESPACES[request.node.callspec.params["server"]]
     with ThreadPoolExecutor(8) as hands:
         spaces = [*hands.map(lambda number: stage.namespace(f"n{number}", mark=stage.mark), range(size))]
@@ -66,7 +63,7 @@ def test_a_change_over_many_namespaces_writes_what_it_means_and_no_more(
 
 
 def _leave(stage: TemplateStage, running: RunningController, many: Manifest, leaver: str, stayers: list[str]) -> None:
-    """A namespace is relabelled. What others have there stays, and so does every object elsewhere, unwritten."""
+    """Relabel a namespace, and check that unmanaged objects and other namespaces are not written."""
     theirs = stage.create(config_map("theirs", {"a": "1"}, leaver))
     other = stage.cluster_instance("other", stage.template("other", config_map("other")), labelled(other=stage.mark), sync=True)
     label = partial(stage.api.merge_patch, ref("v1", "Namespace", leaver))
@@ -88,12 +85,12 @@ def _leave(stage: TemplateStage, running: RunningController, many: Manifest, lea
 
 
 async def _look(uid: str, controller: Controller) -> None:
-    """What the resync does."""
+    """Simulate a resync."""
     controller.queue.add(uid)
 
 
 def _deployed(stage: TemplateStage, many: Manifest, count: int) -> Manifest:
-    """Wait until it says that it is deployed in so many namespaces; answers the status."""
+    """Wait until the instance is deployed in `count` namespaces. Returns the status."""
 
     def look(live: Manifest) -> bool:
         status = live.get("status") or {}
@@ -108,7 +105,7 @@ def _deployed(stage: TemplateStage, many: Manifest, count: int) -> Manifest:
 
 
 def _held(stage: TemplateStage, kind: str, many: Manifest) -> dict[str, str]:
-    """The resourceVersion of its object of a kind, by namespace."""
+    """The resourceVersion of the instance's object of a kind, by namespace."""
     items = _items(stage, kind, many)
     return {item["metadata"]["namespace"]: item["metadata"]["resourceVersion"] for item in items}
 
@@ -124,13 +121,13 @@ def _all(stage: TemplateStage, kind: str, many: Manifest, data: Mapping[str, str
 
 
 def _written(running: RunningController, mark: int) -> dict[str, int]:
-    """How many writes of each kind the manager has sent, once it is idle, but for what it writes down."""
+    """The controller's writes by kind once it is idle, without the status and the inventory."""
     kinds = Counter(_plural(sent.path) for sent in running.writes_since(mark))
     return {kind: count for kind, count in kinds.items() if kind not in OURS}
 
 
 def _plural(path: str) -> str:
-    """The kind that a path is about."""
+    """The resource name in a request path."""
     _, root, *rest = path.partition("?")[0].split("/")
     rest = rest[1:] if root == "api" else rest[2:]
     return rest[2] if rest[0] == "namespaces" and len(rest) > 2 else rest[0]

@@ -1,4 +1,4 @@
-"""What instances of version 1 say of themselves, as users and their tools read it."""
+"""The status of v1 instances."""
 
 from typing import Any
 
@@ -24,7 +24,6 @@ def entries(live: Manifest) -> dict[str, tuple[str, str]]:
 
 @GROUPS
 def test_an_instance_that_is_deployed_shows_what_was_rendered(stage: TemplateStage, group: str) -> None:
-    """Word, hash, manifests, time and conditions, in the words that tools which wait understand."""
     stage.manager()
     template = stage.template("settings", config_map("settings", {"a": "${A}"}), group=group, parameters=[{"name": "A"}])
     status = stage.deployed(stage.instance("settings", template, stage.home, A="one"))["status"]
@@ -38,8 +37,7 @@ def test_an_instance_that_is_deployed_shows_what_was_rendered(stage: TemplateSta
     }
 
 
-def test_a_pass_that_applies_nothing_writes_nothing(stage: TemplateStage) -> None:
-    """Neither the targets nor the status."""
+def test_reconcile_without_changes_writes_nothing(stage: TemplateStage) -> None:
     running = stage.manager()
     template = stage.template("settings", config_map("settings", {"a": "1"}))
     one = stage.instance("settings", template, stage.home, sync=True)
@@ -53,8 +51,7 @@ def test_a_pass_that_applies_nothing_writes_nothing(stage: TemplateStage) -> Non
 
 
 @GROUPS
-def test_a_value_that_is_refused_fails_by_name_and_heals_with_an_edit(stage: TemplateStage, group: str) -> None:
-    """A5: what only an edit can mend is Stalled. Without sync, too: only what is Deployed is frozen."""
+def test_invalid_parameter_is_named_and_an_edit_recovers_the_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
     parameters = [{"name": "CPU", "validation": "^[0-9]+$"}]
     template = stage.template("limits", config_map("limits", {"cpu": "${CPU}"}), group=group, parameters=parameters)
@@ -68,8 +65,7 @@ def test_a_value_that_is_refused_fails_by_name_and_heals_with_an_edit(stage: Tem
     assert stage.read(ref("v1", "ConfigMap", "limits", stage.home))["data"] == {"cpu": "2"}
 
 
-def test_a_template_that_comes_later_is_waited_for(stage: TemplateStage) -> None:
-    """TemplateNotFound is no mistake of the spec; the Template's coming is what wakes the instance."""
+def test_instance_waits_for_a_template_that_is_created_later(stage: TemplateStage) -> None:
     stage.manager()
     spec = {"spec": {"template": stage.name("late")}}
     instance = stage.create(ref(f"{V1}/v1alpha1", "TemplateInstance", stage.name("early"), stage.home) | spec)
@@ -81,7 +77,6 @@ def test_a_template_that_comes_later_is_waited_for(stage: TemplateStage) -> None
 
 @GROUPS
 def test_every_namespace_of_an_instance_has_an_entry(stage: TemplateStage, group: str) -> None:
-    """And a failure in one of them hides no success elsewhere."""
     stage.manager()
     north = stage.namespace("north", mark=stage.mark, team="north")
     south = stage.namespace("south", mark=stage.mark)
@@ -105,8 +100,7 @@ def test_every_namespace_of_an_instance_has_an_entry(stage: TemplateStage, group
     assert conditions(stage.read(many))["InstallSucceeded"] == ("True", "Succeeded")
 
 
-def test_the_number_of_namespaces_is_counted_anew(stage: TemplateStage) -> None:
-    """They come and go; what left takes its entry along."""
+def test_namespace_count_follows_namespaces_that_join_and_leave(stage: TemplateStage) -> None:
     stage.manager()
     first = stage.namespace("first", mark=stage.mark)
     template = stage.template("settings", config_map("settings", {"a": "1"}))
@@ -118,8 +112,7 @@ def test_the_number_of_namespaces_is_counted_anew(stage: TemplateStage) -> None:
     stage.becomes(many, lambda live: live["status"]["namespaceCount"] == 1 and set(entries(live)) == {second}, timeout=60)
 
 
-def test_an_absent_selector_selects_nothing_and_an_empty_one_is_no_accident(stage: TemplateStage) -> None:
-    """An instance that says nothing of namespaces gives nothing to any."""
+def test_absent_selector_selects_no_namespace(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", config_map(stage.name("settings"), {"a": "1"}))
     many = stage.cluster_instance("settings", template, None)
@@ -128,7 +121,6 @@ def test_an_absent_selector_selects_nothing_and_an_empty_one_is_no_accident(stag
 
 
 def test_no_value_of_a_secret_is_in_a_status(stage: TemplateStage) -> None:
-    """Of one that the Template holds, and of one that is copied; what is there is named with digests."""
     stage.manager()
     source = ref("v1", "Secret", "pull", stage.home) | {"stringData": {"password": "hunter2-copied"}}
     stage.create(source)

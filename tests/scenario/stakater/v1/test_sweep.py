@@ -1,4 +1,4 @@
-"""An instance over two namespaces, told in peace, and with the manager killed after every single request."""
+"""The life cycle of an instance in two namespaces, without faults and with a controller crash after each request."""
 
 from asyncio import Runner
 from collections.abc import Iterator
@@ -16,9 +16,7 @@ from tests.support.templatesweep import Place, places, sweep, tell
 from tests.support.v1scenario import Distribution
 
 
-def test_an_instance_over_two_namespaces_from_its_beginning_to_its_end(stage: TemplateStage, families_access: Access) -> None:
-    """Given, edited, relabelled out of one, deleted: what was there before is given back, and a further run is silent."""
-
+def test_life_cycle_of_an_instance_in_two_namespaces(stage: TemplateStage, families_access: Access) -> None:
     async def once() -> None:
         renderer = Renderer(workers=1)
         try:
@@ -32,7 +30,7 @@ def test_an_instance_over_two_namespaces_from_its_beginning_to_its_end(stage: Te
 
 @pytest.fixture
 def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[list[Place]]:
-    """Where it is told side by side."""
+    """Environments in which scenarios run in parallel."""
     with places(api, families_access) as made:
         yield made
 
@@ -40,10 +38,9 @@ def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[
 @pytest.mark.soak
 @pytest.mark.parametrize("server", ["embedded"], ids=["embedded"], indirect=True)
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
-def test_whatever_one_request_meets_an_instance_over_two_namespaces_ends_the_same(
+def test_instance_reaches_the_same_state_after_a_fault_at_any_request(
     lanes: list[Place], families_access: Access, fault: Fault, writes_only: bool
 ) -> None:
-    """At its requests: nothing leaks out of either namespace, and a further run is silent."""
     with Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep([Distribution], lanes, families_access, fault, writes_only=writes_only))
     assert struck

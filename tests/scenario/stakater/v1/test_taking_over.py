@@ -1,4 +1,4 @@
-"""What the original has made before we took over: left as it is while it is frozen, and gone with its namespace."""
+"""Objects that Template Operator created before Copyhold took over."""
 
 import pytest
 
@@ -10,7 +10,7 @@ from tests.support.templates import TemplateStage, labelled
 
 
 def made_by_the_original(stage: TemplateStage) -> tuple[Manifest, Manifest, Manifest]:
-    """A cluster-scoped instance that says it is deployed in a namespace, and what it controls there."""
+    """A cluster-scoped instance that is Deployed in a namespace, and the object that it controls there."""
     space = stage.namespace("there", mark=stage.mark)
     template = stage.template("settings", config_map("settings", {"a": "1"}))
     many = stage.cluster_instance("settings", template, labelled(mark=stage.mark))
@@ -23,8 +23,7 @@ def made_by_the_original(stage: TemplateStage) -> tuple[Manifest, Manifest, Mani
     return many, target, ref("v1", "Namespace", space)
 
 
-def test_what_is_frozen_stays_as_it_is(stage: TemplateStage) -> None:
-    """Neither it nor what the status says of it is touched."""
+def test_frozen_object_is_not_changed(stage: TemplateStage) -> None:
     many, target, space = made_by_the_original(stage)
     running = stage.manager()
     stage.ready(many)
@@ -34,8 +33,7 @@ def test_what_is_frozen_stays_as_it_is(stage: TemplateStage) -> None:
     assert entry == {"status": "Deployed", "templateManifests": "kept"}
 
 
-def test_once_it_syncs_it_is_ours_and_goes_with_its_namespace(stage: TemplateStage) -> None:
-    """It counts as made by the instance: what controls it made it."""
+def test_object_is_managed_once_sync_is_on_and_deleted_when_its_namespace_leaves(stage: TemplateStage) -> None:
     many, target, space = made_by_the_original(stage)
     stage.manager()
     stage.ready(many)
@@ -48,8 +46,7 @@ def test_once_it_syncs_it_is_ours_and_goes_with_its_namespace(stage: TemplateSta
 
 
 @pytest.mark.parametrize("running", [True, False], ids=["while we run", "before we ran"])
-def test_what_is_frozen_goes_when_its_namespace_leaves(stage: TemplateStage, running: bool) -> None:
-    """It is known by its controller. What the instance does not control stays, and so does what is in other namespaces."""
+def test_frozen_object_is_deleted_when_its_namespace_leaves(stage: TemplateStage, running: bool) -> None:
     many, target, space = made_by_the_original(stage)
     owner = target["metadata"]["ownerReferences"][0]
     name = space["metadata"]["name"]
@@ -74,8 +71,7 @@ def test_what_is_frozen_goes_when_its_namespace_leaves(stage: TemplateStage, run
     assert [stage.read(one) for one in others] == others
 
 
-def test_a_kind_that_may_not_be_looked_for_keeps_no_other_from_going(stage: TemplateStage) -> None:
-    """What nobody may list stays; where no answer comes it is tried again."""
+def test_kind_that_cannot_be_listed_does_not_block_the_cleanup_of_others(stage: TemplateStage) -> None:
     many, target, space = made_by_the_original(stage)
     owner, name = target["metadata"]["ownerReferences"][0], space["metadata"]["name"]
     metadata = {"name": "pull", "namespace": name, "ownerReferences": [owner]}

@@ -1,4 +1,4 @@
-"""Leaving a cluster with instances of version 1 in it: what they made stays, and nothing of ours hangs."""
+"""Uninstalling keeps the objects of v1 instances and leaves no finalizer behind."""
 
 import asyncio
 
@@ -30,8 +30,7 @@ def keep(server: Access, stage: TemplateStage) -> list[UninstallFailure]:
     return asyncio.run(work())
 
 
-def test_keep_leaves_what_an_instance_has_made(server: Access, stage: TemplateStage) -> None:
-    """Garbage collection does not take it: it has no owner any more, nor marks of ours."""
+def test_keep_leaves_the_objects_of_an_instance(server: Access, stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.template("settings", config_map("settings", {"a": "1"}))
     instance = stage.instance("settings", template, stage.home)
@@ -47,8 +46,8 @@ def test_keep_leaves_what_an_instance_has_made(server: Access, stage: TemplateSt
 
 
 @pytest.mark.parametrize("many", [False, True], ids=["of one namespace", "of many"])
-def test_keep_leaves_what_the_original_has_made(server: Access, stage: TemplateStage, many: bool) -> None:
-    """What it has frozen is on no record of ours, and names the instance as its controller all the same."""
+def test_keep_leaves_the_objects_that_template_operator_created(server: Access, stage: TemplateStage, many: bool) -> None:
+    """Frozen objects are in no inventory, but they still have the instance as their controller."""
     template = stage.template("settings", config_map("settings", {"a": "1"}))
     if many:
         instance = stage.cluster_instance("settings", template, labelled(mark=stage.mark))
@@ -71,8 +70,7 @@ def test_keep_leaves_what_the_original_has_made(server: Access, stage: TemplateS
     assert live["data"] == {"a": "1"}
 
 
-def test_what_was_never_ours_is_left_alone(server: Access, stage: TemplateStage) -> None:
-    """An instance that the original looks after: it stays, and nothing is taken off it."""
+def test_instance_managed_by_template_operator_is_not_changed(server: Access, stage: TemplateStage) -> None:
     template = stage.template("settings", config_map("settings", {"a": "1"}))
     instance = stage.instance("settings", template, stage.home)
     theirs = {"metadata": {"finalizers": ["templates.stakater.com/ti"]}}

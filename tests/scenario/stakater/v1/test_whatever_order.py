@@ -1,4 +1,4 @@
-"""In whatever order namespaces come and go, Templates are edited and managers restart: what is left is what the selector says."""
+"""After any order of namespace changes, Template edits and restarts, the objects match the selector."""
 
 from dataclasses import dataclass, field
 from itertools import count
@@ -14,7 +14,7 @@ from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 
 SPACES = ("north", "south", "taken")
 THEIRS = {"theirs": "1"}
-"""What was in the last of them before."""
+"""The data that existed in the last namespace before the test."""
 
 NUMBERS = count()
 
@@ -25,12 +25,12 @@ PAUSE = st.sampled_from([("settle",), ("restart",)])
 STEPS = st.lists(st.one_of(LABEL, LABEL, TEXT, SYNC, PAUSE), min_size=1, max_size=9)
 
 WITHOUT_SHRINKING = (Phase.explicit, Phase.reuse, Phase.generate)
-"""A failure is seen when a wait has run out: to make a tale of nine steps shorter is not worth as many of them."""
+"""Each failure takes a full timeout, so shrinking an example of nine steps costs too much time."""
 
 
 @dataclass
 class Tale:
-    """One instance of many, what was done to its surroundings, and what shall be there at the end."""
+    """One ClusterTemplateInstance, the steps that change its environment, and the expected final state."""
 
     stage: TemplateStage
     running: RunningController
@@ -41,7 +41,7 @@ class Tale:
     texts: list[tuple[int, bool]] = field(default_factory=lambda: [(0, False)])
 
     def begin(self) -> None:
-        """The instance, before any namespace has its label."""
+        """Create the instance before any namespace has its label."""
         self.stage.create(self._settings("taken") | {"data": THEIRS})
         self.template = self.stage.template(self.word, *self._manifests(), group=self.group)
         self.many = self.stage.cluster_instance(self.word, self.template, labelled(**{self._key: "in"}), sync=self.synced)
@@ -49,33 +49,33 @@ class Tale:
     # Steps.
 
     def label(self, space: str, selected: bool) -> None:
-        """A namespace comes, or goes."""
+        """Add a namespace to the selection, or remove it."""
         labels = {self._key: "in" if selected else None}
         self.stage.api.merge_patch(ref("v1", "Namespace", self.stage.name(space)), {"metadata": {"labels": labels}}).expect(200)
         (self.selected.add if selected else self.selected.discard)(space)
 
     def text(self, number: int, more: bool) -> None:
-        """The Template says something else."""
+        """Edit the Template."""
         self.texts.append((number, more))
         self.stage.retext(self.template, *self._manifests())
 
     def sync(self, synced: bool) -> None:
-        """The instance follows its Template, or does not."""
+        """Turn sync on or off."""
         self.synced = synced
         self.stage.edit(self.many, sync=synced)
 
     def settle(self) -> None:
-        """The manager has the time to do what it has seen."""
+        """Give the controller time to process its events."""
         self.running.idle()
 
     def restart(self) -> None:
-        """The manager begins anew, wherever it was."""
+        """Restart the controller at once."""
         self.running.restart()
 
-    # The end.
+    # The final check.
 
     def ends_well(self) -> None:
-        """Objects are where the selector says and nowhere else, and what was there before is given back."""
+        """Assert that objects exist only in the selected namespaces, and that the adopted object is released."""
         eventually(lambda: [self._check(space) for space in SPACES], timeout=40)
         status = self.stage.becomes(self.many, self._told, timeout=40)["status"]
         assert set(status["deployedNamespaces"]) == {self.stage.name(space) for space in self.selected}
@@ -103,7 +103,7 @@ class Tale:
             assert number in {number for number, _ in self.texts}
         return True
 
-    # What it is about.
+    # The objects under test.
 
     @property
     def _key(self) -> str:
@@ -118,11 +118,10 @@ class Tale:
         return [*named, config_map(f"more-{self.word}", {"number": str(number)})] if more else named
 
 
-# The manager draws its jitter in a thread of its own, at times while hypothesis draws the steps: that is no strategy's doing.
+# The controller draws random jitter in its own thread while Hypothesis draws the steps. No strategy causes that.
 @pytest.mark.filterwarnings("ignore:Do not use the `random` module inside strategies")
 @pytest.mark.soak
-def test_what_is_left_is_what_the_selector_says(stage: TemplateStage) -> None:
-    """Of an instance that follows its Template also what the Template says last."""
+def test_final_objects_match_the_selector(stage: TemplateStage) -> None:
     for space in SPACES:
         stage.namespace(space)
     running = stage.manager()

@@ -1,4 +1,4 @@
-"""Renders whose parts stand on each other: a namespace and what is in it, a definition and an object of its kind."""
+"""Rendered objects that depend on each other: a namespace and its content, or a CRD and a custom resource."""
 
 from collections.abc import Callable
 from functools import partial
@@ -25,8 +25,8 @@ def _nothing(_resource: Resource, _event: Event) -> bool:
 
 
 @pytest.mark.parametrize("unseen", [_nothing, _a_namespace_that_was_made], ids=["that is seen", "that no watch has shown yet"])
-def test_a_namespace_and_what_is_in_it_come_and_go_with_one_render(stage: TemplateStage, unseen: Unseen) -> None:
-    """Nothing can be rehearsed in a namespace that is not there yet: it is made first. And nothing in it is left behind."""
+def test_namespace_and_its_content_are_created_and_deleted_together(stage: TemplateStage, unseen: Unseen) -> None:
+    """A dry run is impossible in a namespace that does not exist, so the namespace is created first."""
     stage.wrapped_manager(partial(LaggingWatches, unseen=unseen))
     space = stage.name("made")
     text = documents(f"apiVersion: v1\nkind: Namespace\nmetadata: {{name: {space}}}\n", settings("inner", namespace=space))
@@ -40,8 +40,7 @@ def test_a_namespace_and_what_is_in_it_come_and_go_with_one_render(stage: Templa
     stage.gone(ref("v1", "Namespace", space), timeout=60)
 
 
-def test_a_definition_and_an_object_of_its_kind_come_with_one_render(stage: TemplateStage, unique: Callable[[str], str]) -> None:
-    """As charts do it: the object follows as soon as its kind is served."""
+def test_crd_and_its_custom_resource_are_created_from_one_render(stage: TemplateStage, unique: Callable[[str], str]) -> None:
     stage.manager()
     word = unique("widget").replace("-", "")
     group = f"{word}.example.com"
@@ -61,8 +60,7 @@ def test_a_definition_and_an_object_of_its_kind_come_with_one_render(stage: Temp
     stage.gone(ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{word}s.{group}"), timeout=60)
 
 
-def test_a_manifest_for_a_namespace_that_nobody_makes_is_refused_until_it_is_there(stage: TemplateStage) -> None:
-    """The rest of the render waits with it."""
+def test_manifest_for_a_missing_namespace_is_refused_until_the_namespace_exists(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.name("absent")
     text = documents(settings("home"), settings("away", namespace=space))

@@ -9,7 +9,6 @@ REVERT = {"mode": "revert"}
 
 
 def test_case_b30_an_object_that_is_annotated_for_an_instance_is_taken_over_by_it(stage: TemplateStage) -> None:
-    """The supported way to bring what is there under management: it stays the same object."""
     stage.manager()
     reference = {f"{V2}/instance-ref": f"{stage.home}/{stage.name('app')}"}
     before = stage.api.create(config_map("app", {"a": "1"}, stage.home, annotations=reference)).expect(201).body
@@ -22,8 +21,7 @@ def test_case_b30_an_object_that_is_annotated_for_an_instance_is_taken_over_by_i
     assert after["finalizers"] == [OUTPUT_FINALIZER]
 
 
-def test_case_b31_an_object_of_the_same_name_is_adopted_and_goes_with_the_instance(stage: TemplateStage) -> None:
-    """The UID stays, the fields of the Template are taken, the others left, and deleting takes it along."""
+def test_case_b31_object_of_the_same_name_is_adopted_and_deleted_with_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     app = config("app", stage.home)
     before = stage.api.create(config_map("app", {"a": "theirs", "b": "kept"}, stage.home)).expect(201).body["metadata"]
@@ -40,8 +38,7 @@ def test_case_b31_an_object_of_the_same_name_is_adopted_and_goes_with_the_instan
     stage.gone(app)
 
 
-def test_case_b32_an_instance_whose_status_was_wiped_still_takes_down_all_it_made(stage: TemplateStage) -> None:
-    """A manager that starts anew finds it by its labels."""
+def test_case_b32_instance_with_a_wiped_status_still_deletes_all_its_objects(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")))
     instance = stage.v2_instance("app", template, stage.home)
@@ -56,7 +53,7 @@ def test_case_b32_an_instance_whose_status_was_wiped_still_takes_down_all_it_mad
 
 
 def test_an_instance_cleans_up_the_objects_that_template_operator_applied(stage: TemplateStage) -> None:
-    """They are not in the inventory. A label that Template Operator's field manager does not own proves nothing."""
+    """These objects are not in the inventory. Only a label owned by Template Operator's field manager proves ownership."""
     instance = stage.v2_instance("app", stage.v2_template("app", stage.home, settings("one")), stage.home)
     labels = {f"{V2}/instance-uid": instance["metadata"]["uid"]}
     for name, annotations in (("one", {}), ("terminating", {}), ("kept", {f"{V2}/deletion-policy": "Orphan"})):

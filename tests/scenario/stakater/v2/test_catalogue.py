@@ -1,4 +1,4 @@
-"""The failure modes of v2's documents, row by row: told in peace, and with the manager killed after every single request."""
+"""The documented failure modes of v2, without faults and with a controller crash after each request."""
 
 from asyncio import Runner
 from collections.abc import Iterator
@@ -22,7 +22,7 @@ from tests.support.v2scenario import Row, V2Scenario
 
 @pytest.fixture
 def appointments(monkeypatch: pytest.MonkeyPatch) -> set[float]:
-    """After how many seconds a manager has chosen to look again."""
+    """The requeue delays that the controller has chosen, in seconds."""
     made: set[float] = set()
     later = Queue.later
 
@@ -35,10 +35,9 @@ def appointments(monkeypatch: pytest.MonkeyPatch) -> set[float]:
 
 
 @pytest.mark.parametrize("row", CATALOGUE, ids=[row.title for row in CATALOGUE])
-def test_each_failure_mode_does_what_the_documents_say(
+def test_each_failure_mode_behaves_as_documented(
     stage: TemplateStage, families_access: Access, row: Row, appointments: set[float]
 ) -> None:
-    """And the end of the instance leaves what it must."""
     place = Place(stage)
 
     async def once() -> None:
@@ -55,7 +54,7 @@ def test_each_failure_mode_does_what_the_documents_say(
 
 @pytest.fixture
 def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[list[Place]]:
-    """Where rows are told side by side."""
+    """Environments in which scenarios run in parallel."""
     with places(api, families_access) as made:
         yield made
 
@@ -63,10 +62,9 @@ def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[
 @pytest.mark.soak
 @pytest.mark.parametrize("server", ["embedded"], ids=["embedded"], indirect=True)
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
-def test_whatever_one_request_meets_all_failure_modes_end_the_same(
+def test_each_failure_mode_reaches_the_same_state_after_a_fault_at_any_request(
     lanes: list[Place], families_access: Access, fault: Fault, writes_only: bool
 ) -> None:
-    """At the requests of every row: the world ends up the same, and a further run is silent."""
     tellers = [partial(V2Scenario, row) for row in CATALOGUE]
     with Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep(tellers, lanes, families_access, fault, writes_only=writes_only))

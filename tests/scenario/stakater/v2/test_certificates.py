@@ -1,4 +1,4 @@
-"""A Template that makes keys and certificates: what was made by chance is applied once, and then frozen."""
+"""Generated keys and certificates of a Template are applied once and then frozen."""
 
 from base64 import b64decode
 
@@ -24,8 +24,7 @@ stringData: {auth: {{ htpasswd "admin" .parameters.host | quote }}}
 """
 
 
-def test_a_certificate_is_made_once_and_is_signed_by_its_authority(stage: TemplateStage) -> None:
-    """In mode off a further look makes no other one."""
+def test_certificate_is_generated_once_and_signed_by_its_ca(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("tls", stage.home, TLS, parameters=[{"name": "host", "value": "app.example.com"}])
     instance = stage.v2_instance("tls", template, stage.home)

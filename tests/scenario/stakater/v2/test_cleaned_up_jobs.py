@@ -10,7 +10,6 @@ from tests.support.workloads import clean_up, job
 
 @pytest.mark.e2e
 def test_a_finished_job_loses_its_finalizer_and_is_not_created_again(stage):
-    """The instance stays Ready."""
     manager, target = stage.manager(), job(stage.home, ttlSecondsAfterFinished=0)
     template = stage.v2_template("app", stage.home, json.dumps(target, indent=1), sync={"mode": "revert"})
     instance = stage.phase(stage.v2_instance("app", template, stage.home))

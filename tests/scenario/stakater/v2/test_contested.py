@@ -6,8 +6,7 @@ from tests.support.templates import TemplateStage
 from tests.support.v2 import config, settings
 
 
-def test_an_output_that_is_deleted_again_and_again_is_contested_until_that_stops(stage: TemplateStage) -> None:
-    """The first deletions are repaired at once."""
+def test_repeatedly_deleted_output_is_contested_until_the_deletions_stop(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("token"), sync={"mode": "revert"})
     instance = stage.phase(stage.v2_instance("app", template, stage.home))

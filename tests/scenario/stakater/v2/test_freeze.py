@@ -1,4 +1,4 @@
-"""Mode off: what was applied first stays as it is, whatever changes; and what a change of mode does."""
+"""Mode `off` freezes an instance after its first apply, until the mode changes."""
 
 from tests.support.api import ref
 from tests.support.stage import config_map
@@ -12,13 +12,12 @@ ACTIVE = {"Synced": ("True", "SyncActive"), "Ready": ("True", "Reconciled")}
 
 
 def value(stage: TemplateStage) -> str:
-    """What the one object says."""
+    """The value in the only object."""
     said: str = stage.read(config("app", stage.home))["data"]["a"]
     return said
 
 
-def test_what_is_changed_by_hand_in_a_frozen_instance_stays_changed(stage: TemplateStage) -> None:
-    """Also over a restart of the manager."""
+def test_manual_edit_of_a_frozen_object_is_kept(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)
     instance = stage.v2_instance("app", template, stage.home)
@@ -32,7 +31,6 @@ def test_what_is_changed_by_hand_in_a_frozen_instance_stays_changed(stage: Templ
 
 
 def test_an_object_that_is_deleted_in_a_frozen_instance_stays_terminating(stage: TemplateStage) -> None:
-    """It is not made again, and the finalizer is not released; deleting the instance lets it go."""
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)
     instance = stage.v2_instance("app", template, stage.home)
@@ -50,8 +48,7 @@ def test_an_object_that_is_deleted_in_a_frozen_instance_stays_terminating(stage:
     stage.gone(app)
 
 
-def test_an_object_that_bears_no_mark_any_more_outlives_its_instance(stage: TemplateStage) -> None:
-    """Somebody has taken off labels, annotation and finalizer: by them alone an instance knows what it owns."""
+def test_object_without_ownership_metadata_outlives_its_instance(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(TEXT, settings("given")), parameters=PARAMETERS)
     instance = stage.v2_instance("app", template, stage.home)
@@ -65,8 +62,7 @@ def test_an_object_that_bears_no_mark_any_more_outlives_its_instance(stage: Temp
     assert "deletionTimestamp" not in stage.read(given)["metadata"]
 
 
-def test_a_frozen_instance_does_not_keep_its_namespace_from_going(stage: TemplateStage) -> None:
-    """The output finalizer goes with a terminating namespace, and so does the instance."""
+def test_frozen_instance_does_not_block_the_deletion_of_its_namespace(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("space")
     allow = {"explicit": {"allow": {"literal": ["*"]}}}
@@ -78,8 +74,7 @@ def test_a_frozen_instance_does_not_keep_its_namespace_from_going(stage: Templat
     stage.gone(instance, timeout=60)
 
 
-def test_an_instance_that_was_never_clean_is_not_frozen(stage: TemplateStage) -> None:
-    """In mode off too a broken Template heals, and only then the instance freezes."""
+def test_instance_is_frozen_only_after_its_first_success(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("NOT-A-NAME")))
     instance = stage.v2_instance("app", template, stage.home)
@@ -90,8 +85,7 @@ def test_an_instance_that_was_never_clean_is_not_frozen(stage: TemplateStage) ->
     becomes(stage, instance, FROZEN)
 
 
-def test_an_orphan_that_stays_keeps_mode_off_from_freezing(stage: TemplateStage) -> None:
-    """Nothing may be left to clean: until then the instance still follows its Template."""
+def test_instance_is_not_frozen_while_an_orphan_waits_for_cleanup(stage: TemplateStage) -> None:
     stage.manager()
     stage.api.create(config_map("unrelated", {}, stage.home)).expect(201)
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")), sync={"mode": "revert"})
@@ -103,8 +97,7 @@ def test_an_orphan_that_stays_keeps_mode_off_from_freezing(stage: TemplateStage)
     stage.read(config("two", stage.home))
 
 
-def test_a_frozen_instance_stays_when_its_template_is_forced_away(stage: TemplateStage) -> None:
-    """The Template's finalizer was stripped: TemplateNotFound, and nothing is removed."""
+def test_frozen_instance_keeps_its_objects_when_its_template_is_force_deleted(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)
     instance = stage.v2_instance("app", template, stage.home)

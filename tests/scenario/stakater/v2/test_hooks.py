@@ -22,7 +22,7 @@ TEMPLATES = {
 def test_hooks_are_reported_and_those_of_an_earlier_release_lose_no_data(
     stage: TemplateStage, serve: Serve, helm: Start, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Release 0.1.0 applied install hooks. The Job and the ConfigMap are released."""
+    """Release 0.1.0 applied install hooks."""
     repository = Repository()
     repository.add(chart("app", templates=TEMPLATES), "app", "1.0.0")
     url = f"https://127.0.0.1:{serve(repository).port}"

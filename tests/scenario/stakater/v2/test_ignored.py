@@ -1,4 +1,4 @@
-"""`sync.ignoreFields` that name the place of our marks: others may write there, and the marks stay ours."""
+"""Copyhold still manages its own labels and annotations when `sync.ignoreFields` covers them."""
 
 from apis.stakater.marks import STRICT
 from policy.stakater.v2labels import INSTANCE_NAME, INSTANCE_REF, INSTANCE_UID
@@ -14,8 +14,7 @@ def sync(mode: str, *paths: str) -> Manifest:
     return {"mode": mode, "ignoreFields": list(paths)}
 
 
-def test_marks_that_somebody_takes_come_back_although_their_place_is_ignored(stage: TemplateStage) -> None:
-    """Without them nobody knows whose the object is, and its deletion waits for nobody; the label of somebody else stays."""
+def test_removed_ownership_metadata_is_restored_although_it_is_ignored(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app"), sync=sync("revert", "metadata"))
     instance = stage.v2_instance("app", template, stage.home)
@@ -31,8 +30,7 @@ def test_marks_that_somebody_takes_come_back_although_their_place_is_ignored(sta
     assert metadata["annotations"][INSTANCE_REF] == f"{stage.home}/{name}"
 
 
-def test_the_guard_follows_the_mode_although_labels_are_ignored(stage: TemplateStage) -> None:
-    """The drift webhook selects by a label: it comes with mode strict, and goes with it."""
+def test_drift_webhook_label_follows_the_mode_although_labels_are_ignored(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app"), sync=sync("revert", "metadata.labels"))
     instance = stage.v2_instance("app", template, stage.home)

@@ -1,4 +1,4 @@
-"""The life of v2's Templates and instances: made, changed, failing, healed, taken over, deleted."""
+"""The life cycle of v2 Templates and instances: creation, changes, failures, takeover and deletion."""
 
 import pytest
 
@@ -22,7 +22,6 @@ REVERT = {"mode": "revert"}
 
 
 def test_an_instance_waits_for_its_template(stage: TemplateStage) -> None:
-    """TemplateNotFound, and Ready as soon as it is there."""
     stage.manager()
     absent = ref(f"{V2}/v2alpha1", "Template", stage.name("late"), stage.home)
     instance = stage.v2_instance("app", absent, stage.home)
@@ -34,8 +33,7 @@ def test_an_instance_waits_for_its_template(stage: TemplateStage) -> None:
     stage.phase(instance)
 
 
-def test_one_output_that_the_account_may_not_write_keeps_all_from_being_written(stage: TemplateStage) -> None:
-    """A dry run of every output comes before the first write."""
+def test_one_forbidden_output_prevents_all_writes(stage: TemplateStage) -> None:
     account = stage.service_account("narrow")
     verbs = ["get", "list", "watch", "create", "patch", "update", "delete"]
     stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": verbs}], stage.home)
@@ -51,8 +49,7 @@ def test_one_output_that_the_account_may_not_write_keeps_all_from_being_written(
     stage.phase(instance, timeout=60)
 
 
-def test_what_another_living_instance_holds_is_not_taken_from_it(stage: TemplateStage) -> None:
-    """The second one applies nothing at all and says who is in its way; when the first is gone it gets the object."""
+def test_object_of_another_existing_instance_is_not_taken_over(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app", "{for: '{{ .instance.name }}'}"), sync=REVERT)
     first = stage.v2_instance("first", template, stage.home)
@@ -80,12 +77,11 @@ REWRITTEN = documents(
     "spec: {schedule: '0 0 * * *', jobTemplate: {spec: {template: {spec: {restartPolicy: Never, "
     "containers: [{name: a, image: a, env: [{name: A, value: ''}], resources: {limits: {cpu: 1}}}]}}}}}\n",
 )
-"""Objects that a server stores otherwise than they are given: decoded, defaulted, in other units, without what is empty."""
+"""Objects that the server normalizes: it decodes values, adds defaults, changes units and drops empty fields."""
 
 
 @pytest.mark.parametrize("text", [documents(settings("one"), settings("two")), REWRITTEN], ids=["plain", "rewritten by a server"])
-def test_a_second_look_writes_nothing(stage: TemplateStage, text: str) -> None:
-    """Same input, same plan: a manager that starts anew over a Ready instance finds nothing to do."""
+def test_second_reconcile_writes_nothing(stage: TemplateStage, text: str) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, text, sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home)
@@ -100,8 +96,7 @@ def test_a_second_look_writes_nothing(stage: TemplateStage, text: str) -> None:
     assert [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if "lease" not in sent.path] == []
 
 
-def test_drift_is_reverted_and_a_deleted_object_made_again(stage: TemplateStage) -> None:
-    """In mode revert: a changed value, a removed key, a deletion that our own finalizer would hold up."""
+def test_drift_is_reverted_and_a_deleted_object_is_recreated(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app", "{a: '1', b: '2'}"), sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home)

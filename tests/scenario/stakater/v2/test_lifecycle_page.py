@@ -16,15 +16,14 @@ conditions:
 
 
 def shows(live: Manifest, printed: Manifest) -> None:
-    """Fail unless a status has each condition as it is printed, in whatever order."""
+    """Assert that a status has each documented condition, in any order."""
     status = live["status"]
     for wanted in printed["conditions"]:
         (found,) = [each for each in status["conditions"] if each["type"] == wanted["type"]]
         assert found.items() >= wanted.items()
 
 
-def test_lifecycle_page_three_finalizers_and_what_finds_an_object_again(stage: TemplateStage) -> None:
-    """On the Template, on the instance and on each object; each object has the labels, the reference and one field manager."""
+def test_lifecycle_page_finalizers_labels_and_field_manager_are_as_documented(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app"))
     instance = stage.v2_instance("app", template, stage.home)
@@ -47,7 +46,6 @@ def test_lifecycle_page_three_finalizers_and_what_finds_an_object_again(stage: T
 
 
 def test_lifecycle_page_a_template_stays_while_three_instances_refer_to_it(stage: TemplateStage) -> None:
-    """Whether they are frozen, failed, or in another namespace; when the last one goes, it goes at once."""
     stage.manager()
     other = stage.namespace("team-a")
     template = stage.v2_template("app", stage.home, settings("app"), targetNamespaces=explicit(stage.home, other))

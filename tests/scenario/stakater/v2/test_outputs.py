@@ -1,4 +1,4 @@
-"""Outputs of v2: values that only a live object has, read back into the status of the instance."""
+"""Outputs of v2: values of live objects that are shown in the status of the instance."""
 
 import json
 
@@ -20,13 +20,12 @@ NAME = [{"name": "name", "required": True, "exposeInStatus": True}]
 
 
 def outputs(live: Manifest) -> dict[str, dict[str, str]]:
-    """What the status shows."""
+    """The outputs in the status."""
     shown: dict[str, dict[str, str]] = live["status"].get("outputs") or {}
     return shown
 
 
-def test_outputs_of_all_objects_and_of_all_elements(stage: TemplateStage) -> None:
-    """`fromAll`, and `from` with `forEach`."""
+def test_from_all_and_for_each_produce_outputs(stage: TemplateStage) -> None:
     stage.manager()
     declared = [
         {
@@ -59,7 +58,6 @@ def _without(stage: TemplateStage, instance: Manifest) -> Manifest:
 
 
 def test_a_frozen_instance_names_the_parameter_that_its_outputs_lack(stage: TemplateStage) -> None:
-    """Only what the status shows is known after the freeze: without exposeInStatus the output fails, and says why."""
     stage.manager()
     hidden = [{"name": "name", "required": True}]
     declared = [{"name": "endpoint", "from": NAMED, "fields": [{"name": "ip", "jsonPath": "{.spec.clusterIP}"}]}]
@@ -71,8 +69,7 @@ def test_a_frozen_instance_names_the_parameter_that_its_outputs_lack(stage: Temp
     assert live["status"]["phase"] == "Ready"
 
 
-def test_an_output_shows_no_secret_and_no_object_of_others(stage: TemplateStage) -> None:
-    """What the instance did not render is not there for it, and a Secret has no content."""
+def test_output_cannot_read_secret_data_or_unrelated_objects(stage: TemplateStage) -> None:
     manager = stage.manager()
     stage.api.create(config_map("theirs", {"a": "hidden"}, stage.home)).expect(201)
     secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: hidden}\nstringData: {a: hidden}\n"
@@ -98,8 +95,7 @@ def test_an_output_shows_no_secret_and_no_object_of_others(stage: TemplateStage)
     assert stage.read(config("mine", stage.home))["data"] == {"a": "1"}
 
 
-def test_an_output_that_cannot_be_read_for_a_moment_stays_as_it_was(stage: TemplateStage) -> None:
-    """Who reads the status is told of what passes by itself as little as anybody; when it lasts, it is said."""
+def test_output_keeps_its_value_during_a_brief_read_failure(stage: TemplateStage) -> None:
     outage: list[Fault] = []
     shown: list[Manifest | None] = []
 
@@ -127,7 +123,6 @@ def test_an_output_that_cannot_be_read_for_a_moment_stays_as_it_was(stage: Templ
 
 
 def test_an_instance_reports_that_its_objects_and_outputs_are_not_watched(stage: TemplateStage) -> None:
-    """The controller has no permission to watch the kind. The instance is Ready and has its outputs."""
     install(stage, definition(stage, version()))
     stage.manager()
     wanted = widget(stage, "w", {"a": "1"}, stage.home)

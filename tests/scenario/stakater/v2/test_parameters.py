@@ -1,4 +1,4 @@
-"""Parameters and target namespaces of v2, from the objects of a cluster: what is resolved, refused and followed."""
+"""Parameters and target namespaces of v2 that depend on objects in the cluster."""
 
 import pytest
 
@@ -12,12 +12,11 @@ TEXT = settings("app", "{a: '{{ .parameters.a }}'}")
 
 
 def value(stage: TemplateStage, wanted: str) -> Manifest:
-    """Wait until the one object says so."""
+    """Wait until the only object has this value."""
     return stage.becomes(config("app", stage.home), lambda live: (live.get("data") or {}).get("a") == wanted)
 
 
 def test_a_parameter_that_the_template_does_not_declare_is_refused(stage: TemplateStage) -> None:
-    """The stage is ParametersValid, Ready copies it, and nothing is rendered."""
     stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=[{"name": "a", "value": "x"}])
     instance = stage.v2_instance("app", template, stage.home, b="x")
@@ -27,8 +26,7 @@ def test_a_parameter_that_the_template_does_not_declare_is_refused(stage: Templa
     stage.api.get(config("app", stage.home)).expect(404)
 
 
-def test_a_list_of_objects_is_a_list_also_when_one_matches_and_is_followed(stage: TemplateStage) -> None:
-    """One name for each ConfigMap that bears the label, and another when one comes."""
+def test_list_parameter_is_a_list_with_one_match_and_follows_new_objects(stage: TemplateStage) -> None:
     stage.manager()
     label = {"pick": stage.mark}
     stage.api.create(config_map("first", {}, stage.home, labels=label)).expect(201)
@@ -44,7 +42,6 @@ def test_a_list_of_objects_is_a_list_also_when_one_matches_and_is_followed(stage
 
 
 def test_a_refused_instance_is_admitted_when_its_namespace_gets_the_label(stage: TemplateStage) -> None:
-    """By the event, not by the next retry."""
     stage.manager()
     consumer = stage.namespace("consumer")
     selector = {"selector": {"matchLabels": {"team": stage.mark}}}
@@ -56,8 +53,7 @@ def test_a_refused_instance_is_admitted_when_its_namespace_gets_the_label(stage:
 
 
 @pytest.mark.parametrize("mode", ["off", "revert"])
-def test_a_namespace_that_loses_its_label_keeps_what_it_has(stage: TemplateStage, mode: str) -> None:
-    """An instance that follows its Template is refused from then on, and a frozen one is not looked at again."""
+def test_namespace_that_loses_its_label_keeps_its_objects(stage: TemplateStage, mode: str) -> None:
     manager = stage.manager()
     consumer = stage.namespace("consumer", team=stage.mark)
     selector = {"selector": {"matchLabels": {"team": stage.mark}}}
@@ -91,10 +87,9 @@ def test_a_namespace_that_loses_its_label_keeps_what_it_has(stage: TemplateStage
         ),
     ],
 )
-def test_a_template_that_is_wrong_says_so_before_anybody_uses_it(
+def test_invalid_template_is_reported_before_any_instance_uses_it(
     stage: TemplateStage, text: str, wanted: dict[str, tuple[str, str]]
 ) -> None:
-    """Invalid is the author's; a mended one is Valid."""
     stage.manager()
     template = stage.v2_template("app", stage.home, text)
     assert becomes(stage, template, wanted)["status"]["phase"] == "Invalid"

@@ -1,4 +1,4 @@
-"""As whom v2 reads what parameters name, and what of it is never shown."""
+"""The ServiceAccount that reads the sources of v2 parameters, and the secrecy of their values."""
 
 from typing import Any
 
@@ -21,30 +21,29 @@ ALL = ["get", "list", "watch", "create", "update", "patch", "delete"]
 
 
 def limited(stage: TemplateStage) -> Identity:
-    """An account that may do everything to ConfigMaps, and nothing else."""
+    """A ServiceAccount with all permissions on ConfigMaps and no others."""
     account = stage.service_account("limited")
     stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ALL}])
     return account
 
 
 def acting(stage: TemplateStage, account: Identity) -> Accounts:
-    """The families act as this account."""
+    """Use this ServiceAccount for all Template Operator API groups."""
     return Accounts(default=stage.account, families={Family.V2: account})
 
 
 def secret(stage: TemplateStage, value: str) -> Manifest:
-    """A Secret with one key, at home."""
+    """A Secret with one key in the home namespace."""
     stage.api.create(ref("v1", "Secret", "db", stage.home) | {"stringData": {"key": value}}).expect(201)
     return {"name": "a", "valueFrom": {"secretKeyRef": {"name": "db", "key": "key"}}}
 
 
 def value(stage: TemplateStage, wanted: str) -> Any:
-    """Wait until the one object says so."""
+    """Wait until the only object has this value."""
     return stage.becomes(config("app", stage.home), lambda live: (live.get("data") or {}).get("a") == wanted)
 
 
-def test_a_source_is_read_as_the_account_of_the_family(stage: TemplateStage) -> None:
-    """Rights of the manager are not lent; what was forbidden is read once it is allowed."""
+def test_source_is_read_as_the_service_account_of_the_api_group(stage: TemplateStage) -> None:
     account = limited(stage)
     stage.manager(accounts=acting(stage, account))
     given = secret(stage, "s3cret")
@@ -56,12 +55,11 @@ def test_a_source_is_read_as_the_account_of_the_family(stage: TemplateStage) -> 
     assert f"{account.namespace}/{account.name}" in message(live)
     stage.api.get(config("app", stage.home)).expect(404)
     stage.grant(account, [{"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]}], stage.home)
-    stage.phase(instance, timeout=60)  # nothing tells of rights: it is tried again after 1, 2, 4 ... 30 s
+    stage.phase(instance, timeout=60)  # RBAC changes send no event; retries follow after 1, 2, 4 ... 30 s
     value(stage, "s3cret")
 
 
-def test_a_default_stands_in_for_what_the_account_may_not_read(stage: TemplateStage) -> None:
-    """As for whatever else keeps a source from being read."""
+def test_default_value_replaces_a_forbidden_source(stage: TemplateStage) -> None:
     stage.manager(accounts=acting(stage, limited(stage)))
     given = secret(stage, "s3cret") | {"defaultValue": "open"}
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
@@ -84,7 +82,6 @@ def naming(stage: TemplateStage, account: str, template: Manifest, *parameters: 
 
 @pytest.mark.essential
 def test_named_service_account_reads_the_sources(stage: TemplateStage) -> None:
-    """The shared ServiceAccount may read the Secret, and still applies the ConfigMap. A default does not hide a wrong name."""
     stage.manager()
     given = secret(stage, "s3cret")
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
@@ -107,7 +104,7 @@ def test_named_service_account_reads_the_sources(stage: TemplateStage) -> None:
 
 @pytest.mark.essential
 def test_naming_a_service_account_needs_the_permission_to_impersonate_it(stage: TemplateStage) -> None:
-    """So does any later change of the spec, which could add a source. Metadata can be changed without it."""
+    """Any later change of the spec needs the permission too, because it could add a source."""
     user, template = stage.name("author"), stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)
     stage.grant_user(user, [{"apiGroups": [V2], "resources": ["templateinstances"], "verbs": ALL}], stage.home)
     author, instance = stage.api.as_user(user), naming(stage, "reader", template)
@@ -140,8 +137,6 @@ NAMES = settings("app", f"{{a: '{EACH}'}}")
 
 @pytest.mark.essential
 def test_namespace_selector_follows_namespaces_and_their_objects(stage: TemplateStage) -> None:
-    """If no namespace matches any more, the instance fails and keeps its objects."""
-
     def matched(*names: str) -> None:
         stage.becomes(instance, lambda live: live["status"].get("matchedNamespaces") == (list(names) or None))
 
@@ -175,7 +170,6 @@ def test_namespace_selector_follows_namespaces_and_their_objects(stage: Template
     ("failure", "reason"), [("{{ fail `no` }}", "TemplateExecutionFailed"), (settings("Not_a_name"), "ApplyFailed")]
 )
 def test_failed_instance_does_not_block_the_deletion_of_a_namespace(stage: TemplateStage, failure: str, reason: str) -> None:
-    """A fan-out can fail for good when its last namespace is deleted. The instance's other objects stay."""
     space = stage.namespace("a")
     stage.manager()
     text = documents(settings("near"), settings("far", namespace=space))
@@ -189,7 +183,6 @@ def test_failed_instance_does_not_block_the_deletion_of_a_namespace(stage: Templ
 
 
 def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: TemplateStage) -> None:
-    """For the objects, a RoleBinding in each namespace is enough."""
     space, account = stage.namespace("a", shared=stage.home), stage.service_account("reader", stage.home)
     stage.api.create(config("one", space)).expect(201)
     stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]}], space)
@@ -206,7 +199,6 @@ def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: Tem
 
 
 def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None:
-    """The instance is Ready, but sees a change only at the resync."""
     stage.manager(streams=0)
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home, secret(stage, "s3cret"))
@@ -229,10 +221,9 @@ def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None
         ),
     ],
 )
-def test_what_a_secret_holds_is_in_no_status_no_event_and_no_log(
+def test_secret_value_is_not_in_the_status_events_or_log(
     stage: TemplateStage, text: str, parameters: list[Manifest], reason: str
 ) -> None:
-    """Whatever is wrong with it."""
     with capture_logs() as lines:
         manager = stage.manager()
         template = stage.v2_template("app", stage.home, text, parameters=parameters, sync=REVERT)

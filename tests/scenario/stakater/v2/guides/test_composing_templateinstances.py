@@ -78,7 +78,6 @@ spec:
 
 
 def test_a_child_fails_alone_and_the_parent_shows_the_health_of_all_children(stage: TemplateStage) -> None:
-    """A child and its object are deleted when its namespace is deleted, or with the parent."""
     stage.manager()
     billing, search = stage.namespace("billing"), stage.namespace("search")
     set_label(stage, billing, "2Gi")

@@ -70,7 +70,6 @@ def repository_url(serve: Serve) -> str:
 def test_a_chart_of_a_repository_is_rendered_with_the_values_of_the_instance(
     stage: TemplateStage, serve: Serve, request: pytest.FixtureRequest, major: str, fixture: str
 ) -> None:
-    """The values are merged over the chart's defaults. The Template's dry run uses a placeholder for `domain`."""
     stage.manager(charts=request.getfixturevalue(fixture))
     text = f"{TEMPLATE}    releaseName: docs\n    version: {major}\n"
     (template,) = create(stage, text, url=repository_url(serve), version="2.3.0")
@@ -93,7 +92,6 @@ def test_a_chart_of_a_repository_is_rendered_with_the_values_of_the_instance(
 def test_each_instance_of_a_chart_of_a_registry_gets_its_own_release_name_and_host(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
-    """The release name defaults to the name of the instance."""
     registry = Registry()
     registry.add(WIKI, "platform/wiki", "2.3.0")
     stage.manager(charts=helm)
@@ -106,7 +104,6 @@ def test_each_instance_of_a_chart_of_a_registry_gets_its_own_release_name_and_ho
 
 @pytest.mark.soak
 def test_a_version_that_cannot_be_pulled_is_an_error_of_the_template(stage: TemplateStage, helm: Start, serve: Serve) -> None:
-    """The repository answers, but does not have the version."""
     stage.manager(charts=helm)
     (template,) = create(stage, TEMPLATE, url=repository_url(serve), version="9.0.0")
     live = stage.phase(template, "Error", PATIENCE)
@@ -115,8 +112,6 @@ def test_a_version_that_cannot_be_pulled_is_an_error_of_the_template(stage: Temp
 
 
 def test_the_api_server_accepts_only_an_exact_version_and_a_known_scheme(stage: TemplateStage) -> None:
-    """A version can have a leading v, a pre-release and build metadata."""
-
     def status(version: str, url: str = "https://charts.example.com") -> int:
         return dry_run(stage, load(stage, TEMPLATE, url=url, version=version)[0]).status
 

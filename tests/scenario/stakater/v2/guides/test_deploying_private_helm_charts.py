@@ -75,7 +75,6 @@ def credentials(url: str, password: Login | None, docker: Login | None) -> str:
 def test_an_instance_in_another_namespace_needs_no_credentials(
     stage: TemplateStage, helm: Start, serve: Serve, scheme: str, password: Login | None, docker: Login | None
 ) -> None:
-    """The controller pulls the chart with the Secret of the Template."""
     stage.manager(charts=helm)
     team, url = stage.namespace("billing"), private_url(serve, scheme)
     _, template = create(stage, f"{SECRET}---{TEMPLATE}", name="ledger", url=url, data=credentials(url, password, docker))
@@ -88,7 +87,6 @@ def test_an_instance_in_another_namespace_needs_no_credentials(
 def test_a_wrong_malformed_or_missing_secret_is_an_error_of_the_template(
     stage: TemplateStage, helm: Start, serve: Serve, scheme: str
 ) -> None:
-    """The message contains neither the password nor the server's response."""
     stage.manager(charts=helm)
     url = private_url(serve, scheme)
     create(stage, SECRET, name="wrong", data=credentials(url, Login("deployer", "wrong-horse"), None))
@@ -106,8 +104,6 @@ def test_a_wrong_malformed_or_missing_secret_is_an_error_of_the_template(
 
 @pytest.mark.soak
 def test_the_advice_for_a_chart_that_cannot_be_pulled_works(stage: TemplateStage, helm: Start, serve: Serve) -> None:
-    """First helm is missing, then the Secret, and then its keys. The controller checks again after 60 seconds."""
-
     def says(advice: str) -> None:
         stage.becomes(template, lambda live: advice in str(live.get("status")), PATIENCE)
 

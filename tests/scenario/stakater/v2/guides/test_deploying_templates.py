@@ -58,7 +58,6 @@ CONDITIONS = {
 
 
 def test_an_instance_creates_a_pod_once_and_deletes_it_before_the_template_is_deleted(stage: TemplateStage) -> None:
-    """The instance is frozen after the first apply, and it blocks the deletion of its Template."""
     stage.manager()
     team = stage.namespace("billing")
     (template,) = create(stage, TEMPLATE, team=team)

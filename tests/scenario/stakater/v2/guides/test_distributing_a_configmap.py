@@ -63,7 +63,6 @@ spec:
 
 
 def test_every_copy_follows_the_source_and_an_edit_of_a_copy_is_reverted(stage: TemplateStage) -> None:
-    """The key has a dot, and the value has quotes and several lines."""
     stage.manager()
     teams = [stage.namespace(word) for word in ("billing", "search")]
     for team in teams:

@@ -84,7 +84,6 @@ spec:
 
 
 def test_strict_denies_the_changes_of_a_user_and_allows_those_of_the_controller(stage: TemplateStage) -> None:
-    """The denial names the instance, although RBAC allows the request."""
     with template_webhook(stage):
         stage.manager()
         team = stage.namespace("billing", plan="paid")
@@ -112,7 +111,6 @@ def image(deployment: Manifest) -> str:
 
 
 def test_revert_restores_the_image_and_keeps_the_replicas_of_an_autoscaler(stage: TemplateStage) -> None:
-    """Ignored fields and fields that the Template does not set keep their values, also after an update."""
     stage.manager()
     (template,) = create(stage, SEARCH)
     instance = instance_of(stage, template, "search")
@@ -131,7 +129,6 @@ def test_revert_restores_the_image_and_keeps_the_replicas_of_an_autoscaler(stage
 
 
 def test_off_applies_once_and_revert_applies_the_accumulated_changes(stage: TemplateStage) -> None:
-    """Removing `sync` freezes the instance again, and its objects stay."""
     manager = stage.manager()
     (template,) = create(stage, SEED)
     instance = instance_of(stage, template, "seed")

@@ -35,7 +35,7 @@ def lists(stage: TemplateStage, instance: Manifest, wanted: dict[str, str]) -> N
 
 
 def test_case_b27_a_dropped_object_is_deleted_after_the_others_are_applied(stage: TemplateStage) -> None:
-    """Scenario 1. The remaining objects keep their UIDs."""
+    """Scenario 1 of the guide."""
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(DEPLOYMENT, SERVICE, settings("settings")), sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home)
@@ -80,7 +80,7 @@ def test_case_b27_a_dropped_object_is_deleted_after_the_others_are_applied(stage
 def test_case_b28_a_broken_template_changes_no_object(
     stage: TemplateStage, broken: str, wanted: dict[str, tuple[str, str]]
 ) -> None:
-    """Scenario 2. The corrected Template is applied, and the dropped object is then pruned."""
+    """Scenario 2 of the guide."""
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("one"), sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home)
@@ -100,7 +100,7 @@ def test_case_b28_a_broken_template_changes_no_object(
 
 
 def test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed(stage: TemplateStage) -> None:
-    """Scenario 3. The object is listed as Failed, and the next reconcile deletes it."""
+    """Scenario 3 of the guide."""
     stage.manager()
     leftover, current = config("leftover-config", stage.home), config("current-config", stage.home)
     template = stage.v2_template(
@@ -145,7 +145,7 @@ def assert_released(stage: TemplateStage, name: str, annotations: dict[str, str]
 
 @pytest.mark.essential
 def test_annotated_objects_stay_when_they_are_dropped_or_their_instance_is_deleted(stage: TemplateStage) -> None:
-    """Scenarios 1 and 4. A later instance adopts such an object, and keeps the fields that it does not render."""
+    """Scenarios 1 and 4 of the guide."""
     stage.manager()
     dropped, last = {"one": ORPHAN, "two": HELM_KEEP}, {"three": ORPHAN, "four": HELM_KEEP}
     rest = [annotated("plain", {POLICY: "Delete"}), *(annotated(*each) for each in last.items())]
@@ -197,7 +197,6 @@ def test_a_later_instance_does_not_remove_the_keys_of_a_kept_object(stage: Templ
 
 
 def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: TemplateStage) -> None:
-    """The message names the object and the valid values."""
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), annotated("two", {POLICY: "Retain"})))
     invalid = ("False", "InvalidDeletionPolicy")
@@ -208,7 +207,7 @@ def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: Templ
 
 
 def test_the_finalizer_of_another_controller_does_not_block_the_cleanup(stage: TemplateStage) -> None:
-    """Scenario 3. The instance stays Ready and can be deleted. A new instance creates the object as soon as it can."""
+    """Scenario 3 of the guide."""
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")), sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home)
@@ -248,7 +247,6 @@ def test_a_frozen_instance_prunes_nothing_until_its_mode_changes(stage: Template
 
 @pytest.mark.soak
 def test_an_object_stays_although_the_status_and_the_template_are_lost(stage: TemplateStage) -> None:
-    """The decision needs only the live object."""
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(annotated("one", ORPHAN), settings("two")))
     instance = stage.v2_instance("app", template, stage.home)
@@ -266,7 +264,6 @@ def test_an_object_stays_although_the_status_and_the_template_are_lost(stage: Te
 
 @pytest.mark.soak
 def test_the_annotation_does_not_block_a_deletion_by_a_user(stage: TemplateStage) -> None:
-    """Neither a terminating object nor its namespace keeps the finalizer of the instance."""
     stage.manager()
     team = stage.namespace("team")
     template = stage.v2_template("app", team, documents(annotated("one", ORPHAN), annotated("two", ORPHAN)))
@@ -279,7 +276,6 @@ def test_the_annotation_does_not_block_a_deletion_by_a_user(stage: TemplateStage
 
 @pytest.mark.soak
 def test_ignored_annotations_in_strict_mode_can_keep_an_object(stage: TemplateStage) -> None:
-    """A user and the Template can both add the annotation. The webhook does not protect a released object."""
     stage.manager()
     with template_webhook(stage):
         sync = {"mode": "strict", "ignoreFields": ["metadata.annotations"]}

@@ -47,7 +47,6 @@ REFUSED = {
 
 
 def test_an_instance_with_an_invalid_parameter_fails_until_it_is_corrected(stage: TemplateStage) -> None:
-    """A required parameter must be set even if it has a default. The status shows only the exposed value."""
     stage.manager()
     (template,) = create(stage, TEMPLATE)
     instances = {name: instance_of(stage, template, name, case[0]) for name, case in REFUSED.items()}
@@ -65,7 +64,6 @@ def test_an_instance_with_an_invalid_parameter_fails_until_it_is_corrected(stage
 
 
 def test_a_default_of_the_wrong_type_makes_the_template_invalid(stage: TemplateStage) -> None:
-    """The author sees this before any instance exists."""
     stage.manager()
     (template,) = create(stage, TEMPLATE.replace('value: "3"', "value: three"))
     live = stage.phase(template, "Invalid")
@@ -74,7 +72,7 @@ def test_a_default_of_the_wrong_type_makes_the_template_invalid(stage: TemplateS
 
 
 def test_the_api_server_refuses_a_parameter_that_is_required_and_locked(stage: TemplateStage) -> None:
-    """No instance could be valid."""
+    """No instance of such a Template could be valid."""
     (template,) = load(stage, TEMPLATE.replace("disableOverride: true", "disableOverride: true, required: true"))
     refusal = dry_run(stage, template).expect(422).message
     assert "spec.parameters[3]" in refusal

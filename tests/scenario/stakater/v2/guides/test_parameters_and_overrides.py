@@ -67,13 +67,11 @@ def rendered(stage: TemplateStage, instance: Manifest) -> Manifest:
 
 
 def test_an_instance_overrides_one_default_and_keeps_the_others(stage: TemplateStage) -> None:
-    """A parameter that has no value at all is empty."""
     instance = instance_of(stage, mailer(stage), "news", "[{name: sender, value: news@example.com}]")
     assert rendered(stage, instance) == {"workers": "4", "sender": "news@example.com", "token": "", "relay": "", "lists": ""}
 
 
 def test_a_secret_is_decoded_and_its_rotation_is_applied(stage: TemplateStage) -> None:
-    """The status names the Secret and the key, and never the value."""
     template = mailer(stage)
     (secret,) = create(stage, SECRET, name="smtp", data="{token: first-token}")
     instance = instance_of(stage, template, "news", "[{name: token, valueFrom: {secretKeyRef: {name: smtp, key: token}}}]")
@@ -87,7 +85,6 @@ def test_a_secret_is_decoded_and_its_rotation_is_applied(stage: TemplateStage) -
 
 
 def test_a_field_of_a_named_object_is_a_string(stage: TemplateStage) -> None:
-    """Nothing is rendered while the Ingress or its address is missing."""
     parameters = """
   - name: relay
     valueFrom:
@@ -113,7 +110,6 @@ def test_a_field_of_a_named_object_is_a_string(stage: TemplateStage) -> None:
 
 
 def test_a_field_of_all_objects_is_a_list_even_with_one_match(stage: TemplateStage) -> None:
-    """The template can always use `range`."""
     parameters = """
   - name: lists
     valueFrom:
@@ -132,7 +128,6 @@ def test_a_field_of_all_objects_is_a_list_even_with_one_match(stage: TemplateSta
 
 
 def test_the_default_value_replaces_a_missing_source_but_not_an_empty_value(stage: TemplateStage) -> None:
-    """A Secret that is created later replaces the default value."""
     template = mailer(stage)
     create(stage, SECRET, name="keyless", data="{other: x}")
     create(stage, SECRET, name="empty", data="{token: ''}")

@@ -50,7 +50,6 @@ spec:
 
 @pytest.mark.essential
 def test_the_objects_follow_the_labels_and_the_deletion_of_namespaces(stage: TemplateStage) -> None:
-    """`targetNamespaces` does not limit where the objects are created. A terminating namespace loses its object."""
     stage.manager()
     billing, closing, plain = (stage.namespace(word) for word in ("billing", "closing", "plain"))
     set_label(stage, billing, "red")

@@ -73,7 +73,6 @@ spec:
 
 
 def test_a_frozen_instance_shows_an_address_that_is_assigned_later(stage: TemplateStage) -> None:
-    """Until then, the list of addresses is empty and counts as resolved."""
     stage.manager()
     (template,) = create(stage, GATEWAY)
     instance = instance_of(stage, template, "gateway", "[{name: service, value: amqp}]")
@@ -89,7 +88,6 @@ def test_a_frozen_instance_shows_an_address_that_is_assigned_later(stage: Templa
 
 
 def test_from_all_shows_one_value_for_each_object(stage: TemplateStage) -> None:
-    """A value that is missing is reported in OutputsResolved, and the instance stays Ready."""
     stage.manager()
     (template,) = create(stage, CONSUMERS)
     instance = instance_of(stage, template, "consumers")

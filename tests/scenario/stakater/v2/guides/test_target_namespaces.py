@@ -23,7 +23,6 @@ REFUSED = ("False", "NamespaceNotPermitted")
 
 
 def test_a_refused_instance_is_applied_once_the_template_lists_its_namespace(stage: TemplateStage) -> None:
-    """The API server stores the instance, and the controller refuses it."""
     stage.manager()
     team = stage.namespace("billing")
     (template,) = create(stage, TEMPLATE, name="notice", targets="{explicit: {allow: {literal: [search, shipping]}}}")
@@ -42,7 +41,6 @@ def test_a_refused_instance_is_applied_once_the_template_lists_its_namespace(sta
 
 
 def test_a_namespace_is_allowed_by_its_name_or_by_its_label(stage: TemplateStage) -> None:
-    """Without `targetNamespaces`, only the Template's own namespace is allowed."""
     stage.manager()
     paying, tools = stage.namespace("paying", plan="paid"), stage.namespace("tools")
     selector = "selector: {matchLabels: {plan: paid}}"

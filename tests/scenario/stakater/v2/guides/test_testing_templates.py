@@ -1,4 +1,4 @@
-"""The guide "Testing Templates": what a test with Go's template engine or with the CRDs predicts also holds in a cluster."""
+"""The guide "Testing Templates": a cluster behaves as offline tests with Go's template engine and the CRDs predict."""
 
 import pytest
 
@@ -46,7 +46,6 @@ def test_a_guarded_key_may_be_absent_or_null_and_an_unguarded_key_may_not(stage:
 
 
 def test_the_functions_of_helm_and_those_that_read_the_environment_are_not_defined(stage: TemplateStage) -> None:
-    """A template that works only in Helm is Invalid."""
     stage.manager()
     for function in ("toYaml", "fromYaml", "include", "tpl", "lookup", "env", "expandenv", "getHostByName"):
         (template,) = create(stage, TEMPLATE, name=function.lower(), expression=f'{function} "localhost"')
@@ -55,7 +54,6 @@ def test_the_functions_of_helm_and_those_that_read_the_environment_are_not_defin
 
 @pytest.mark.parametrize("both", [True, False], ids=["both", "neither"])
 def test_the_api_server_requires_either_a_go_template_or_a_chart(stage: TemplateStage, both: bool) -> None:
-    """The CRD has this rule, so it needs no controller."""
     (template,) = load(stage, TEMPLATE, name="engines", expression=GUARDED)
     helm = {"chart": {"repository": {"url": "https://charts.example.com", "name": "wiki", "version": "2.3.0"}}}
     template["spec"] = template["spec"] | {"helm": helm} if both else {}

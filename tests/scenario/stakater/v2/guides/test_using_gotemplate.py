@@ -73,7 +73,6 @@ spec:
 
 
 def test_each_document_is_rendered_with_parameters_instance_and_functions(stage: TemplateStage) -> None:
-    """Empty documents are skipped. A parameter without a default skips the dry run, and the Template is still Valid."""
     stage.manager()
     template, instance = create(stage, CACHE)
     valid = stage.phase(template, "Valid")
@@ -88,7 +87,6 @@ def test_each_document_is_rendered_with_parameters_instance_and_functions(stage:
 
 
 def test_a_missing_key_passes_the_dry_run_and_fails_the_instance(stage: TemplateStage) -> None:
-    """Both messages name the key."""
     stage.manager()
     (template,) = create(stage, TYPO)
     valid = stage.phase(template, "Valid")
