@@ -1,4 +1,4 @@
-"""For tests of the manager: kinds and policies on a real server, a stage on it, an administrator's kubeconfig, a renderer."""
+"""Fixtures for the tests of `manager`: a stage with CRDs and policies, a kubeconfig and a renderer."""
 
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
@@ -16,7 +16,6 @@ from tests.support.stage import Stage
 
 @pytest.fixture
 def stage(api: Api, manager_access: Access, crds: tuple[Kind, ...], policies: tuple[Manifest, ...]) -> Iterator[Stage]:
-    """A stage of the test's own."""
     yield from stages.stage(api, manager_access)
 
 

@@ -37,15 +37,13 @@ def child(script: str, *arguments: str, given: bytes = b"", refused: str = "True
 
 
 @pytest.mark.parametrize("error", ["ValueError", "OSError"])
-def test_a_worker_answers_without_limits(error: str) -> None:
-    """The CPU limit, which is set again for each request, is skipped too."""
+def test_worker_responds_without_limits(error: str) -> None:
     request = orjson.dumps({"op": "conditions", "now": "2030-01-01T00:00:00Z", "objects": [], "items": [["1 < 2", None]]})
     script = "runpy.run_module('manager.render.worker', run_name='__main__')"
     assert b'"answers":[true]' in child(script, "{}", given=wire.length(len(request)) + request, error=error)
 
 
 def test_a_pull_keeps_the_limits_that_can_be_set() -> None:
-    """Only RLIMIT_AS fails, and the limit after it is still set."""
     script = (
         "from manager.render.helm.pull.__main__ import PullLimits, confine\n"
         "confine(PullLimits(cpu=17), int(sys.argv[1])); print(resource.getrlimit(resource.RLIMIT_CPU))"
@@ -55,7 +53,6 @@ def test_a_pull_keeps_the_limits_that_can_be_set() -> None:
 
 @pytest.mark.parametrize("error", [None, PermissionError, ValueError])
 async def test_helm_runs_without_prlimit(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, error: type[Exception] | None) -> None:
-    """The function is missing, or it raises."""
     if error is None:
         monkeypatch.delattr(resource, "prlimit")
     else:

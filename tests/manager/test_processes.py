@@ -1,4 +1,4 @@
-"""Child processes end with the task that wanted them."""
+"""Child processes end with the task that started them."""
 
 import asyncio
 import os
@@ -13,7 +13,7 @@ FOREVER = (sys.executable, "-S", "-E", "-c", "import time; time.sleep(600)")
 
 
 def alive(pid: int) -> bool:
-    """Is there a process with this id that is not merely waiting to be reaped?"""
+    """Whether a process with this ID exists and is not a zombie."""
     try:
         os.kill(pid, 0)
     except ProcessLookupError:
@@ -21,8 +21,7 @@ def alive(pid: int) -> bool:
     return True
 
 
-async def test_a_process_that_ended_is_gone() -> None:
-    """Ending kills, reaps, and may be said twice."""
+async def test_ending_a_process_kills_and_reaps_it() -> None:
     process = await processes.start(*FOREVER, stdin=asyncio.subprocess.PIPE)
     await processes.end(process)
     await processes.end(process)
@@ -31,7 +30,6 @@ async def test_a_process_that_ended_is_gone() -> None:
 
 
 async def test_a_cancelled_start_leaves_no_process(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A task that is cancelled while its process starts ends that process before it is cancelled itself."""
     begun: list[asyncio.subprocess.Process] = []
     known = asyncio.Event()
     create = asyncio.create_subprocess_exec
@@ -55,7 +53,7 @@ async def test_a_cancelled_start_leaves_no_process(monkeypatch: pytest.MonkeyPat
 
 @pytest.mark.parametrize("cancellations", [1, 2, 3])
 async def test_ending_is_finished_however_often_it_is_cancelled(cancellations: int) -> None:
-    """The process is reaped before a cancellation is passed on, so that no event loop closes over it."""
+    """The process is reaped before the cancellation is raised, so that the event loop does not close before that."""
     process = await processes.start(*FOREVER)
     task = asyncio.create_task(processes.end(process))
     await asyncio.sleep(0)
@@ -68,7 +66,6 @@ async def test_ending_is_finished_however_often_it_is_cancelled(cancellations: i
 
 
 async def test_a_start_that_fails_while_it_is_cancelled_is_only_cancelled(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Nobody waits for the answer any more, so that its error is nobody's."""
     asked = asyncio.Event()
 
     async def failing(*_command: str, **_options: object) -> asyncio.subprocess.Process:
@@ -84,8 +81,7 @@ async def test_a_start_that_fails_while_it_is_cancelled_is_only_cancelled(monkey
         await task
 
 
-async def test_output_that_nobody_reads_keeps_no_process() -> None:
-    """A process with more output than is buffered is gone when it was ended."""
+async def test_process_with_unread_output_can_be_ended() -> None:
     talking = (sys.executable, "-S", "-E", "-c", "print('x' * 10_000_000)")
     process = await processes.start(*talking, stdout=asyncio.subprocess.PIPE)
     assert process.stdout is not None

@@ -4,7 +4,6 @@ from manager.progress import STUCK, Progress, advanced, rendering
 
 
 def test_only_a_reconcile_without_requests_and_renders_is_stuck() -> None:
-    """A slow parent is not."""
     now = 0.0
     progress = Progress(lambda: now)
     with progress.of("uid"):

@@ -71,18 +71,15 @@ WRITERS = {
 @given(VALUES)
 @example({word: [word] for word in WORDS})
 def test_kubectl_and_yaml_1_1_read_the_same_value(write: Callable[[Any], str], value: Any) -> None:
-    """Keys included."""
     text = write({"a": value})
     assert document(text, 1 << 20) == yaml.safe_load(text) == {"a": value}
 
 
 @pytest.mark.parametrize("text", ["1234e567", "0o" + "7" * 30])
 def test_a_number_that_is_too_large_for_kubectl_is_quoted_for_yaml_1_2(text: str) -> None:
-    """The filter toyaml keeps its released result."""
     assert (to_yaml([text]), compact_yaml([text]), template_yaml([text])) == (f'- "{text}"\n', f"- '{text}'\n", f"- {text}\n")
 
 
 def test_shared_values_and_enums_are_written_out() -> None:
-    """An anchor or a tag would surprise the reader."""
     shared = [StrEnum("Word", ["y"]).y]
     assert to_yaml({"a": shared, "b": shared}) == 'a:\n- "y"\nb:\n- "y"\n'

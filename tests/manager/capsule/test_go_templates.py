@@ -101,7 +101,6 @@ IN_TEMPLATES = [
     ("text", "form"), [(text, Form.TARGET) for text in IN_TARGETS] + [(text, Form.TEMPLATE) for text in IN_TEMPLATES]
 )
 def test_the_translation_renders_what_go_renders(text: str, form: Form) -> None:
-    """A string of a target stays a string."""
     assert in_copyhold(text, form) == in_capsule(text, form)
 
 
@@ -122,7 +121,7 @@ def test_the_translation_renders_what_go_renders(text: str, form: Form) -> None:
     ],
 )
 def test_the_translation_fails_where_go_fails(text: str) -> None:
-    """An empty list of resourceNames, or the other branch, could grant more."""
+    """An empty list of resourceNames, or the other branch, could grant more permissions."""
     with pytest.raises(TemplateError):
         in_capsule(text, Form.TARGET)
     with pytest.raises(Invalid):
@@ -170,8 +169,7 @@ def test_no_value_becomes_a_list_or_adds_yaml() -> None:
         ("{{ if .on }}", Form.TARGET, "unexpected EOF"),
     ],
 )
-def test_an_action_that_may_mean_something_else_is_refused_with_its_edit(text: str, form: Form, edit: str) -> None:
-    """The message has the field and the line."""
+def test_ambiguous_action_is_refused_with_a_suggested_edit(text: str, form: Form, edit: str) -> None:
     (error,) = translate(GoText(f"\n{text}", "f", form, SPEC))[2]
     assert (error.startswith("f, line 2: "), edit in error) == (True, True), error
 
@@ -183,7 +181,7 @@ def test_no_message_quotes_a_string_of_a_secret() -> None:
 
 
 def test_values_without_quotes_and_other_uuids_are_reported() -> None:
-    """Both render something else than in Capsule."""
+    """Both render differently than in Capsule."""
     text = "a: {{ .params.user }}\nb: '{{ deterministicUUID .params.user }}'\nc: {{ .params.count }}\nd:\n- {{ .request.name }}"
     unquoted, uuid = translate(GoText(text, "f", Form.TEMPLATE, SPEC))[1]
     assert (unquoted.startswith("f, line 1, 5: Capsule reads a value without quotes"), "other UUIDs" in uuid) == (True, True)

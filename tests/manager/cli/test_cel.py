@@ -1,4 +1,4 @@
-"""`copyhold cel` as somebody types it: values in, type, value and cost out, errors with a place."""
+"""The `copyhold cel` command: inputs, the printed type, value and cost, and error positions."""
 
 import json
 from pathlib import Path
@@ -24,13 +24,11 @@ def value(*words: str) -> Any:
 
 
 def test_type_value_and_cost_are_shown() -> None:
-    """What an author wants to know of an expression."""
     result = call("object.spec.replicas > 1", "--var", "object={spec: {replicas: 3}}")
     assert (result.exit_code, result.stdout) == (0, "type: bool\nvalue: true\ncost: 5\n")
 
 
-def test_what_the_checker_does_not_know_is_told_by_the_value() -> None:
-    """A field of an object may be anything; the answer says what it was."""
+def test_dynamic_type_is_taken_from_the_value() -> None:
     shown = json.loads(call("object.a", "--var", "object={a: [1]}", "-o", "json").stdout)
     assert shown == {"type": "dyn", "valueType": "list", "value": [1], "cost": 2}
 
@@ -57,21 +55,18 @@ def test_what_the_checker_does_not_know_is_told_by_the_value() -> None:
         pytest.param(["--", "-1.0 / 0.0"], "-inf", id="what no JSON number is"),
     ],
 )
-def test_values_go_in_and_come_out(words: list[str], wanted: Any) -> None:
-    """YAML goes in, by the declared type; what comes out can be read by any program."""
+def test_values_are_read_from_yaml_and_printed(words: list[str], wanted: Any) -> None:
     assert value(*words) == wanted
 
 
 def test_a_value_comes_from_a_file_or_standard_input(tmp_path: Path) -> None:
-    """`kubectl get -o yaml` writes what this reads."""
     file = tmp_path / "object.yaml"
     file.write_text("kind: ConfigMap\ndata: {a: '1'}\n")
     assert value("object.data.a", "--var", f"object=@{file}") == "1"
     assert "value: '2'" in call("object.data.a", "--var", "object=@-", stdin=b"data: {a: '2'}").stdout
 
 
-def test_an_error_of_the_evaluation_is_1_and_shows_the_place() -> None:
-    """The line of the text with a caret below."""
+def test_evaluation_error_exits_with_1_and_shows_the_position() -> None:
     result = call("1 == 1 &&\n  [1].all(x, x / 0 == 1)")
     assert (result.exit_code, result.stdout) == (1, "")
     assert result.stderr.splitlines() == [
@@ -81,21 +76,18 @@ def test_an_error_of_the_evaluation_is_1_and_shows_the_place() -> None:
     ]
 
 
-def test_an_expression_that_does_not_compile_is_2() -> None:
-    """Before anything is evaluated."""
+def test_compile_error_exits_with_2() -> None:
     result = call("nothing == 1")
     assert (result.exit_code, result.stdout) == (2, "")
     assert result.stderr.startswith("copyhold: line 1, column 1: there is no variable `nothing`")
 
 
-def test_the_caret_stands_below_a_place_behind_wide_letters() -> None:
-    """On a terminal, two columns each."""
+def test_caret_position_accounts_for_wide_characters() -> None:
     result = call("'\N{CAT FACE}\N{CAT FACE}' + 1")
     assert result.stderr.splitlines()[1:] == ["  '\N{CAT FACE}\N{CAT FACE}' + 1", "         ^"]
 
 
-def test_of_a_long_line_the_surroundings_are_shown() -> None:
-    """A screen has an end."""
+def test_long_line_is_cut_around_the_error() -> None:
     line, caret = call(" + ".join(["1"] * 200) + " + 'a' + 1 + " + " + ".join(["1"] * 200)).stderr.splitlines()[1:]
     assert line.startswith("  ...")
     assert line.endswith("...")
@@ -103,15 +95,13 @@ def test_of_a_long_line_the_surroundings_are_shown() -> None:
     assert line[caret.index("^") :].startswith("+ 'a'")
 
 
-def test_too_much_is_an_error_of_the_evaluation() -> None:
-    """The budget of a condition holds here, too."""
+def test_exceeding_the_cost_limit_is_an_evaluation_error() -> None:
     result = call("x.all(a, x.all(b, x.all(c, true)))", "--var", f"x={list(range(200))}")
     assert result.exit_code == 1
     assert "budget" in result.stderr
 
 
-def test_errors_are_json_where_that_is_asked_for() -> None:
-    """With their place apart."""
+def test_errors_are_printed_as_json_on_request() -> None:
     shown = json.loads(call("1 +", "-o", "json").stdout)
     assert shown["error"].keys() == {"message", "line", "column"}
     assert (shown["error"]["line"], shown["error"]["column"]) == (1, 4)
@@ -136,8 +126,7 @@ def test_errors_are_json_where_that_is_asked_for() -> None:
         pytest.param([], "EXPRESSION", id="no expression"),
     ],
 )
-def test_wrong_usage_is_2(words: list[str], said: str) -> None:
-    """And says what is wrong, without the value."""
+def test_usage_error_exits_with_2(words: list[str], said: str) -> None:
     result = call(*words)
     assert result.exit_code == 2
     assert said in result.stderr

@@ -1,4 +1,4 @@
-"""The commands as somebody types them: usage, exit codes, what goes to stdout and what to stderr."""
+"""The commands: usage, exit codes, stdout and stderr."""
 
 import json
 import re
@@ -54,8 +54,7 @@ def call(*words: str, stdin: str | None = None) -> Result:
 # crds
 
 
-def test_the_definitions_are_one_stream_of_yaml() -> None:
-    """What `kubectl apply -f -` takes; one document per kind."""
+def test_crds_prints_one_yaml_stream() -> None:
     result = call("crds")
     assert result.exit_code == 0
     assert list(yaml.load_all(result.stdout, yaml.CSafeLoader)) == [crd(kind) for kind in kinds()]
@@ -63,8 +62,7 @@ def test_the_definitions_are_one_stream_of_yaml() -> None:
 
 
 @pytest.mark.e2e
-def test_the_definitions_can_be_had_by_group() -> None:
-    """For one family only; a group that is not ours is a mistake."""
+def test_crds_can_be_filtered_by_api_group() -> None:
     assert call("crds", "copyhold.dev").stdout == call("crds").stdout
     asked = call("crds", "templates.v2.stakater.com", "copyhold.dev").stdout
     assert list(yaml.load_all(asked, yaml.CSafeLoader)) == [crd(kind) for kind in kinds(frozenset({Family.NATIVE, Family.V2}))]
@@ -86,10 +84,9 @@ OUTCOMES = [
 @pytest.mark.e2e
 @pytest.mark.parametrize("output", ["text", "json", "yaml"])
 @pytest.mark.parametrize(("creation", "condition", "live", "code"), OUTCOMES)
-def test_case_109_the_exit_code_does_not_depend_on_the_output(
+def test_case_109_exit_code_does_not_depend_on_the_output_format(
     tmp_path: Path, creation: str, condition: str, live: str, code: int, output: str
 ) -> None:
-    """Every outcome in every format, and the same word in the document."""
     (tmp_path / "all.yaml").write_text(PARENT % (creation, condition) + live)
     result = call("plan", "-f", str(tmp_path), "-o", output)
     assert result.exit_code == code
@@ -101,7 +98,6 @@ def test_case_109_the_exit_code_does_not_depend_on_the_output(
 
 
 def test_files_come_from_standard_input_too() -> None:
-    """As from `kustomize build`."""
     result = call("plan", "-f", "-", stdin=PARENT % ("Owner", "true"))
     assert result.exit_code == 2
     assert result.stdout.endswith("1 to create\n")
@@ -118,16 +114,15 @@ def test_files_come_from_standard_input_too() -> None:
         pytest.param(["--default-service-account", "x"], "is not NAMESPACE/NAME", id="a wrong account"),
     ],
 )
-def test_whatever_goes_wrong_in_plan_is_1(words: list[str], says: str) -> None:
-    """2 means changes: a pipeline must not take a typing error for them."""
+def test_every_error_of_plan_exits_with_1(words: list[str], says: str) -> None:
+    """Exit code 2 means changes, so a pipeline must not get it for a typo."""
     result = call("plan", *words, stdin=PARENT % ("Owner", "true"))
     assert result.exit_code == 1
     assert says in result.stderr
     assert "Traceback" not in result.output
 
 
-def test_the_default_account_is_an_option(tmp_path: Path) -> None:
-    """As for the manager."""
+def test_default_service_account_is_an_option(tmp_path: Path) -> None:
     text = (PARENT % ("Owner", "true")).replace("  serviceAccount: {name: distributor, namespace: platform}\n", "")
     (tmp_path / "all.yaml").write_text(text)
     assert "AccountMissing" in call("plan", "-f", str(tmp_path)).stdout
@@ -137,8 +132,7 @@ def test_the_default_account_is_an_option(tmp_path: Path) -> None:
 # Errors
 
 
-def test_a_problem_is_one_line_and_debug_shows_where(tmp_path: Path) -> None:
-    """The traceback is for who develops."""
+def test_error_is_one_line_and_debug_shows_the_traceback(tmp_path: Path) -> None:
     short = call("plan", "-f", str(tmp_path))
     assert re.fullmatch(
         r"copyhold: .* contains no manifests: check the path\. Only \.yaml, \.yml, \.json files are read\n", short.stderr
@@ -146,9 +140,7 @@ def test_a_problem_is_one_line_and_debug_shows_where(tmp_path: Path) -> None:
     assert call("--debug", "plan", "-f", str(tmp_path)).exception is not None
 
 
-def test_a_defect_is_one_line_too(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Which says how to see more."""
-
+def test_internal_error_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(_: Any, **_options: Any) -> None:
         raise RuntimeError("some content")
 
@@ -160,21 +152,19 @@ def test_a_defect_is_one_line_too(monkeypatch: pytest.MonkeyPatch) -> None:
     )
 
 
-def test_a_terminal_is_not_obeyed_to_what_a_manifest_says() -> None:
-    """Escape sequences and line breaks of names and messages are replaced."""
+def test_escape_sequences_in_a_manifest_are_replaced() -> None:
     assert plain("a\x1b[31mb\nc\u202ed") == "a\ufffd[31mb c\ufffdd"
 
 
 @pytest.mark.parametrize("words", [["pln", "-f", "x"], ["--sideways", "plan"], []], ids=["no such command", "option", "nothing"])
-def test_what_is_no_command_is_1(words: list[str]) -> None:
-    """It may have been meant for plan, where 2 would say changes."""
+def test_unknown_command_exits_with_1(words: list[str]) -> None:
+    """It may be a misspelt `plan`, for which exit code 2 means changes."""
     result = call(*words)
     assert (result.exit_code, result.stdout) == (1, "")
     assert "Usage: copyhold" in result.stderr
 
 
-def test_the_version_is_told() -> None:
-    """Also from sources."""
+def test_version_is_printed() -> None:
     result = call("--version")
     assert result.exit_code == 0
     assert result.stdout.startswith("copyhold, version ")
@@ -185,7 +175,7 @@ def test_the_version_is_told() -> None:
 
 @pytest.fixture
 def started(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
-    """What the manager and the log would be started with; the manager answers 0."""
+    """Records the settings with which the controller and the log would start. The controller returns 0."""
     seen: list[Any] = []
 
     async def run(settings: Settings) -> int:
@@ -198,14 +188,12 @@ def started(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
 
 
 def test_run_has_defaults_for_everything(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """Outside a cluster."""
     monkeypatch.setattr(common, "ACCOUNT", tmp_path)
     assert call("run", "--identity", "me").exit_code == 0
     assert started == [("info", None), Settings(identity="me", listen="127.0.0.1:8080")]
 
 
 def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """And is reachable for probes."""
     (tmp_path / "namespace").write_text("tools\n")
     (tmp_path / "token").write_text("x")
     monkeypatch.setattr(common, "ACCOUNT", tmp_path)
@@ -214,7 +202,6 @@ def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytes
 
 
 def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None:
-    """A URL is refused, and is not repeated in the error."""
     assert call("run", "--notification-secret", "slack", "--notification-secret", "archive.v2").exit_code == 0
     assert started[1].notification_secrets == ("slack", "archive.v2")
     refused = call("run", "--notification-secret", "https://127.0.0.1/t0ken")
@@ -223,7 +210,6 @@ def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None
 
 @pytest.mark.parametrize("url", ["https://permits.example.com", "https://[::1]:8443/", "http://localhost:8080"])
 def test_run_takes_the_url_of_the_console(started: list[Any], url: str) -> None:
-    """A trailing slash is removed."""
     assert call("run", "--console-url", url).exit_code == 0
     assert started[1].console_url == url.removesuffix("/")
 
@@ -247,7 +233,6 @@ def test_run_refuses_a_console_url_that_is_not_an_origin(started: list[Any], url
 
 
 def test_run_passes_every_option_on(started: list[Any]) -> None:
-    """Each by its name."""
     words = (
         "--kubeconfig k --context c --kind gtr --kind TenantResource --default-service-account a/b --allow-service-account c/d "
         "--allow-service-account e/f --namespace n --listen [::]:9 --identity i --single-replica --workers 2 --width 3 "
@@ -278,8 +263,7 @@ def test_run_passes_every_option_on(started: list[Any]) -> None:
     ]
 
 
-def test_run_passes_on_what_concerns_families(started: list[Any]) -> None:
-    """A kind is that of all families that run, unless its group says which."""
+def test_run_passes_on_the_api_group_options(started: list[Any]) -> None:
     words = (
         "--family stakater-v1 --family stakater-v2 --take-over --template-service-account a/b --template-v2-service-account c/d "
         "--helm /opt/helm3 --helm /opt/helm4 --chart-address 10.0.0.0/8 --chart-address ::1 --identity i "
@@ -302,16 +286,15 @@ def test_run_passes_on_what_concerns_families(started: list[Any]) -> None:
     )
 
 
-def test_a_group_stands_for_all_its_kinds(started: list[Any]) -> None:
-    """So that a process is given a family and nothing else."""
+def test_api_group_selects_all_its_kinds(started: list[Any]) -> None:
     words = "--family stakater-v1 --family stakater-v2 --kind templates.v2.stakater.com --identity i --listen"
     assert call("run", *words.split(), "").exit_code == 0
     assert started[1].kinds == kinds_named("TemplateInstance.templates.v2.stakater.com")
     assert not started[1].native
 
 
-def test_run_obeys_the_switches_of_template_operator(started: list[Any], monkeypatch: pytest.MonkeyPatch) -> None:
-    """So that its Deployments run ours when image and command are exchanged."""
+def test_run_accepts_the_switches_of_template_operator(started: list[Any], monkeypatch: pytest.MonkeyPatch) -> None:
+    """Its Deployments can then run Copyhold with only a new image and command."""
     monkeypatch.setenv("TEMPLATEINSTANCE_CONTROLLER", "true")
     monkeypatch.setenv("SERVICE_ACCOUNT_NAME", "operator")
     assert call("run", "--identity", "i", "--namespace", "n", "--listen", "").exit_code == 0
@@ -334,10 +317,9 @@ def test_run_obeys_the_switches_of_template_operator(started: list[Any], monkeyp
         pytest.param("OLD_TEMPLATES_OPERATOR", [], "it names no controller", id="nothing to run"),
     ],
 )
-def test_run_refuses_switches_that_it_cannot_mean(
+def test_run_refuses_invalid_switches(
     started: list[Any], monkeypatch: pytest.MonkeyPatch, name: str, words: list[str], says: str
 ) -> None:
-    """Before it starts anything."""
     monkeypatch.setenv(name, "true")
     result = call("run", *words)
     assert result.exit_code == 2
@@ -374,8 +356,7 @@ def kinds_named(*names: str) -> frozenset[Kind]:
         pytest.param(["more"], "unexpected extra argument", id="an argument"),
     ],
 )
-def test_run_refuses_what_it_cannot_mean(started: list[Any], words: list[str], says: str) -> None:
-    """Before it starts anything."""
+def test_run_refuses_invalid_options(started: list[Any], words: list[str], says: str) -> None:
     result = call("run", *words)
     assert result.exit_code == 2
     assert says in result.stderr
@@ -399,16 +380,14 @@ def test_run_refuses_what_it_cannot_mean(started: list[Any], words: list[str], s
         pytest.param(["uninstall", "--remove", "--timeout", "0"], "0.0 is not in the range", id="no time"),
     ],
 )
-def test_wrong_usage_is_2(words: list[str], says: str) -> None:
-    """And says what is missing, before any server is asked."""
+def test_usage_error_exits_with_2(words: list[str], says: str) -> None:
     result = call(*words)
     assert result.exit_code == 2
     assert says in result.stderr
 
 
 @pytest.mark.parametrize("words", [["release", "configmap", "x"], ["uninstall", "--remove"]], ids=["release", "uninstall"])
-def test_a_server_that_cannot_be_found_is_1(words: list[str], tmp_path: Path) -> None:
-    """One line."""
+def test_missing_server_exits_with_1(words: list[str], tmp_path: Path) -> None:
     result = call(*words, "--kubeconfig", str(tmp_path / "absent"))
     assert result.exit_code == 1
     assert result.stderr.startswith("copyhold: ")
@@ -416,6 +395,6 @@ def test_a_server_that_cannot_be_found_is_1(words: list[str], tmp_path: Path) ->
 
 
 def test_crds_have_selectable_fields_only_on_request() -> None:
-    """Without the flag they install on Kubernetes 1.29."""
+    """Without the flag, the CRDs install on Kubernetes 1.29."""
     printed = [CliRunner().invoke(main, ["crds", *words]).stdout for words in ([], ["--selectable-fields"])]
     assert [text.count("selectableFields:") for text in printed] == [0, 1]

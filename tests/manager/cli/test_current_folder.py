@@ -55,7 +55,7 @@ def test_workers_ignore_the_modules_of_the_current_folder(project: Path, example
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-def test_a_collision_elsewhere_on_the_path_is_one_line(tmp_path: Path) -> None:
+def test_module_name_collision_on_the_path_is_reported_in_one_line(tmp_path: Path) -> None:
     """The rest of PYTHONPATH stays in effect, because the dependencies may be there."""
     (module := tmp_path / "src" / "policy.py").parent.mkdir()
     module.touch()
@@ -68,6 +68,5 @@ def test_a_collision_elsewhere_on_the_path_is_one_line(tmp_path: Path) -> None:
     "folder", [ROOT, Path(os.__file__).parent, Path(pytest.__file__).parents[1]], ids=["own", "stdlib", "site"]
 )
 def test_a_command_works_in_a_folder_of_its_installation(folder: Path) -> None:
-    """Such a folder must stay on the path."""
     result = run(folder, *MODULE, "--help")
     assert result.stdout.startswith("Usage: copyhold "), result.stderr

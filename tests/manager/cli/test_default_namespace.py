@@ -37,8 +37,9 @@ def call(text: str, *words: str) -> Result:
     ("of_context", "flags", "expected"),
     [(None, (), "default"), ("", (), "default"), ("team", (), "team"), ("team", ("-n", "shop"), "shop")],
 )
-def test_the_flag_comes_before_the_context(config: Path, of_context: str | None, flags: tuple[str, ...], expected: str) -> None:
-    """Without a cluster, only the context's namespace is read from the kubeconfig."""
+def test_namespace_flag_overrides_the_context(
+    config: Path, of_context: str | None, flags: tuple[str, ...], expected: str
+) -> None:
     if of_context is not None:
         document = kubeconfig.document("https://127.0.0.1:1", "ca", "token")
         document["contexts"][0]["context"]["namespace"] = of_context
@@ -50,7 +51,6 @@ def test_the_flag_comes_before_the_context(config: Path, of_context: str | None,
 
 
 def test_the_flag_must_agree_with_the_files() -> None:
-    """`explain -n` names the namespace of one object, so its files may have others."""
     text = f"{FILES}---\n{{apiVersion: v1, kind: Secret, metadata: {{name: db, namespace: vault}}}}"
     refused = call(text, "render", "-n", "shop")
     assert refused.exit_code == 1

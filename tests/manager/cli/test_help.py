@@ -23,7 +23,6 @@ each = pytest.mark.parametrize("context", list(contexts()), ids=lambda context: 
 
 @each
 def test_a_command_has_examples_that_parse(context: click.Context) -> None:
-    """Each of its options has a description too."""
     examples = re.findall(r"^ +(?:.*[|(] ?)?(copyhold [^\n|)]*?)(?: > \S+| \|.*|\))?$", context.command.help or "", re.MULTILINE)
     assert any(example.startswith(context.command_path) for example in examples)
     for example in examples:
@@ -36,21 +35,19 @@ def test_a_command_has_examples_that_parse(context: click.Context) -> None:
 
 @pytest.mark.parametrize("group", [main, permit], ids=["copyhold", "permit"])
 def test_a_narrow_terminal_shows_whole_summaries(group: click.Group) -> None:
-    """A summary is the first paragraph of the command's help."""
     listed = " ".join(CliRunner().invoke(group, ["--help"], terminal_width=50).stdout.split())
     summaries = [" ".join((command.help or "").partition("\n\n")[0].split()) for command in group.commands.values()]
     assert [summary for summary in summaries if summary not in listed] == []
 
 
 def test_the_kubectl_plugin_shows_its_own_name_in_examples() -> None:
-    """In the group and in its commands."""
     for words in (["--help"], ["approve", "--help"]):
         text = CliRunner().invoke(permit, words, prog_name="kubectl permit").stdout
         assert ("    kubectl permit " in text, "copyhold permit" in text) == (True, False)
 
 
 def test_help_imports_no_api_model() -> None:
-    """They take most of the start-up time."""
+    """The API models take most of the start-up time."""
     code = """
 import sys
 from manager.cli.reference import contexts
@@ -62,7 +59,7 @@ print([name for name in ("pydantic", "apis.meta", "yaml", "rich", "asyncio") if 
 
 
 def test_the_controller_does_not_load_rich() -> None:
-    """That saves memory. An error can still import it."""
+    """That saves memory."""
     code = """
 import sys
 from manager.cli import run
@@ -79,13 +76,12 @@ finally:
 
 
 def test_the_choices_are_those_of_the_models() -> None:
-    """They are written out, so that `--help` needs no model."""
+    """The choices are written out, so that `--help` needs no model."""
     assert (tuple(sorted(EVERY - NATIVE)), tuple(Phase)) == (FAMILIES, PHASES)
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
 def test_the_completion_script_calls_the_program(shell: str) -> None:
-    """The script contains no list of commands, so it does not become outdated."""
     assert f"_COPYHOLD_COMPLETE={shell}_complete" in CliRunner().invoke(main, ["completion", shell]).stdout
 
 
@@ -94,7 +90,6 @@ def test_the_completion_script_calls_the_program(shell: str) -> None:
     [("", "plain,render"), ("permit ap", "plain,approve"), ("init --example quo", "plain,quota"), ("plan -f d", "file,d")],
 )
 def test_commands_examples_and_files_are_completed(line: str, offered: str) -> None:
-    """This is the request that the bash script sends."""
     words = {"_COPYHOLD_COMPLETE": "bash_complete", "COMP_WORDS": f"copyhold {line}", "COMP_CWORD": str(line.count(" ") + 1)}
     assert offered in CliRunner().invoke(main, env=words, prog_name="copyhold").stdout.splitlines()
 

@@ -43,7 +43,6 @@ def test_all_errors_name_file_and_field_and_nothing_is_printed(tmp_path: Path) -
 
 
 def test_other_documents_pass_through() -> None:
-    """That includes Capsule's other kinds, and parents that are converted already."""
     kinds = ("Tenant", "TenantOwner", "ResourcePool", "GlobalResourceQuota", "ResourcePoolClaim", "GlobalCustomQuota")
     others = [*(ref(API_VERSION, kind, "a") for kind in kinds), *(ref(VERSION, kind, "a") for kind in NATIVE)]
     result = import_capsule(documents=others)
@@ -52,7 +51,6 @@ def test_other_documents_pass_through() -> None:
 
 
 def test_the_example_is_the_output_of_the_command() -> None:
-    """The README has Capsule's manifest."""
     folder = root() / "from-capsule"
     source = yaml.safe_load((folder / "README.md").read_text().partition('title="capsule.yaml"\n')[2].partition("```")[0])
     expected: list[Manifest] = [
@@ -72,7 +70,6 @@ def test_the_example_is_the_output_of_the_command() -> None:
     ],
 )
 def test_wrong_arguments_are_refused_before_connecting(arguments: str, code: int, text: str) -> None:
-    """The message has the remedy."""
     result = import_capsule(*arguments.split(), "--kubeconfig", "absent")
     assert (result.exit_code, text in result.stderr) == (code, True)
 
@@ -88,14 +85,12 @@ def test_wrong_arguments_are_refused_before_connecting(arguments: str, code: int
     ],
 )
 def test_no_permit_kind_passes_unchanged(version: str, kind: str, namespace: str | None, edit: str) -> None:
-    """Permits cannot be carried over, and a template with an earlier or misspelt kind needs an edit."""
     result = import_capsule(documents=[permit_template() | ref(version, kind, "a", namespace)])
     assert (result.exit_code, result.stdout, edit in result.stderr) == (1, "", True)
 
 
 @pytest.mark.parametrize("version", [API_VERSION, ADD_ON])
 def test_a_permit_template_of_either_api_group_is_converted(version: str) -> None:
-    """Its warnings name the object and the field."""
     result = import_capsule(documents=[permit_template() | {"apiVersion": version}])
     assert printed(result) == [permit_template() | {"apiVersion": VERSION}]
     assert f"{GLOBAL} reader: spec.approvals: unlike in Capsule" in result.stderr
@@ -112,13 +107,12 @@ def test_a_permit_template_of_either_api_group_is_converted(version: str) -> Non
     ],
 )
 def test_a_template_that_copyhold_would_refuse_is_not_printed(manifest: Manifest, error: str) -> None:
-    """The converted template passes the checks of admission."""
     result = import_capsule(documents=[manifest])
     assert (result.exit_code, result.stdout) == (1, "")
     assert f"{GLOBAL} reader: {error}" in result.stderr.splitlines()[-1]
 
 
 def test_a_permit_template_inside_a_replication_is_reported() -> None:
-    """Copyhold distributes it, but only Capsule can use it."""
+    """Copyhold distributes the template, but only Capsule can use it."""
     result = import_capsule(documents=[replication({"rawItems": [ref(ADD_ON, LOCAL, "a")]}, serviceAccount=ACCOUNT)])
     assert f"spec.resources[0].rawItems[0]: stays a {LOCAL} of Capsule" in result.stderr

@@ -28,7 +28,6 @@ def call(*words: object) -> Result:
 
 
 def test_the_next_commands_name_the_new_folder(tmp_path: Path) -> None:
-    """In the output and in the README, quoted for a shell."""
     folder = tmp_path / "my demo"
     assert f"copyhold up --load '{folder}'" in call("init", folder).stdout
     assert f"copyhold up --load '{folder}'" in (folder / "README.md").read_text()
@@ -37,7 +36,6 @@ def test_the_next_commands_name_the_new_folder(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("existing", ["parent.yaml", "cluster"])
 def test_nothing_is_written_if_a_file_exists(tmp_path: Path, existing: str) -> None:
-    """Not even the other files."""
     (tmp_path / existing).write_text("mine")
     result = call("init", tmp_path)
     assert (result.exit_code, f"{existing} already exists" in result.stderr) == (1, True)
@@ -45,7 +43,6 @@ def test_nothing_is_written_if_a_file_exists(tmp_path: Path, existing: str) -> N
 
 
 def test_the_examples_are_listed(tmp_path: Path) -> None:
-    """On request, and after a wrong name."""
     assert [line.split()[0] for line in call("init", "--list").stdout.splitlines()] == catalog.names()
     wrong = call("init", tmp_path / "a", "--example", "../deploy")
     assert (wrong.exit_code, "pull-secret" in wrong.stderr, (tmp_path / "a").exists()) == (2, True, False)

@@ -1,4 +1,4 @@
-"""What would happen to instances of Templates: all three families, from files alone and on a server; nothing is written."""
+"""`copyhold plan` for Template instances of all three API groups, from files and on a server."""
 
 import json
 from collections.abc import Iterator
@@ -53,13 +53,12 @@ def verbs(sheets: tuple[PlanReport, ...]) -> list[tuple[str, str, str]]:
 
 
 def text(sheets: tuple[PlanReport, ...]) -> str:
-    """What people read."""
+    """The plan as text."""
     return "\n".join(line.text for line in lines(sheets))
 
 
 @GROUPS
-async def test_instances_of_a_group_are_planned_from_files(renderer: Renderer, group: str) -> None:
-    """In their own namespace, and in those that are selected; as the account of the family."""
+async def test_v1_and_legacy_instances_are_planned_from_files(renderer: Renderer, group: str) -> None:
     many = spread(group=group, selector=ONLY_BUILD).object
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings-${namespace}"}, "data": {"a": "1"}}
     files = (BUILD, OTHER, template(group=group, manifests=[manifest]), single(group=group, namespace="other").object, many)
@@ -74,7 +73,6 @@ async def test_instances_of_a_group_are_planned_from_files(renderer: Renderer, g
 
 
 async def test_instances_of_v2_are_planned_from_files(renderer: Renderer) -> None:
-    """With the Template of another namespace."""
     api = "templates.v2.stakater.com/v2alpha1"
     body = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: '{{ .instance.name }}'}\ndata: {a: '{{ .parameters.a }}'}\n"
     allowed = {"explicit": {"allow": {"literal": ["*"]}}}
@@ -85,22 +83,19 @@ async def test_instances_of_v2_are_planned_from_files(renderer: Renderer) -> Non
 
 
 async def test_an_instance_without_its_template_is_an_error(renderer: Renderer) -> None:
-    """It names the Template and the remedy."""
     sheets = await planned(renderer, BUILD, single().object)
     assert exit_code(sheets) == 1
     assert "TemplateNotFound" in text(sheets)
 
 
 @pytest.mark.parametrize(("group", "flag"), [(V1, "--template-service-account"), (LEGACY, "--template-service-account")])
-async def test_without_an_account_the_flag_is_named(renderer: Renderer, group: str, flag: str) -> None:
-    """Nobody acts by default."""
+async def test_error_names_the_flag_if_no_service_account_is_set(renderer: Renderer, group: str, flag: str) -> None:
     sheets = await planned(renderer, BUILD, template(group=group), single(group=group).object, account=None)
     assert exit_code(sheets) == 1
     assert flag in text(sheets)
 
 
-async def test_who_has_acted_so_far_is_asked_when_no_account_is_given(renderer: Renderer) -> None:
-    """The records say who that is: nobody has to know what the manager was told."""
+async def test_recorded_service_account_is_used_if_none_is_set(renderer: Renderer) -> None:
     parent = single()
     known = replace(record(want(namespace="build", unit="build")), account="platform/templates")
     memory = plan_write(parent.uid, StoredInventory(), {known.key: known}, inline=False)
@@ -110,8 +105,7 @@ async def test_who_has_acted_so_far_is_asked_when_no_account_is_given(renderer: 
     assert (sheet.account, sheet.problem) == ("platform/templates", None)
 
 
-async def test_a_field_that_a_kind_does_not_have_is_noted(renderer: Renderer) -> None:
-    """Of the instance and of its Template: a server would leave it out, and with it what somebody meant."""
+async def test_unknown_field_causes_a_note(renderer: Renderer) -> None:
     parent = single(sinc=True).object | {"status": {"word": "of another version"}}
     found = template(parameters=[{"name": "A", "value": "1", "validaton": "^1$"}])
     (sheet,) = await planned(renderer, BUILD, found, parent)
@@ -123,16 +117,14 @@ async def test_a_field_that_a_kind_does_not_have_is_noted(renderer: Renderer) ->
     assert exit_code([sheet]) == 2
 
 
-async def test_what_is_frozen_says_so(renderer: Renderer) -> None:
-    """It keeps what it was given."""
+async def test_frozen_instance_is_shown_as_frozen(renderer: Renderer) -> None:
     sheets = await planned(renderer, BUILD, template(), single(status={"status": "Deployed"}).object)
     assert verbs(sheets) == []
     assert "the objects in build stay unchanged: the Template is not rendered again" in text(sheets)
     assert exit_code(sheets) == 0
 
 
-async def test_a_dropped_line_stays_and_null_removes(renderer: Renderer) -> None:
-    """The preview does what the apply would do: nothing goes that the Template does not name."""
+async def test_omitted_field_stays_and_null_removes_a_field(renderer: Renderer) -> None:
     live: Manifest = ref("v1", "ConfigMap", "settings", "build") | {"data": {"a": "0", "kept": "1", "gone": "1"}}
     live["metadata"]["managedFields"] = [entry("kubectl", {"f:data": {"f:a": {}, "f:kept": {}, "f:gone": {}}})]
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"a": "1", "gone": None}}
@@ -144,8 +136,7 @@ async def test_a_dropped_line_stays_and_null_removes(renderer: Renderer) -> None
     )
 
 
-async def test_what_garbage_collection_will_take_is_shown_as_removed(renderer: Renderer) -> None:
-    """Of an instance that is being deleted."""
+async def test_objects_left_to_garbage_collection_are_shown_as_removed(renderer: Renderer) -> None:
     parent = single()
     going = deepcopy(parent.object)
     going["metadata"] |= {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": [parent.kind.finalizer]}
@@ -176,13 +167,11 @@ def _held(uid: str, manager: str) -> Manifest:
 
 @pytest.fixture
 def kubeconfig(server: Access, tmp_path: Path) -> str:
-    """The administrator's kubeconfig."""
     return str(server.kubeconfig(tmp_path / "kubeconfig"))
 
 
 @pytest.fixture
 def family_stage(api: Api, families_access: Access, policies: tuple[Manifest, ...]) -> Iterator[TemplateStage]:
-    """A stage of the test's own."""
     yield from templates.stage(api, families_access)
 
 
@@ -198,8 +187,9 @@ def live_plan(stage: TemplateStage, kubeconfig: str, parent: Manifest, *files: s
     return result.exit_code, found["targets"]
 
 
-def test_an_edit_of_a_template_is_tried_on_the_server(family_stage: TemplateStage, kubeconfig: str, tmp_path: Path) -> None:
-    """With the Template in a file: the plan shows a changed key, and the removal of a null and a dropped key."""
+def test_edit_of_a_template_is_planned_with_a_server_side_dry_run(
+    family_stage: TemplateStage, kubeconfig: str, tmp_path: Path
+) -> None:
     stage = family_stage
     stage.manager()
     made = stage.template("settings", config_map("settings", {"a": "1", "b": "1", "c": "1"}))

@@ -1,4 +1,4 @@
-"""What `copyhold rbac` prints for files, and what it says that it cannot know."""
+"""The output of `copyhold rbac` for files, and its warnings about what it cannot determine."""
 
 from pathlib import Path
 from typing import Any
@@ -168,7 +168,6 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
 
 @pytest.mark.parametrize(("group", "grants", "warning"), CASES.values(), ids=CASES)
 def test_a_group_gets_the_least_permissions(group: Manifest, grants: set[str], warning: str) -> None:
-    """What the command cannot know is a warning."""
     found = printed_rbac(given=[gtr(group)])
     assert found.grants == grants
     assert warning in found.warnings
@@ -180,14 +179,13 @@ PIECES = [*ROLE_TEXT.splitlines(True), "{{", "}}", "{%", "%}", "[", "'", ":", "#
 
 @given(st.lists(st.sampled_from(PIECES)))
 def test_any_template_can_be_read(pieces: list[str]) -> None:
-    """A template that does not render causes no internal error."""
     for engine in Engine:
         groups = (outlined(Group("", template="".join(pieces), engine=engine)),)
         needs(Outline(groups), dict.fromkeys(written_kinds(groups), ResourceName("roles", namespaced=True)))
 
 
 def test_a_namespace_that_the_parent_creates_gets_no_role() -> None:
-    """kubectl could not apply it."""
+    """kubectl could not apply a Role to a namespace that does not exist yet."""
     targets = [ref("v1", "Namespace", "new"), ref("v1", "ConfigMap", "a", "new"), ref("v1", "ConfigMap", "b", "old")]
     found = printed_rbac(given=[gtr({"targets": targets}, scope="None")])
     assert found.grants == {f"all namespaces[new] {WRITE}", f"all configmaps[a] {WRITE}", f"old configmaps[b] {WRITE}"}
@@ -195,7 +193,6 @@ def test_a_namespace_that_the_parent_creates_gets_no_role() -> None:
 
 
 def test_a_tenant_gets_nothing_outside_its_namespaces_and_cannot_escalate() -> None:
-    """Whatever its spec and its status say."""
     sources = [SECRET | {"index": "a", "namespace": "other"}, {"index": "b", "apiVersion": "v1", "kind": "Node"}]
     binds = {"apiGroups": [RBAC], "resources": ["clusterroles"], "verbs": ["bind", "escalate"]}
     targets = [role(binds), role(PODS | {"verbs": ["*"]}, name="s"), binding("ClusterRole", "admin")]
@@ -220,7 +217,6 @@ def test_a_tenant_gets_nothing_outside_its_namespaces_and_cannot_escalate() -> N
 
 
 def test_the_enum_of_a_parameter_limits_a_permit_template() -> None:
-    """Its selectors limit the namespaces only if each of them names some."""
     spec = {
         "impersonation": ACCOUNT,
         "paramSchema": {"type": "object", "properties": {"role": {"type": "string", "enum": ["view", "edit"]}}},
@@ -234,7 +230,6 @@ def test_the_enum_of_a_parameter_limits_a_permit_template() -> None:
 
 
 def test_a_recorded_target_can_still_be_pruned() -> None:
-    """An adopted one is only released. Without a status, a note says that the inventory is unknown."""
     parent, old = gtr({"targets": [MAP]}), ref("v1", "Secret", "old", "shop")
     for created, verbs in ((True, "get,patch,delete"), (False, "get,patch")):
         found = printed_rbac(given=[with_record(parent, old, "secrets", created=created)])
@@ -245,7 +240,6 @@ def test_a_recorded_target_can_still_be_pruned() -> None:
 
 
 def test_parents_share_only_the_service_account() -> None:
-    """A ServiceAccount that the files define is not printed, and neither is the default one."""
     one, other = (gtr({"targets": [MAP]}, name=name) for name in "ab")
     keys = [{Ref.of(each).key for each in printed_rbac(given=given).objects} for given in ([one], [other], [one, other])]
     assert ([key.kind for key in keys[0] & keys[1]], keys[0] | keys[1]) == (["ServiceAccount"], keys[2])
@@ -258,7 +252,7 @@ def test_parents_share_only_the_service_account() -> None:
 
 
 def test_a_role_of_an_earlier_output_that_is_obsolete_is_reported() -> None:
-    """An apply does not delete it."""
+    """An apply does not delete the obsolete role."""
     earlier = printed_rbac(given=[gtr({"targets": [MAP]})]).objects
     found = printed_rbac(given=[gtr({"targets": [MAP], "namespaceNames": {"include": ["a"]}}), *earlier])
     assert "`kubectl delete clusterrolebinding copyhold:globaltenantresource:app`" in found.warnings
@@ -278,19 +272,17 @@ PERMIT = ref(VERSION, "ResourcePermit", "p", "a") | {"spec": {"template": {"kind
     ],
 )
 def test_bad_input_prints_nothing(given: Manifest, words: tuple[str, ...], message: str) -> None:
-    """The error names the object."""
     result = CliRunner().invoke(main, ["rbac", "-f", "-", *words], orjson.dumps(given))
     assert (result.exit_code, result.stdout) == (1, "")
     assert message in result.stderr
 
 
 def test_the_parents_of_a_cluster_must_be_named() -> None:
-    """Otherwise one pipe would grant every tenant what it asks for."""
+    """Otherwise one piped command would grant every tenant the permissions that it asks for."""
     assert CliRunner().invoke(main, ["rbac"]).exit_code == 2
 
 
 def test_the_watched_resources_are_those_of_the_shipped_roles() -> None:
-    """The command prints a watch role for all others."""
     text = (Path(__file__).parents[3] / "deploy/manager/role-watch.yaml").read_text()
     rules = [rule for _, each in parse("roles", text) for rule in each.get("rules", ())]
     shipped = {(rule["apiGroups"][0], plural) for rule in rules for plural in rule["resources"]}

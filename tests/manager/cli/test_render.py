@@ -50,7 +50,6 @@ def test_manifests_are_printed_with_their_source() -> None:
 
 
 def test_values_from_secrets_are_hidden_unless_they_are_asked_for() -> None:
-    """This covers copies, literal Secrets, and other objects that are rendered from a Secret."""
     hidden = call(NAMESPACE + PARENT + WITH_SECRETS, "render")
     data = {value["metadata"]["name"]: value["data"] for _, value in documents(hidden.stdout, 10_000)}
     masked = {"password": "<hidden>"}
@@ -85,7 +84,6 @@ def test_an_error_prints_no_manifest(text: str, says: str) -> None:
     ],
 )
 def test_a_plan_of_wrong_input_fails_in_every_format(text: str, says: str) -> None:
-    """A pull request check must not pass."""
     result, structured = call(text, "plan"), call(text, "plan", "-o", "json")
     assert (result.exit_code, result.stdout, says in result.stderr) == (1, "", True)
     printed = json.loads(structured.stdout)
@@ -133,7 +131,6 @@ spec: {resources: [{targets: [{apiVersion: v1, kind: ConfigMap, metadata: {name:
     ids=["namespace", "permit template", "service account", "no namespace"],
 )
 def test_plan_reports_mistakes_in_the_objects_beside_a_parent(others: str, code: int, says: str) -> None:
-    """A likely mistake is a note, and a certain one is an error."""
     result = call(others + PARENT, "plan")
     assert (result.exit_code, says in result.stderr) == (code, True), result.output
 

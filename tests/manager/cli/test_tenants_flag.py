@@ -46,8 +46,7 @@ EXPORTED = CLUSTER.replace("name: dev,", "name: dev, uid: a,").replace("name: so
         pytest.param(CLUSTER, [], 0, "run Copyhold with --tenants capsule", id="without the flag"),
     ],
 )
-def test_plan_from_files(cluster: str, flags: list[str], code: int, text: str) -> None:
-    """An empty plan names what is missing."""
+def test_plan_uses_capsule_tenants_from_files(cluster: str, flags: list[str], code: int, text: str) -> None:
     result = CliRunner().invoke(main, ["plan", "-f", "-", *flags], input=f"{cluster}---{PARENT}")
     assert (result.exit_code, text in result.output) == (code, True), result.output
 
@@ -56,7 +55,6 @@ def test_plan_from_files(cluster: str, flags: list[str], code: int, text: str) -
     "command", [pytest.param(["test"], marks=pytest.mark.soak), ["render", "-f"]], ids=lambda words: words[0]
 )
 def test_an_example_folder_states_its_tenants(tmp_path: Path, command: list[str]) -> None:
-    """It needs no CRD, no owner reference and no flag."""
     (tmp_path / "cluster").mkdir()
     for name, text in (("cluster/all.yaml", CLUSTER), ("parent.yaml", PARENT), ("expect.yaml", EXPECT)):
         (tmp_path / name).write_text(text)

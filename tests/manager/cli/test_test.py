@@ -1,4 +1,4 @@
-"""`copyhold test` without a cluster of one's own, and how it tells of what it plays."""
+"""`copyhold test` without an existing cluster, and its progress output."""
 
 from io import StringIO
 from pathlib import Path
@@ -13,16 +13,14 @@ from manager.examples.runner import ExampleResult, StepResult
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 
 
-def test_without_a_cluster_an_embedded_one_is_made() -> None:
-    """Nothing but the folder is needed."""
+def test_embedded_cluster_is_started_by_default() -> None:
     result = CliRunner().invoke(main, ["test", str(FOLDER)], prog_name="copyhold")
     assert result.exit_code == 0, result.output
     assert result.stdout.startswith("adopt: Add fields to an existing object")
     assert "1 example passed" in result.stdout
 
 
-def test_a_terminal_sees_which_step_is_being_taken() -> None:
-    """While it is; afterwards a line says how it went, and names of steps do nothing to the terminal."""
+def test_terminal_shows_the_current_step() -> None:
     file = StringIO()
     printer = Printer(Console(file=file, force_terminal=True, width=80))
     step = StepResult("it\x1b[2J is there", 0.5, "- a\n+ b\x07")

@@ -1,4 +1,4 @@
-"""`copyhold up` as a process: what it prints, what can be done with it, and how it ends."""
+"""`copyhold up` as a process: its output, its cluster and its exit."""
 
 import base64
 import json
@@ -38,7 +38,7 @@ COMMAND = (sys.executable, "-m", "manager.cli", "up")
 
 @dataclass
 class Up:
-    """A running one. `text` is what it has written so far."""
+    """A running `copyhold up`. `text` is its output so far."""
 
     process: subprocess.Popen[bytes]
     kubeconfig: Path
@@ -46,7 +46,7 @@ class Up:
     text: str = ""
 
     def says(self, pattern: str, timeout: float = 30) -> re.Match[str]:
-        """Wait until it has written this; answers the match."""
+        """Wait until the output matches the pattern, and return the match."""
 
         def look() -> re.Match[str] | None:
             self.text += self.read()
@@ -59,12 +59,12 @@ class Up:
         return found
 
     def end(self, number: int = signal.SIGINT) -> int:
-        """Send a signal; answers the exit code."""
+        """Send a signal, and return the exit code."""
         self.process.send_signal(number)
         return self.process.wait(scaled(20))
 
     def api(self) -> Api:
-        """The administrator's client, by what the kubeconfig says."""
+        """An administrator's client, built from the kubeconfig."""
         config: Any = yaml.safe_load(self.kubeconfig.read_text())
         ca = self.kubeconfig.with_suffix(".crt")
         ca.write_bytes(base64.b64decode(config["clusters"][0]["cluster"]["certificate-authority-data"]))
@@ -73,7 +73,7 @@ class Up:
 
 @pytest.fixture
 def start(tmp_path: Path) -> Iterator[Callable[..., Up]]:
-    """Starts one with these arguments, its output in a pipe or (`terminal=True`) on a terminal; ended after the test."""
+    """Starts `copyhold up` with its output on a pipe or a terminal, and stops it after the test."""
     with ExitStack() as stack:
 
         def run(*words: object, terminal: bool = False) -> Up:
@@ -102,12 +102,12 @@ class Output:
     write: int
 
     def take(self) -> str:
-        """What is there now."""
+        """Read the available output."""
         text = b""
         while select.select([self.reading], [], [], 0)[0]:
             try:
                 piece = os.read(self.reading, 1 << 16)
-            except OSError:  # a terminal whose other side is gone
+            except OSError:  # the other side of the terminal is closed
                 break
             if not piece:
                 break
@@ -138,8 +138,7 @@ def _stop(process: subprocess.Popen[bytes]) -> None:
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)])
-def test_a_folder_is_loaded_told_and_repaired_and_a_signal_ends_it(start: Callable[..., Up], number: int) -> None:
-    """Line by line in a pipe; the kubeconfig is its owner's alone and goes with the cluster. Exit code 0."""
+def test_folder_is_loaded_and_reconciled_until_a_signal_ends_the_process(start: Callable[..., Up], number: int) -> None:
     up = start("--load", QUOTA)
     assert up.says(r"(?m)^export KUBECONFIG=(\S+)\n")[1] == str(up.kubeconfig)
     with up.api() as api:
@@ -163,7 +162,6 @@ def test_a_folder_is_loaded_told_and_repaired_and_a_signal_ends_it(start: Callab
 
 @pytest.mark.soak
 def test_a_terminal_gets_a_live_view(start: Callable[..., Up]) -> None:
-    """The board with parents, targets, verbs and reasons; who waits says for what."""
     up = start("--load", QUOTA, "--load", ROOT / "examples" / "ordered", terminal=True)
     up.says(r"GlobalTenantResource baseline.*Ready")
     up.says(r"DependencyNotReady: .*schema is not Ready")
@@ -173,7 +171,7 @@ def test_a_terminal_gets_a_live_view(start: Callable[..., Up]) -> None:
 
 
 def test_kubectl_apply_continues_from_the_loaded_files(start: Callable[..., Up], kubectl: Path, tmp_path: Path) -> None:
-    """It changes one key and removes another, without a warning or a conflict. A large object has no room for the annotation."""
+    """A large object is too big for kubectl's last-applied annotation."""
     flags = {"client": "", "server": "--server-side", "large": "--server-side"}
 
     def write(name: str, **data: str) -> dict[str, str]:
@@ -195,7 +193,6 @@ def test_kubectl_apply_continues_from_the_loaded_files(start: Callable[..., Up],
 
 
 def test_the_console_acts_as_each_user_of_the_example(start: Callable[..., Up]) -> None:
-    """The API server sees the selected user, with the groups from the example's steps."""
     up = start("--load", ROOT / "examples" / "permit-break-glass")
     path, form = "/request/payments/GlobalResourcePermitTemplate/break-glass", {"reason": "INC-7", "name": "outage"}
     with signed_in(up.says(r"# web console: (\S+)\n")[1]) as console, up.api() as api:
@@ -210,8 +207,7 @@ def test_the_console_acts_as_each_user_of_the_example(start: Callable[..., Up]) 
     assert up.end() == 0
 
 
-def test_what_is_kept_in_a_folder_is_there_again(start: Callable[..., Up], tmp_path: Path) -> None:
-    """Objects, address and token survive the process; the manager goes on where it was and writes nothing."""
+def test_state_in_the_data_folder_survives_a_restart(start: Callable[..., Up], tmp_path: Path) -> None:
     data = tmp_path / "data"
     up = start("--data", data, "--load", QUOTA)
     up.says("reconciled 6 targets")
@@ -220,7 +216,7 @@ def test_what_is_kept_in_a_folder_is_there_again(start: Callable[..., Up], tmp_p
     with up.api() as api:
         before = api.get(tenant).expect(200).body
     assert up.end() == 0
-    assert up.kubeconfig.read_text() == config  # good again when it comes back at the same port
+    assert up.kubeconfig.read_text() == config  # valid again after a restart on the same port
     port = re.search(r"https://127\.0\.0\.1:(\d+)", config)
     assert port is not None
     again = start("--data", data, "--port", port[1])
@@ -232,8 +228,8 @@ def test_what_is_kept_in_a_folder_is_there_again(start: Callable[..., Up], tmp_p
 
 
 @pytest.mark.soak
-def test_a_permit_outlives_the_process_and_each_of_its_steps_is_told(start: Callable[..., Up], tmp_path: Path) -> None:
-    """Two users by impersonation; phase, actor and end in a line each. The keys are kept, or the request would prove nothing."""
+def test_permit_survives_a_restart_and_each_transition_is_printed(start: Callable[..., Up], tmp_path: Path) -> None:
+    """The signing keys must survive too, or the request would not verify."""
     data = tmp_path / "data"
     up = start("--data", data, "--load", ROOT / "examples" / "permit-pod-reader")
     up.says("export KUBECONFIG")
@@ -259,13 +255,12 @@ def test_a_permit_outlives_the_process_and_each_of_its_steps_is_told(start: Call
 
 
 def told(*words: object) -> tuple[int, str]:
-    """The exit code and what stderr says, for what fails at once."""
+    """The exit code and stderr of a command that fails at once."""
     result = CliRunner().invoke(main, ["up", *map(str, words)], prog_name="copyhold")
     return result.exit_code, " ".join(result.stderr.split())
 
 
-def test_what_cannot_be_loaded_is_said_before_anything_starts(tmp_path: Path) -> None:
-    """A folder that is missing, an empty one, YAML that cannot be read: exit code 1 and the remedy."""
+def test_load_errors_are_reported_before_anything_starts(tmp_path: Path) -> None:
     place = ("--kubeconfig", tmp_path / "kubeconfig")
     code, said = told(*place, "--load", tmp_path / "none")
     assert (code, "no such file or folder" in said) == (1, True), said
@@ -279,7 +274,6 @@ def test_what_cannot_be_loaded_is_said_before_anything_starts(tmp_path: Path) ->
 
 @pytest.mark.soak
 def test_an_invalid_spec_is_applied_only_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The error is printed at once. The files of other programs, and broken links, are skipped."""
     folder = shutil.copytree(QUOTA, tmp_path / "quota")
     (folder / "parent.yaml").write_text((QUOTA / "parent.yaml").read_text().replace("{{ tenant", "{{ .tenant"))
     (folder / "mkdocs.yml").write_text("emoji: !!python/name:material.emoji\n")
@@ -298,8 +292,7 @@ def test_an_invalid_spec_is_applied_only_once(tmp_path: Path, monkeypatch: pytes
     ] == []
 
 
-def test_a_port_that_is_taken_is_said_with_the_remedy(tmp_path: Path) -> None:
-    """Exit code 1."""
+def test_port_in_use_is_reported_with_the_remedy(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         code, said = told("--kubeconfig", tmp_path / "kubeconfig", "--port", port)
@@ -308,8 +301,7 @@ def test_a_port_that_is_taken_is_said_with_the_remedy(tmp_path: Path) -> None:
     assert "choose another --port, or leave it out for a free one" in said
 
 
-def test_wrong_usage_has_a_code_of_its_own() -> None:
-    """An option that is not known, a port that is none."""
+def test_usage_error_has_its_own_exit_code() -> None:
     assert told("--nothing")[0] == 2
     assert told("--port", "70000")[0] == 2
 
@@ -317,8 +309,7 @@ def test_wrong_usage_has_a_code_of_its_own() -> None:
 # The kubeconfig.
 
 
-def test_a_kubeconfig_of_somebody_else_is_not_overwritten(tmp_path: Path) -> None:
-    """Neither one with other clusters in it nor something else altogether; our own is."""
+def test_unrelated_kubeconfig_is_not_overwritten(tmp_path: Path) -> None:
     place = tmp_path / "config"
     for text in ("clusters: [{name: production}]", "notes", "{", "clusters: [{name: copyhold}, {name: production}]"):
         place.write_text(text)
@@ -336,8 +327,7 @@ def test_a_kubeconfig_of_somebody_else_is_not_overwritten(tmp_path: Path) -> Non
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_kubeconfig_stands_in_a_folder_of_the_users_own(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """The runtime folder, else the state folder, else the state folder's usual place."""
+def test_kubeconfig_is_written_to_a_private_folder_of_the_user(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("XDG_RUNTIME_DIR", "/run/user/1")
     assert kubeconfig.default() == Path("/run/user/1/copyhold/kubeconfig")
     monkeypatch.delenv("XDG_RUNTIME_DIR")
@@ -349,8 +339,7 @@ def test_a_kubeconfig_stands_in_a_folder_of_the_users_own(monkeypatch: pytest.Mo
 
 
 @pytest.mark.soak
-def test_it_serves_the_families_that_are_asked_for(start: Callable[..., Up], tmp_path: Path) -> None:
-    """Their kinds, their instances, and their admission."""
+def test_requested_api_groups_are_served(start: Callable[..., Up], tmp_path: Path) -> None:
     account = {"kind": "ServiceAccount", "name": "runner", "namespace": "default"}
     group, binding = "templates.stakater.com/v1alpha1", ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "runner")
     binding |= {
@@ -399,7 +388,6 @@ spec:
 
 @pytest.mark.soak
 def test_any_manifests_are_loaded_and_each_deviation_is_reported(start: Callable[..., Up], tmp_path: Path) -> None:
-    """An object may come before its CRD, lack its Namespace, name no namespace, or have an unknown kind."""
     (tmp_path / "all.yaml").write_text(ANY_FOLDER)
     up = start("--load", tmp_path / "all.yaml")
     up.says(r"applied ConfigMap a in the namespace default")
@@ -412,7 +400,6 @@ def test_any_manifests_are_loaded_and_each_deviation_is_reported(start: Callable
 
 @pytest.mark.soak
 def test_a_rejected_object_is_named_by_its_file(start: Callable[..., Up], tmp_path: Path) -> None:
-    """The command ends with 1."""
     (tmp_path / "all.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: default}, dataa: {}}")
     up = start("--load", tmp_path / "all.yaml")
     up.says(r"all.yaml line 1: cannot be applied: .*dataa")

@@ -1,4 +1,4 @@
-"""The live view of `copyhold up`: what counts as news, what a row says, and what fits on a terminal."""
+"""The live view of `copyhold up`: activity lines, rows and layout."""
 
 from datetime import UTC, datetime, timedelta
 from io import StringIO
@@ -32,7 +32,7 @@ def parent(name: str = "baseline", ready: str = "True", message: str = "reconcil
 
 
 def record(key: Key = KEY, *, ok: bool = True, reason: Reason = Reason.SUCCEEDED, message: str = "") -> Record:
-    """What is remembered of a target."""
+    """The inventory record of a target."""
     return Record(
         Ref(key.group, "v1", key.kind, key.namespace, key.name),
         "configmaps",
@@ -46,20 +46,19 @@ def record(key: Key = KEY, *, ok: bool = True, reason: Reason = Reason.SUCCEEDED
 
 
 def parent_state(owner: Parent, *records: Record) -> ParentState:
-    """The parent in the manager's editor."""
+    """The controller's state for the parent."""
     resource = Resource("copyhold.dev", "v1alpha1", "GlobalTenantResource", "globaltenantresources", False)
-    memory = Inventory(cast(Cluster, None), owner, resource, resource, inline=True)  # no test here lets it be written
+    memory = Inventory(cast(Cluster, None), owner, resource, resource, inline=True)  # no test here writes the inventory
     return ParentState(owner, memory, {one.key: one for one in records})
 
 
 def outcome(verb: Verb, reason: Reason, *, wrote: bool = False, problem: Problem | None = None, message: str = "") -> Outcome:
-    """What became of a decision about KEY."""
+    """The outcome of a decision about KEY."""
     decision = Decision(Item(KEY, None, None, None), verb, reason, message)
     return Outcome(decision, record(), problem, wrote=wrote)
 
 
-def test_a_permit_shows_its_phase_for_whom_it_is_and_until_when() -> None:
-    """Who watches wants to know how long somebody has what."""
+def test_permit_row_shows_the_phase_the_user_and_the_end_time() -> None:
     kind = find("copyhold.dev", "ResourcePermit")
     assert kind is not None
     condition = {"type": "Ready", "status": "True", "reason": "Succeeded", "message": "managed resources are ready"}
@@ -78,8 +77,7 @@ def test_a_permit_shows_its_phase_for_whom_it_is_and_until_when() -> None:
         pytest.param("Denied", "DeniedByReviewer by bob: not today", False, id="somebody says no"),
     ],
 )
-def test_a_step_of_a_permit_is_a_line_with_phase_actor_and_end(phase: str, said: str, *, good: bool) -> None:
-    """What kind of actor it was is said where it was no user."""
+def test_permit_transition_is_a_line_with_phase_actor_and_end_time(phase: str, said: str, *, good: bool) -> None:
     system = {"name": "copyhold", "type": "System"}
     given: dict[str, dict[str, Any]] = {
         "Requested": {"actor": system, "reason": "PendingReview"},
@@ -130,18 +128,15 @@ FOREIGN = outcome(Verb.CONFLICT, Reason.FOREIGN, message="it exists")
         pytest.param([outcome(Verb.APPLY, Reason.DRIFTED, problem=Stale("moved"))], [], id="what is decided again at once"),
     ],
 )
-def test_a_line_is_news(outcomes: list[Outcome], said: list[str]) -> None:
-    """Writes and changes of what is wrong; not what is as it was."""
+def test_only_writes_and_changed_failures_produce_a_line(outcomes: list[Outcome], said: list[str]) -> None:
     assert heard(*outcomes) == said
 
 
-def test_what_was_wrong_is_news_again_after_it_was_right() -> None:
-    """Conflict, as wanted, conflict: two lines."""
+def test_failure_that_returns_after_a_success_is_printed_again() -> None:
     assert len(heard(FOREIGN, UNCHANGED, FOREIGN)) == 2
 
 
-def test_a_parent_that_is_gone_leaves_no_news_behind() -> None:
-    """Its targets are forgotten; what was said stays among the last events."""
+def test_deleted_parent_leaves_no_target_state_behind() -> None:
     watcher = Watcher(now=lambda: NOW)
     held = parent_state(parent())
     watcher.settled(held, CREATED)
@@ -152,8 +147,7 @@ def test_a_parent_that_is_gone_leaves_no_news_behind() -> None:
     assert [line.good for line in watcher.last] == [True, False]
 
 
-def test_a_row_puts_what_is_wrong_first() -> None:
-    """Parents by name, targets by name, but first those that are not as they should be, with the reason why."""
+def test_row_lists_failed_targets_first() -> None:
     one = parent("one", "False", "waits for two")
     bad = Key("", "ConfigMap", "z", "x")
     held = parent_state(one, record(), record(bad, ok=False, reason=Reason.FOREIGN, message="it exists"))
@@ -182,7 +176,6 @@ def drawn(parents: list[ParentRow], lines: list[ActivityLine], height: int) -> l
 
 
 def test_the_board_shows_parents_targets_ages_and_events() -> None:
-    """One line each, cut at the width."""
     targets = (
         TargetRow(Key("", "ConfigMap", "z", "x"), False, "", "Foreign", "it exists " * 20, NOW),
         TargetRow(KEY, True, "Created", "Ready", "", NOW - timedelta(minutes=3)),
@@ -197,24 +190,21 @@ def test_the_board_shows_parents_targets_ages_and_events() -> None:
     assert lines[-1] == "03:04:05 Created ConfigMap a/x"
 
 
-def test_the_board_fits_the_terminal_and_says_what_it_left_out() -> None:
-    """However many targets there are."""
+def test_board_fits_the_terminal_and_counts_the_omitted_lines() -> None:
     targets = tuple(TargetRow(Key("", "ConfigMap", "a", f"x{n:03}"), True, "", "Succeeded", "", None) for n in range(300))
     row = ParentRow("GlobalTenantResource one", "True", "Succeeded", "", targets)
     lines = drawn([row, row], [ActivityLine(NOW, "x", "y", "z", good=True)] * 8, 30)
     assert len(lines) <= 30
     assert sum("more" in line for line in lines) == 2
-    assert len(drawn([row] * 3, [], 5)) == 6  # too small a terminal: parents at least, and rich crops
+    assert len(drawn([row] * 3, [], 5)) == 6  # on a tiny terminal, the parents remain and rich crops them
 
 
-def test_an_empty_board_says_what_to_do() -> None:
-    """Nothing was loaded and nothing applied yet."""
+def test_empty_board_shows_the_next_step() -> None:
     assert any("kubectl apply" in line for line in drawn([], [], 24))
 
 
 @pytest.mark.parametrize(
     ("seconds", "text"), [(-1, "0s"), (0, "0s"), (59.9, "59s"), (60, "1m"), (7199, "1h"), (86400, "1d"), (1e6, "11d")]
 )
-def test_an_age_is_short(seconds: float, text: str) -> None:
-    """One number and one letter."""
+def test_age_is_one_number_and_one_unit(seconds: float, text: str) -> None:
     assert short_age(seconds) == text

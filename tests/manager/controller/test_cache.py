@@ -1,4 +1,4 @@
-"""The picture that passes are decided on: judged once per change, parsed once per generation."""
+"""The controller's cache computes tenancy once per change, and parses a spec once per generation."""
 
 from typing import Any
 
@@ -14,7 +14,7 @@ READY = {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "Tr
 
 
 def tenant(name: str = "solar", generation: int = 1, **spec: Any) -> Manifest:
-    """A Tenant as a server holds it."""
+    """A Tenant as the server stores it."""
     return {
         "apiVersion": "copyhold.dev/v1alpha1",
         "kind": "Tenant",
@@ -24,12 +24,11 @@ def tenant(name: str = "solar", generation: int = 1, **spec: Any) -> Manifest:
 
 
 def space(name: str, **labels: str) -> Manifest:
-    """A namespace."""
     return {"metadata": {"name": name, "labels": labels}}
 
 
 def state(*parents: Parent, tenants: list[Manifest] | None = None, namespaces: list[Manifest] | None = None) -> Cache:
-    """What the watches have shown."""
+    """A cache with these objects."""
     return Cache(
         parents={one.uid: one for one in parents},
         tenants={one["metadata"]["name"]: one for one in tenants or []},
@@ -40,8 +39,7 @@ def state(*parents: Parent, tenants: list[Manifest] | None = None, namespaces: l
 # Tenants.
 
 
-def test_a_tenant_claims_by_the_label_with_its_name() -> None:
-    """Unless it says otherwise."""
+def test_tenant_selects_the_label_with_its_name_by_default() -> None:
     seen = state(
         tenants=[tenant("solar"), tenant("lunar", namespaceSelector={"matchLabels": {"env": "moon"}})],
         namespaces=[space("a", **{TENANT_LABEL: "solar"}), space("b", env="moon"), space("c")],
@@ -49,8 +47,7 @@ def test_a_tenant_claims_by_the_label_with_its_name() -> None:
     assert seen.tenancy.owner == {"a": "solar", "b": "lunar"}
 
 
-def test_tenancy_is_judged_once_per_change() -> None:
-    """Ten thousand events ask for it."""
+def test_tenancy_is_computed_once_per_change() -> None:
     seen = state(tenants=[tenant()], namespaces=[space("a", **{TENANT_LABEL: "solar"})])
     first = seen.tenancy
     assert seen.tenancy is first
@@ -59,8 +56,7 @@ def test_tenancy_is_judged_once_per_change() -> None:
     assert seen.tenancy.members("solar") == ("a", "b")
 
 
-def test_an_edited_selector_counts() -> None:
-    """A new generation is parsed anew."""
+def test_edited_selector_takes_effect() -> None:
     seen = state(tenants=[tenant()], namespaces=[space("a", **{TENANT_LABEL: "solar"}), space("b", env="sun")])
     assert seen.tenancy.owner == {"a": "solar"}
     seen.tenants["solar"] = tenant(generation=2, namespaceSelector={"matchLabels": {"env": "sun"}})
@@ -68,8 +64,7 @@ def test_an_edited_selector_counts() -> None:
     assert seen.tenancy.owner == {"b": "solar"}
 
 
-def test_a_tenant_that_was_made_again_is_another_one() -> None:
-    """The same name and generation, another UID."""
+def test_recreated_tenant_is_parsed_again() -> None:
     seen = state(tenants=[tenant()], namespaces=[space("a", env="sun")])
     assert seen.tenancy.owner == {}
     again = tenant(namespaceSelector={"matchLabels": {"env": "sun"}})
@@ -79,8 +74,7 @@ def test_a_tenant_that_was_made_again_is_another_one() -> None:
     assert seen.tenancy.owner == {"a": "solar"}
 
 
-def test_an_invalid_tenant_selects_nothing_and_takes_nobody_along() -> None:
-    """Its own status says why."""
+def test_invalid_tenant_selects_nothing_and_affects_no_other_tenant() -> None:
     seen = state(
         tenants=[tenant("bad", namespaceSelector={}), tenant("solar")], namespaces=[space("a", **{TENANT_LABEL: "solar"})]
     )
@@ -92,7 +86,6 @@ def test_an_invalid_tenant_selects_nothing_and_takes_nobody_along() -> None:
 
 
 def test_an_intent_is_parsed_once_per_generation() -> None:
-    """Whatever else changes about the parent."""
     seen = state()
     first = seen.intent(parent())
     assert first is not None
@@ -103,7 +96,6 @@ def test_an_intent_is_parsed_once_per_generation() -> None:
 
 
 def test_an_invalid_parent_has_no_intent_until_it_is_edited() -> None:
-    """And is not parsed again before."""
     seen = state()
     assert seen.intent(parent(spec={"resources": []})) is None
     assert seen.intent(parent(spec={"resources": []})) is None
@@ -118,8 +110,8 @@ def test_an_invalid_parent_has_no_intent_until_it_is_edited() -> None:
         pytest.param(V2, "TemplateInstance", {"templateRef": {"name": "app"}, "parameters": [{"name": "x"}]}, id="v2"),
     ],
 )
-def test_a_template_is_named_although_the_rest_of_the_spec_is_wrong(group: str, kind: str, spec: Manifest) -> None:
-    """It is held for it all the same: the next edit may make the instance right again."""
+def test_instance_with_an_invalid_spec_still_refers_to_its_template(group: str, kind: str, spec: Manifest) -> None:
+    """The Template must stay, because the next edit may make the instance valid again."""
     found = find(group, kind)
     assert found is not None
     namespace = {"namespace": "team"} if found.namespaced else {}
@@ -130,14 +122,12 @@ def test_a_template_is_named_although_the_rest_of_the_spec_is_wrong(group: str, 
 
 
 @pytest.mark.parametrize("kind", parents(EVERY), ids=str)
-def test_who_names_no_template_holds_none(kind: Kind) -> None:
-    """Because it has sources of its own, or because nothing of its spec can be read."""
+def test_parent_without_a_template_reference_uses_no_template(kind: Kind) -> None:
     for spec in ({}, None, "text", {"template": ["app"], "templateRef": {"name": {"app": 1}}}, {"templateRef": "app"}):
         assert state().named(Parent(kind, {"metadata": {"name": "x", "namespace": "team"}, "spec": spec})) == frozenset()
 
 
-def test_a_parent_that_is_gone_is_forgotten() -> None:
-    """Forgetting twice is no harm."""
+def test_deleted_parent_is_removed_from_the_cache() -> None:
     one = parent()
     seen = state(one)
     seen.intent(one)
@@ -147,7 +137,6 @@ def test_a_parent_that_is_gone_is_forgotten() -> None:
 
 
 def test_siblings_are_of_one_kind_and_namespace() -> None:
-    """Only among them does `dependsOn` look."""
     kind = "TenantResource"
     mine = parent("a", kind=kind, namespace="x", uid="1")
     near = parent("b", kind=kind, namespace="x", uid="2")
@@ -155,8 +144,7 @@ def test_siblings_are_of_one_kind_and_namespace() -> None:
     assert list(seen.siblings(mine)) == [mine, near]
 
 
-def test_dependencies_are_a_graph_and_who_is_ready() -> None:
-    """One that is invalid depends on nothing and is not ready."""
+def test_dependency_graph_includes_the_readiness_of_each_parent() -> None:
     first = parent("a", uid="1", spec={"dependsOn": [{"name": "b"}, {"name": "c"}]})
     seen = state(first, parent("b", uid="2", status=READY), parent("c", uid="3", spec={"resources": []}))
     assert seen.dependencies(first) == ({"a": ("b", "c"), "b": (), "c": ()}, {"a": False, "b": True, "c": False})
@@ -184,8 +172,7 @@ def test_dependencies_are_a_graph_and_who_is_ready() -> None:
         pytest.param(parent(status=READY, deletionTimestamp="x"), False, "it is being taken down", id="deleting"),
     ],
 )
-def test_ready_is_what_a_parent_says_of_its_present_generation(of: Parent, ready: bool, reason: str) -> None:
-    """Who depends on it waits for that."""
+def test_parent_is_ready_only_for_its_current_generation(of: Parent, ready: bool, reason: str) -> None:
     assert is_ready(of) is ready, reason
 
 
@@ -202,6 +189,5 @@ def test_ready_is_what_a_parent_says_of_its_present_generation(of: Parent, ready
         pytest.param(parent(), parent(finalizers=["copyhold.dev/cleanup"]), False, id="our finalizer"),
     ],
 )
-def test_a_change_is_visible_when_a_pass_would_look_at_it(before: Parent | None, after: Parent, visible: bool) -> None:
-    """Our own writes start no pass."""
+def test_only_changes_that_a_reconcile_reads_are_visible(before: Parent | None, after: Parent, visible: bool) -> None:
     assert visible_change(before, after) is visible

@@ -1,4 +1,4 @@
-"""How long a pass waits for the watch of Templates (ADR 31)."""
+"""How long a reconcile waits for the watch of Templates (ADR 31)."""
 
 import asyncio
 from typing import Any
@@ -17,7 +17,7 @@ STORED = {"metadata": {"uid": "one", "generation": 2}}
 
 
 async def _waited(behind: float, monkeypatch: pytest.MonkeyPatch) -> float:
-    """Seconds that a pass waits for a watch that is `behind` seconds late."""
+    """The seconds that a reconcile waits for a watch that is `behind` seconds late."""
     pauses: list[float] = []
     world: Any = create_autospec(ClusterReader, instance=True)
     state: Any = create_autospec(Cache, instance=True)
@@ -31,11 +31,9 @@ async def _waited(behind: float, monkeypatch: pytest.MonkeyPatch) -> float:
 
 @pytest.mark.parametrize(("behind", "most"), [(0, 0), (0.1, 0.2), (9.5, 10)])
 async def test_a_watch_has_ten_seconds_to_catch_up(behind: float, most: float, monkeypatch: pytest.MonkeyPatch) -> None:
-    """One that is not behind costs no pause, and the last pause is followed by a look."""
     assert behind <= await _waited(behind, monkeypatch) <= most
 
 
-async def test_a_watch_that_is_further_behind_is_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The problem is one that is tried again."""
+async def test_wait_for_a_slower_watch_ends_with_a_retryable_error(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(Unavailable, match="has not received the latest version"):
         await _waited(10.5, monkeypatch)

@@ -1,4 +1,4 @@
-"""What the manager makes of the events of its own kinds: whom they wake, and what is known afterwards."""
+"""How events of Copyhold's own kinds update the cache and trigger reconciles."""
 
 from collections.abc import Callable
 from typing import Any
@@ -20,14 +20,14 @@ ALL = "*"
 
 
 def kind(group: str, name: str) -> Kind:
-    """A kind of ours."""
+    """One of the kinds that Copyhold serves."""
     found = find(group, name)
     assert found is not None
     return found
 
 
 class Scene:
-    """A replica that hears of our kinds; `shelf` are the Templates of which their keepers were told, `tenants` the Tenants."""
+    """A replica that receives events. `shelf` lists the Templates that were queued, and `tenants` the Tenants."""
 
     def __init__(self) -> None:
         self.state, self.queue = Cache(), Queue[str]()
@@ -46,11 +46,11 @@ class Scene:
         self.ours = EventHandlers(self.state, triggers, self.moved.append)
 
     def hear(self, of: Kind, type_: str, manifest: Manifest) -> None:
-        """An event of a kind."""
+        """Deliver an event."""
         self.ours.handler(of)(Event(type_, manifest))
 
     async def woken(self) -> set[str]:
-        """The parents that are to be looked at; afterwards there are none."""
+        """Take the queued parents."""
         found = set()
         while len(self.queue):
             uid, _ = await self.queue.take()
@@ -59,13 +59,13 @@ class Scene:
         return found
 
     async def calm(self) -> None:
-        """Forget what was told until now."""
+        """Discard all queued work."""
         await self.woken()
         self.shelf.clear()
 
 
 def instance(group: str, template: str, *, generation: int = 1, name: str = "one", **metadata: Any) -> Manifest:
-    """A TemplateInstance of a family."""
+    """A TemplateInstance of an API group."""
     of = kind(group, "TemplateInstance")
     named = {"templateRef": {"name": template, "namespace": "platform"}} if group == V2 else {"template": template}
     about = {"name": name, "namespace": "team", "uid": name, "generation": generation, **metadata}
@@ -73,7 +73,7 @@ def instance(group: str, template: str, *, generation: int = 1, name: str = "one
 
 
 def template(group: str, name: str, **metadata: Any) -> Manifest:
-    """A Template of a family."""
+    """A Template of an API group."""
     of = kind(group, "Template")
     about = {
         "name": name,
@@ -103,10 +103,7 @@ FAMILIES = pytest.mark.parametrize("group", [V1, LEGACY, V2])
         pytest.param("DELETED", {}, id="gone"),
     ],
 )
-async def test_a_template_that_says_something_else_wakes_the_instances_that_name_it(
-    group: str, type_: str, change: dict[str, Any]
-) -> None:
-    """Them alone, and its keeper."""
+async def test_changed_template_queues_the_instances_that_refer_to_it(group: str, type_: str, change: dict[str, Any]) -> None:
     scene = Scene()
     of = kind(group, "TemplateInstance")
     scene.hear(kind(group, "Template"), "ADDED", template(group, "app"))
@@ -120,8 +117,7 @@ async def test_a_template_that_says_something_else_wakes_the_instances_that_name
 
 
 @FAMILIES
-async def test_a_finalizer_of_a_template_wakes_its_keeper_alone(group: str) -> None:
-    """So do its status and its labels: what it says to its instances is the same."""
+async def test_finalizer_change_of_a_template_queues_only_the_template(group: str) -> None:
     scene = Scene()
     scene.hear(kind(group, "Template"), "ADDED", template(group, "app"))
     scene.hear(kind(group, "TemplateInstance"), "ADDED", instance(group, "app"))
@@ -133,8 +129,7 @@ async def test_a_finalizer_of_a_template_wakes_its_keeper_alone(group: str) -> N
 
 
 @FAMILIES
-async def test_the_keeper_of_a_template_hears_who_names_it(group: str) -> None:
-    """When an instance comes, names another one, and goes; also when the news of its end has no spec."""
+async def test_template_is_queued_when_an_instance_starts_or_stops_using_it(group: str) -> None:
     scene = Scene()
     of = kind(group, "TemplateInstance")
     scene.hear(of, "ADDED", instance(group, "app"))
@@ -152,8 +147,7 @@ async def test_the_keeper_of_a_template_hears_who_names_it(group: str) -> None:
     assert list(scene.state.users(key(group, "new"))) == []
 
 
-async def test_templates_of_one_name_in_several_families_are_not_mixed_up() -> None:
-    """Neither are their instances."""
+async def test_templates_with_one_name_in_several_api_groups_are_distinct() -> None:
     scene = Scene()
     for group in (V1, LEGACY):
         scene.hear(kind(group, "Template"), "ADDED", template(group, "app"))
@@ -163,8 +157,7 @@ async def test_templates_of_one_name_in_several_families_are_not_mixed_up() -> N
     assert await scene.woken() == {LEGACY}
 
 
-def test_parents_of_families_that_run_elsewhere_are_known_to_exist() -> None:
-    """Until they go: their marks are not those of the dead."""
+def test_parents_of_api_groups_served_elsewhere_are_known_to_exist() -> None:
     scene = Scene()
     there = Event("ADDED", {"metadata": {"name": "x", "uid": "far"}})
     scene.ours.stranger(there)
@@ -180,8 +173,8 @@ def tenant(version: str, namespaces: list[str]) -> Manifest:
     return {"kind": "Tenant", "metadata": metadata, "spec": {}, "status": {"namespaces": namespaces}}
 
 
-def test_a_status_that_a_lagging_watch_brings_is_compared_again() -> None:
-    """While the watch was behind, a Tenant's status may have been held against an older one and found right."""
+def test_status_from_a_lagging_watch_is_compared_again() -> None:
+    """While the watch lagged, the wanted status may have been compared with an outdated one and found equal."""
     scene = Scene()
     hear: Callable[[Manifest], None] = lambda manifest: scene.hear(TENANT, "MODIFIED", manifest)  # noqa: E731
     scene.state.tenants["red"] = tenant("7", ["a", "d"])

@@ -17,7 +17,7 @@ async def test_an_unselected_namespace_triggers_only_the_global_parents_that_hav
 
 
 async def test_a_reserved_namespace_triggers_the_parents_whose_units_are_namespaces() -> None:
-    """Their status may have to name it."""
+    """The status of these parents may have to name the namespace."""
     parents = selecting("spaces", scope="AllNamespaces"), selecting("tenants", scope="Tenant"), selecting("once", scope="None")
     cluster = scene(*parents)
     for parent in parents:
@@ -27,7 +27,7 @@ async def test_a_reserved_namespace_triggers_the_parents_whose_units_are_namespa
 
 
 async def test_correcting_an_invalid_tenant_triggers_the_parents_that_it_kept_from_pruning() -> None:
-    """They do not select that Tenant."""
+    """These parents do not select that Tenant."""
     cluster = scene(selecting("gold", **GOLD), local("sun", "solar-dev"), selecting("once", scope="None"))
     cluster.places(tenants={"broken": tenant("broken") | {"spec": {"namespaceSelector": {}}}})
     await cluster.woken()

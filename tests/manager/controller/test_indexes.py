@@ -51,7 +51,6 @@ def reconciled(there, one, stray: str = "") -> dict:
 @settings(max_examples=40)
 @given(st.lists(PLACE_EVENTS, min_size=4, max_size=8))
 def test_a_change_of_namespaces_and_tenants_queues_every_unit_whose_inputs_differ(events) -> None:
-    """It also queues exactly what a visit of every parent would."""
     indexed, plain = scene(*EVERY), scene(*EVERY)
     plain.triggers.states = indexed.triggers.states
     for spaces, tenants, stray in events:
@@ -85,7 +84,7 @@ async def test_a_new_tenant_queues_its_units_and_visits_no_unrelated_parent() ->
 
 
 async def test_a_namespace_that_leaves_during_the_first_plan_is_queued() -> None:
-    """The parent has no record of it yet, but is about to apply its targets."""
+    """The parent has no record of the namespace yet, but is about to apply its targets."""
     there = scene(selecting("every"))
     there.queue.add("every")
     await there.queue.take()
@@ -121,7 +120,6 @@ NAMES = st.sampled_from("abcd")
 
 @given(st.lists(st.tuples(st.sampled_from("xy"), NAMES, st.none() | st.sets(NAMES, max_size=2)), min_size=12))
 def test_dependants_and_dependencies_equal_a_scan_of_the_siblings(events) -> None:
-    """Parents are created, edited and deleted in two namespaces."""
     cache = Cache()
     for generation, (namespace, name, needs) in enumerate(events, 1):
         spec = {"dependsOn": [{"name": other} for other in sorted(needs or ()) if other != name]}
@@ -140,7 +138,6 @@ def test_dependants_and_dependencies_equal_a_scan_of_the_siblings(events) -> Non
 
 
 def test_a_packed_parent_reads_like_the_plain_one() -> None:
-    """The cache hands out packed parents."""
     plain = parent(status=READY, labels={"a": "b"})
     small = packed(plain)
     assert plain == small == unpacked(small)
@@ -175,7 +172,6 @@ SOURCES = st.builds(Source, st.just(SECRETS), WHERE, st.sampled_from(["", "x", "
 
 @given(st.lists(st.tuples(NAMES, st.dictionaries(SOURCES, st.frozensets(WHERE, min_size=1), max_size=3)), min_size=8))
 def test_a_changed_source_queues_exactly_its_readers(events) -> None:
-    """It does not matter whether the source has its own watch. No watch outlives its readers."""
     it, readers = Watching(limit=3), {}
     with patch.object(source_watches, "OWN_WATCHES", 2):
         for uid, sources in events:

@@ -1,4 +1,4 @@
-"""What the manager makes of the lists and events of targets, and of watches that fail."""
+"""How the controller handles lists and events of targets, and failing watches."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -21,8 +21,8 @@ from policy.ssa.ownership import Live
 from tests.support.build import live
 
 
-def test_what_a_list_does_not_have_is_gone_unless_it_was_written_later() -> None:
-    """Until a watch is there, the index knows targets from our own writes alone; one may go before the watch begins."""
+def test_target_missing_from_a_list_counts_as_deleted_unless_written_later() -> None:
+    """Before a watch starts, the index knows targets only from the controller's writes. A target may be deleted in that time."""
     index, woken = TargetIndex(), list[Key]()
 
     class Noting(Triggers):
@@ -74,7 +74,6 @@ async def started(cluster: Failing, cache: Cache, index: TargetIndex) -> Informe
 
 
 async def test_only_core_watches_count_as_stalled(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A deleted CRD leaves no objects to miss. The index of a target kind is not trusted while its watch is down."""
     monkeypatch.setattr(informers, "DISTRUST_DELAY", 0.0)
     down, index = Unavailable("503"), TargetIndex()
     cluster = Failing([], namespaces=down, configmaps=down, tenants=Gone("404", what="kind"))
@@ -92,7 +91,6 @@ async def test_only_core_watches_count_as_stalled(monkeypatch: pytest.MonkeyPatc
 
 
 async def test_an_event_that_cannot_be_handled_is_logged_and_blocks_no_other(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The watch continues."""
     handle, cache = Informers._namespace, Cache()
 
     def failing(self: Informers, event: Event) -> None:

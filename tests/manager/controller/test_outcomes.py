@@ -1,4 +1,4 @@
-"""What the answer to one parent's write tells the others that hold the same object: the watch's echo will be no news."""
+"""The response to one parent's write triggers the other parents that share the object."""
 
 import asyncio
 from typing import Any, cast
@@ -31,7 +31,7 @@ TAKEN = (hold(ME), hold(OTHER, fields="0000000000000000"))
 
 
 def controller(**options: Any) -> Controller:
-    """A controller that has not been started: it only remembers."""
+    """A controller that has not been started."""
     return WiredController(cast(Cluster, Objects()), cast(Renderer, None), cast(Schemas, None), Options(**options))
 
 
@@ -44,13 +44,13 @@ def parent_state(of: Controller, uid: str, *records: Record) -> ParentState:
 
 
 def applied(answer: Live | None, verb: Verb = Verb.APPLY, **known: Any) -> Outcome:
-    """A write of ours that the server answered so."""
+    """The outcome of a write with this response."""
     decision = Decision(item(None if verb == Verb.REMOVE else TARGET, live(*BOTH)), verb, record().reason, **known)
     return Outcome(decision, None if verb == Verb.REMOVE else record(), live=answer, wrote=True)
 
 
 async def woken(of: Controller) -> set[str]:
-    """The parents that have work now."""
+    """The queued parents."""
     found = set()
     while len(of.queue):
         uid, _ = await of.queue.take(Family.NATIVE)
@@ -67,8 +67,8 @@ async def woken(of: Controller) -> set[str]:
         pytest.param(applied(None, Verb.REMOVE), {OTHER}, id="the object that the other holds was removed"),
     ],
 )
-async def test_an_answer_wakes_the_other_parents_that_it_concerns(outcome: Outcome, expected: set[str]) -> None:
-    """Nobody else tells them: the watch's echo equals what the index already holds."""
+async def test_write_response_queues_the_other_affected_parents(outcome: Outcome, expected: set[str]) -> None:
+    """The watch event cannot trigger them, because it equals what the index already has."""
     subject = controller()
     mine, _ = parent_state(subject, ME, record()), parent_state(subject, OTHER, record())
     subject.index.note(TARGET.key, live(*BOTH))
@@ -78,16 +78,15 @@ async def test_an_answer_wakes_the_other_parents_that_it_concerns(outcome: Outco
     assert mine.in_flight == set()
 
 
-async def test_who_is_gone_stands_where_somebody_works() -> None:
-    """Also in a process that serves but one family, and not the native one."""
+async def test_deleted_parent_is_queued_for_an_api_group_that_has_workers() -> None:
     subject = controller(families=frozenset({Family.V1}))
     subject.queue.add("gone")
     uid, _ = await asyncio.wait_for(subject.queue.take(Family.V1), scaled(5))
     assert uid == "gone"
 
 
-async def test_an_answer_that_comes_after_a_newer_event_is_looked_at_again() -> None:
-    """While a write is in flight events about its target pass by; one that was ahead of the answer is not lost."""
+async def test_response_that_arrives_after_a_newer_event_triggers_another_reconcile() -> None:
+    """Events about a target are ignored while a write to it is in flight."""
     subject = controller()
     mine = parent_state(subject, ME, record())
     newer = live(hold(ME, fields="0000000000000000"), version="12")

@@ -1,4 +1,4 @@
-"""One slot per key: never two takers, nothing lost, appointments kept. Time is a number that the tests turn."""
+"""The work queue gives each key to one worker at a time, loses no work, and runs scheduled work on time."""
 
 import asyncio
 from collections.abc import Iterator
@@ -20,12 +20,12 @@ PRESSING = "pressing"
 
 @dataclass
 class Clock:
-    """The time of the running loop; `to` turns it and lets what is due happen."""
+    """The fake time of the event loop."""
 
     now: float = 1000.0
 
     async def to(self, seconds: float) -> None:
-        """So many seconds after the start."""
+        """Set the time to `seconds` after the start, and run the timers that are due."""
         self.now = 1000.0 + seconds
         for _ in range(3):
             await asyncio.sleep(0)
@@ -33,7 +33,7 @@ class Clock:
 
 @pytest.fixture
 async def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
-    """A loop whose time stands still."""
+    """Freeze the time of the event loop."""
     clock = Clock()
     monkeypatch.setattr(asyncio.get_running_loop(), "time", lambda: clock.now)
     return clock
@@ -46,7 +46,7 @@ async def settle() -> None:
 
 
 async def taken(queue: Queue[str]) -> list[tuple[str, Work]]:
-    """Everything that can be taken now, each handed back at once."""
+    """Take all ready work, and mark each key as done at once."""
     found = []
     while len(queue):
         key, work = await asyncio.wait_for(queue.take(), scaled(1))
@@ -55,8 +55,7 @@ async def taken(queue: Queue[str]) -> list[tuple[str, Work]]:
     return found
 
 
-async def test_first_come_first_served() -> None:
-    """In the order in which keys were first added."""
+async def test_keys_are_taken_in_the_order_in_which_they_were_added() -> None:
     queue: Queue[str] = Queue()
     for key in ("b", "a", "b", "c"):
         queue.add(key)
@@ -72,24 +71,21 @@ async def test_first_come_first_served() -> None:
         pytest.param([None, None], WHOLE, id="twice is once"),
     ],
 )
-async def test_work_for_one_key_is_joined(adds: list[tuple[str, ...] | None], expected: Work) -> None:
-    """A key is taken once for all that arrived."""
+async def test_work_for_one_key_is_merged(adds: list[tuple[str, ...] | None], expected: Work) -> None:
     queue: Queue[str] = Queue()
     for units in adds:
         queue.add("a", units)
     assert await taken(queue) == [("a", expected)]
 
 
-async def test_no_units_are_no_work() -> None:
-    """An event that concerns nobody wakes nobody."""
+async def test_adding_no_units_queues_nothing() -> None:
     queue: Queue[str] = Queue()
     queue.add("a", ())
     assert len(queue) == 0
     await asyncio.wait_for(queue.still(), scaled(1))
 
 
-async def test_a_taker_waits_for_work() -> None:
-    """And is the only one that gets it."""
+async def test_worker_waits_for_work() -> None:
     queue: Queue[str] = Queue()
     takers = [asyncio.create_task(queue.take()) for _ in range(3)]
     await settle()
@@ -105,8 +101,7 @@ async def test_a_taker_waits_for_work() -> None:
     await asyncio.gather(*takers, return_exceptions=True)
 
 
-async def test_a_cancelled_taker_takes_nothing_along() -> None:
-    """A worker that is stopped while it waits loses no key."""
+async def test_cancelled_worker_loses_no_key() -> None:
     queue: Queue[str] = Queue()
     waiting = asyncio.create_task(queue.take())
     await settle()
@@ -119,8 +114,7 @@ async def test_a_cancelled_taker_takes_nothing_along() -> None:
         assert waiting.result() == ("a", WHOLE)
 
 
-async def test_what_arrives_while_a_key_runs_is_taken_after_it() -> None:
-    """Never by a second taker beside the first, and never lost."""
+async def test_work_added_to_a_running_key_is_taken_afterwards() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     key, _ = await queue.take()
@@ -132,8 +126,7 @@ async def test_what_arrives_while_a_key_runs_is_taken_after_it() -> None:
     assert await asyncio.wait_for(second, scaled(1)) == ("a", Work(units={"x"}))
 
 
-async def test_a_running_pass_takes_single_units_out() -> None:
-    """A namespace that joins waits for no full pass; afterwards nothing is left of it."""
+async def test_running_reconcile_can_take_single_units() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     await queue.take()
@@ -146,8 +139,7 @@ async def test_a_running_pass_takes_single_units_out() -> None:
     await asyncio.wait_for(queue.still(), scaled(1))
 
 
-async def test_a_unit_that_is_not_free_is_kept_for_later() -> None:
-    """What the running pass cannot take now is the next one's."""
+async def test_unit_that_cannot_be_taken_now_stays_queued() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     await queue.take()
@@ -157,8 +149,7 @@ async def test_a_unit_that_is_not_free_is_kept_for_later() -> None:
     assert await taken(queue) == [("a", Work(units={"y"}))]
 
 
-async def test_a_whole_pass_is_not_taken_out_unit_by_unit() -> None:
-    """When everything is to be looked at again, the next pass does it."""
+async def test_queued_full_reconcile_is_not_taken_unit_by_unit() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     await queue.take()
@@ -169,8 +160,7 @@ async def test_a_whole_pass_is_not_taken_out_unit_by_unit() -> None:
     assert await taken(queue) == [("a", Work(True, {"x"}))]
 
 
-async def test_still_means_nothing_ready_and_nothing_running() -> None:
-    """Appointments may stand."""
+async def test_queue_is_idle_when_nothing_is_ready_or_running() -> None:
     queue: Queue[str] = Queue()
     queue.later("a", None, 600)
     await asyncio.wait_for(queue.still(), scaled(1))
@@ -184,8 +174,7 @@ async def test_still_means_nothing_ready_and_nothing_running() -> None:
     queue.stop()
 
 
-async def test_whoever_drains_waits_only_for_what_it_concerns() -> None:
-    """`ended` returns when no taker has such a key any more; what is merely ready does not hold it up."""
+async def test_drain_waits_only_for_matching_running_keys() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     queue.add("b")
@@ -200,8 +189,7 @@ async def test_whoever_drains_waits_only_for_what_it_concerns() -> None:
     await asyncio.wait_for(waiter, scaled(1))
 
 
-async def test_forgetting_drops_work_and_appointments(clock: Clock) -> None:
-    """What is gone is not looked at again; other keys are."""
+async def test_forgetting_a_key_drops_its_work_and_its_timers(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     queue.add("b", ("x",))
@@ -214,8 +202,7 @@ async def test_forgetting_drops_work_and_appointments(clock: Clock) -> None:
     await asyncio.wait_for(queue.still(), scaled(1))
 
 
-async def test_forgetting_a_running_key_leaves_it_to_its_taker() -> None:
-    """It is done when the taker says so, and can be added again."""
+async def test_forgetting_a_running_key_leaves_it_to_its_worker() -> None:
     queue: Queue[str] = Queue()
     queue.add("a")
     await queue.take()
@@ -227,11 +214,10 @@ async def test_forgetting_a_running_key_leaves_it_to_its_taker() -> None:
     assert await taken(queue) == [("a", WHOLE)]
 
 
-# What is pressing.
+# Priority keys.
 
 
-async def test_what_is_pressing_stands_in_a_line_of_its_own() -> None:
-    """Its takers have nothing else to do, and it waits for no other key."""
+async def test_priority_keys_have_their_own_queue() -> None:
     queue: Queue[str] = Queue(lambda key: PRESSING if key.isupper() else "")
     for key in ("a", "B", "c"):
         queue.add(key)
@@ -240,8 +226,7 @@ async def test_what_is_pressing_stands_in_a_line_of_its_own() -> None:
     assert await taken(queue) == [("a", WHOLE), ("c", WHOLE)]
 
 
-async def test_what_becomes_pressing_in_line_changes_lines() -> None:
-    """And stands in one line only."""
+async def test_waiting_key_that_gains_priority_changes_queues() -> None:
     pressing: set[str] = set()
     queue: Queue[str] = Queue(lambda key: PRESSING if key in pressing else "")
     queue.add("a")
@@ -254,7 +239,7 @@ async def test_what_becomes_pressing_in_line_changes_lines() -> None:
     await asyncio.wait_for(queue.still(), scaled(1))
 
 
-async def test_a_waiting_key_changes_its_line_without_being_added_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_waiting_key_changes_queues_without_being_added_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """A permit can end while it waits behind slow parents."""
     monkeypatch.setattr("manager.controller.queue.REVIEW_PERIOD", 0.001)
     pressing: set[str] = set()
@@ -270,8 +255,7 @@ async def test_a_waiting_key_changes_its_line_without_being_added_again(monkeypa
     assert await taken(queue) == [("a", WHOLE)]
 
 
-async def test_what_is_pressing_waits_for_its_own_taker_only() -> None:
-    """A pass that runs is finished first: a key has one taker at a time."""
+async def test_priority_key_waits_only_for_its_own_running_reconcile() -> None:
     pressing: set[str] = set()
     queue: Queue[str] = Queue(lambda key: PRESSING if key in pressing else "")
     queue.add("a")
@@ -286,7 +270,7 @@ async def test_what_is_pressing_waits_for_its_own_taker_only() -> None:
     queue.done("a")
 
 
-# Appointments.
+# Scheduled work.
 
 
 @pytest.mark.parametrize(
@@ -300,8 +284,9 @@ async def test_what_is_pressing_waits_for_its_own_taker_only() -> None:
         pytest.param([("x", 0.0)], {0.0: Work(units={"x"})}, id="now"),
     ],
 )
-async def test_an_appointment_is_kept(clock: Clock, appointments: list[tuple[str | None, float]], due: dict[float, Work]) -> None:
-    """At its time, once, and not before."""
+async def test_scheduled_work_runs_once_at_its_time(
+    clock: Clock, appointments: list[tuple[str | None, float]], due: dict[float, Work]
+) -> None:
     queue: Queue[str] = Queue()
     for unit, seconds in appointments:
         queue.later("a", unit, seconds)
@@ -313,8 +298,7 @@ async def test_an_appointment_is_kept(clock: Clock, appointments: list[tuple[str
     assert found == due
 
 
-async def test_an_appointment_that_was_kept_can_be_made_again(clock: Clock) -> None:
-    """Back-off and resync make the next one after each pass."""
+async def test_work_can_be_scheduled_again_after_it_ran(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     for turn in (1, 2):
         queue.later("a", None, 5)
@@ -322,9 +306,7 @@ async def test_an_appointment_that_was_kept_can_be_made_again(clock: Clock) -> N
         assert await taken(queue) == [("a", WHOLE)]
 
 
-def test_two_appointments_for_now_are_one() -> None:
-    """Also on the loop that the manager runs on, where what is due at once is no timer."""
-
+def test_work_scheduled_twice_for_now_runs_once() -> None:
     async def work() -> list[tuple[str, Work]]:
         queue: Queue[str] = Queue()
         queue.later("a", None, 0.0)
@@ -337,8 +319,7 @@ def test_two_appointments_for_now_are_one() -> None:
         assert runner.run(work()) == [("a", WHOLE)]
 
 
-async def test_what_changes_without_an_end_is_followed_once_a_second(clock: Clock) -> None:
-    """After twenty in a row; what arrives while a look is owed costs nothing, and others are not slowed down."""
+async def test_constantly_changing_key_is_limited_to_once_a_second(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     for _ in range(20):
         queue.follow("a")
@@ -358,8 +339,7 @@ async def test_what_changes_without_an_end_is_followed_once_a_second(clock: Cloc
     assert await taken(queue) == [("a", WHOLE)], "it has come to rest"
 
 
-async def test_a_key_that_is_forgotten_begins_anew(clock: Clock) -> None:
-    """Nothing of its past is kept."""
+async def test_forgotten_key_starts_without_history(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     for _ in range(25):
         queue.follow("a")
@@ -369,8 +349,7 @@ async def test_a_key_that_is_forgotten_begins_anew(clock: Clock) -> None:
     assert await taken(queue) == [("a", WHOLE)]
 
 
-async def test_stopping_cancels_appointments(clock: Clock) -> None:
-    """Nothing rings in a manager that stops."""
+async def test_stopping_cancels_scheduled_work(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     queue.later("a", None, 5)
     queue.stop()
@@ -378,12 +357,12 @@ async def test_stopping_cancels_appointments(clock: Clock) -> None:
     assert len(queue) == 0
 
 
-# Everything at once.
+# All operations together.
 
 
 @dataclass
 class Owed:
-    """What a model says is still to be looked at."""
+    """The pending work according to the model."""
 
     whole: bool = False
     units: set[str] = field(default_factory=set)
@@ -394,7 +373,7 @@ UNITS = st.frozensets(st.sampled_from("xy"), max_size=2)
 
 
 class Handing(RuleBasedStateMachine):
-    """Any order of adding, taking, taking out, finishing and forgetting, against a plain dictionary."""
+    """Compares any sequence of queue operations with a plain dictionary."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -404,12 +383,10 @@ class Handing(RuleBasedStateMachine):
         self.running: set[str] = set()
 
     def teardown(self) -> None:
-        """Close the loop; nothing waits on it."""
         self.loop.close()
 
     @rule(key=KEYS, units=st.none() | UNITS)
     def add(self, key: str, units: frozenset[str] | None) -> None:
-        """Work arrives."""
         self.queue.add(key, units)
         if units is None or units:
             owed = self.owed.setdefault(key, Owed())
@@ -419,7 +396,7 @@ class Handing(RuleBasedStateMachine):
     @precondition(lambda self: self.owed.keys() - self.running)
     @rule()
     def take(self) -> None:
-        """A taker gets all that is owed to a key that nobody has."""
+        """A worker gets all pending work of a key that is not running."""
         key, work = self.loop.run_until_complete(asyncio.wait_for(self.queue.take(), scaled(1)))
         assert key not in self.running
         owed = self.owed.pop(key)
@@ -429,7 +406,7 @@ class Handing(RuleBasedStateMachine):
     @precondition(lambda self: self.running)
     @rule(data=st.data())
     def urgent(self, data: Any) -> None:
-        """The pass that runs takes single units out."""
+        """A running reconcile takes single units."""
         key = data.draw(st.sampled_from(sorted(self.running)))
         units = self.queue.urgent(key)
         owed = self.owed.get(key, Owed())
@@ -440,20 +417,18 @@ class Handing(RuleBasedStateMachine):
     @precondition(lambda self: self.running)
     @rule(data=st.data())
     def done(self, data: Any) -> None:
-        """A taker is through."""
         key = data.draw(st.sampled_from(sorted(self.running)))
         self.running.remove(key)
         self.queue.done(key)
 
     @rule(key=KEYS)
     def forget(self, key: str) -> None:
-        """A key is of no interest any more."""
         self.queue.forget(key)
         self.owed.pop(key, None)
 
     @invariant()
     def it_is_still_exactly_when_nothing_is_owed_and_nothing_runs(self) -> None:
-        """And counts what is owed."""
+        """The queue's length also equals the pending work."""
         assert len(self.queue) == len(self.owed)
         assert self.loop.run_until_complete(self._still()) == (not self.owed and not self.running)
 
@@ -470,8 +445,7 @@ TestHanding = Handing.TestCase
 TestHanding.settings = settings(max_examples=60, stateful_step_count=25, deadline=None)
 
 
-def test_work_is_true_when_there_is_some() -> None:
-    """Neither everything nor a unit is no work."""
+def test_work_is_truthy_unless_it_is_empty() -> None:
     states: Iterator[bool] = map(bool, (Work(), Work(True), Work(units={"x"})))
     assert list(states) == [False, True, True]
 

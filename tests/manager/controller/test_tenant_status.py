@@ -1,4 +1,4 @@
-"""Tenants say which namespaces they have."""
+"""The status of a Tenant lists its namespaces."""
 
 import asyncio
 from datetime import UTC, datetime
@@ -26,13 +26,13 @@ def tenant() -> Manifest:
     return {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": "solar", "generation": 1}, "spec": {}}
 
 
-async def test_a_status_that_met_a_newer_tenant_is_written_once_that_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Two changes of namespaces follow each other faster than the watch shows our first status: the second is not lost."""
+async def test_status_write_that_conflicts_is_repeated_with_the_newer_tenant(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The namespaces change twice before the watch delivers the first status write."""
     monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     cluster, state = Objects(TENANTS), Cache()
     state.tenants["solar"] = cluster.put(TENANTS, tenant())
     state.namespaces["prod"] = {"metadata": {"name": "prod", "labels": {TENANT_LABEL: "solar"}}}
-    newer = cluster.put(TENANTS, tenant() | {"status": {"size": 7}})  # our own former write, not seen yet
+    newer = cluster.put(TENANTS, tenant() | {"status": {"size": 7}})  # the controller's own earlier write, not cached yet
     again = asyncio.Event()
 
     def second(write: int) -> str:
@@ -45,14 +45,14 @@ async def test_a_status_that_met_a_newer_tenant_is_written_once_that_is_known(mo
     working = asyncio.create_task(loop.run())
     loop.changed("solar")
     await asyncio.sleep(0)
-    state.tenants["solar"] = newer  # the watch: only the status differs, so nobody is told
+    state.tenants["solar"] = newer  # the watch event changes only the status, so it triggers nothing
     async with asyncio.timeout(scaled(10)):
         await again.wait()
     working.cancel()
     assert cluster.objects(TENANTS)[0]["status"]["namespaces"] == ["prod"]
 
 
-async def test_a_defect_at_one_tenant_is_logged_and_stops_no_other() -> None:
+async def test_exception_at_one_tenant_is_logged_and_stops_no_other() -> None:
     """A status that is not a map makes the first Tenant fail with an exception that is no Problem."""
     cluster, cache = Objects(TENANTS), Cache()
     cache.tenants["solar"] = cluster.put(TENANTS, tenant())

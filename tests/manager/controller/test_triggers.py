@@ -1,4 +1,4 @@
-"""Which event concerns whom: each row is a change of the world, and exactly the work that it makes."""
+"""Which parents and units each event queues."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -30,10 +30,10 @@ from tests.support.objects import Objects
 
 MADE = "2026-01-01T00:00:00Z"
 ALL = "*"
-"""Everything of a parent."""
+"""All units of a parent."""
 
 Changes = dict[str, Manifest | None]
-"""Objects by name, as they become; None: gone."""
+"""The new objects by name. None means deleted."""
 
 RECORDS = Resource(GROUP, "v1alpha1", "TargetRecord", "targetrecords", namespaced=False)
 PARENTS = Resource(GROUP, "v1alpha1", "GlobalTenantResource", "globaltenantresources", namespaced=False)
@@ -41,7 +41,7 @@ READY = {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "Tr
 
 
 def tenant(name: str, **labels: str) -> Manifest:
-    """A Tenant as a server holds it."""
+    """A Tenant as the server stores it."""
     metadata = {
         "name": name,
         "uid": f"uid-{name}",
@@ -72,7 +72,7 @@ GOLD = {"tenantSelector": {"matchLabels": {"plan": "gold"}}}
 
 @dataclass
 class Scene:
-    """A small cluster, as the watches have shown it: two tenants, some namespaces, and parents in each scope."""
+    """The cache of a small cluster: two Tenants, some namespaces, and parents in each scope."""
 
     state: Cache
     index: TargetIndex
@@ -89,7 +89,7 @@ class Scene:
         return made
 
     async def woken(self) -> dict[str, set[str]]:
-        """The work that was made, by parent; afterwards there is none."""
+        """Take the queued units, by parent."""
         found: dict[str, set[str]] = {}
         while len(self.queue):
             uid, work = await self.queue.take()
@@ -100,7 +100,7 @@ class Scene:
     def places(
         self, *, spaces: dict[str, Manifest | None] | None = None, tenants: dict[str, Manifest | None] | None = None
     ) -> None:
-        """Namespaces and tenants become what is said here (None: gone), and the wake-ups hear of it."""
+        """Change these namespaces and Tenants, and run the triggers. None deletes an object."""
         before = self.state.tenancy
         for known, changes in ((self.state.namespaces, spaces or {}), (self.state.tenants, tenants or {})):
             for name, manifest in changes.items():
@@ -112,7 +112,7 @@ class Scene:
 
 
 def scene(*parents: Parent) -> Scene:
-    """Tenants solar (gold) and lunar (silver) with two and one namespaces, and one that is free."""
+    """The Tenants solar (gold, two namespaces) and lunar (silver, one namespace), and one namespace without a Tenant."""
     state = Cache(
         parents={one.uid: one for one in parents},
         tenants={"solar": tenant("solar", plan="gold"), "lunar": tenant("lunar", plan="silver")},
@@ -195,17 +195,16 @@ PLACES = [
 
 
 @pytest.mark.parametrize(("change", "expected", "reason"), PLACES)
-async def test_a_change_of_places_wakes_whom_it_concerns(
+async def test_change_of_namespaces_or_tenants_queues_the_affected_parents(
     change: dict[str, Any], expected: dict[str, set[str]], reason: str
 ) -> None:
-    """Parents in every scope, none of them reconciled yet by this replica."""
     there = scene(*EVERY)
     there.places(**change)
     assert await there.woken() == expected, reason
 
 
 def instance(name: str, kind: str, group: str = V1, **spec: Any) -> Parent:
-    """An instance of a Template, with its name as UID; one that has a namespace lives in `solar-dev`."""
+    """An instance of a Template, with its name as UID. A namespaced one is in `solar-dev`."""
     found = find(group, kind)
     assert found is not None
     metadata = {"name": name, "uid": name, "generation": 1, **({"namespace": "solar-dev"} if found.namespaced else {})}
@@ -238,17 +237,15 @@ INSTANCES = (
         pytest.param({"kube-system": space("kube-system")}, {}, id="a cluster namespace"),
     ],
 )
-async def test_a_namespace_wakes_the_instances_that_are_rendered_there(
+async def test_namespace_change_queues_the_instances_that_render_there(
     spaces: dict[str, Manifest | None], expected: dict[str, set[str]]
 ) -> None:
-    """Its labels and annotations are parameters, and may select it, or permit it."""
     there = scene(*INSTANCES)
     there.places(spaces=spaces)
     assert await there.woken() == expected
 
 
-async def test_a_namespace_that_leaves_wakes_only_its_unit() -> None:
-    """What was applied there has to be taken back; the others are left alone."""
+async def test_leaving_namespace_queues_only_its_unit() -> None:
     there = scene(*EVERY)
     for one in EVERY:
         there.parent_state(
@@ -259,8 +256,7 @@ async def test_a_namespace_that_leaves_wakes_only_its_unit() -> None:
     assert woken == {one.uid: {"solar-prod"} for one in EVERY}
 
 
-async def test_a_namespace_that_is_gone_wakes_who_had_targets_there() -> None:
-    """Also a parent whose unit is another one: its record is forgotten when the object is gone."""
+async def test_deleted_namespace_queues_the_parents_with_targets_there() -> None:
     of = selecting("tenants", scope="Tenant")
     there = scene(of)
     there.parent_state(of, record(want(namespace="solar-dev", unit="solar"), tenant="solar"), units=frozenset({"solar", "lunar"}))
@@ -277,8 +273,7 @@ async def test_a_namespace_where_nothing_was_rendered_is_a_unit_too() -> None:
     assert await there.woken() == {"every": {"solar-dev"}}
 
 
-async def test_a_namespace_elsewhere_concerns_nobody() -> None:
-    """Neither unit nor place of a target."""
+async def test_unrelated_namespace_queues_nothing() -> None:
     of = selecting("gold", **GOLD)
     there = scene(of)
     there.parent_state(of, record(), units=frozenset({"solar-dev"}))
@@ -286,8 +281,7 @@ async def test_a_namespace_elsewhere_concerns_nobody() -> None:
     assert await there.woken() == {}
 
 
-async def test_a_tenant_that_was_selected_wakes_when_it_is_selected_no_more() -> None:
-    """What it had is taken back."""
+async def test_deselected_tenant_queues_its_former_parents() -> None:
     of = selecting("gold", **GOLD)
     there = scene(of)
     there.parent_state(of, tenants=("solar",), units=frozenset({"solar-dev", "solar-prod"}))
@@ -295,8 +289,7 @@ async def test_a_tenant_that_was_selected_wakes_when_it_is_selected_no_more() ->
     assert await there.woken() == {"gold": {ALL}}
 
 
-async def test_a_tenant_that_is_gone_wakes_who_had_selected_it() -> None:
-    """Its namespaces belong to nobody now."""
+async def test_deleted_tenant_queues_the_parents_that_selected_it() -> None:
     of, other = selecting("gold", **GOLD), local("moon", "lunar-dev")
     there = scene(of, other)
     there.parent_state(of, tenants=("solar",), units=frozenset({"solar-dev", "solar-prod"}))
@@ -304,15 +297,13 @@ async def test_a_tenant_that_is_gone_wakes_who_had_selected_it() -> None:
     assert await there.woken() == {"gold": {ALL}}
 
 
-async def test_an_invalid_parent_is_not_woken_by_places() -> None:
-    """Only an edit mends it."""
+async def test_invalid_parent_is_not_queued_by_namespace_changes() -> None:
     there = scene(parent("bad", uid="bad", spec={"resources": []}))
     there.places(spaces={"solar-new": space("solar-new", "solar")}, tenants={"solar": tenant("solar")})
     assert await there.woken() == {}
 
 
-async def test_tenants_are_told_when_their_namespaces_change() -> None:
-    """The one that loses and the one that gains, to write their status."""
+async def test_tenants_are_queued_when_their_namespaces_change() -> None:
     there = scene()
     there.places(spaces={"solar-dev": space("solar-dev", "lunar")})
     assert sorted(there.told) == ["lunar", "solar"]
@@ -355,10 +346,9 @@ async def test_tenants_are_told_when_their_namespaces_change() -> None:
         ),
     ],
 )
-async def test_a_parent_that_changes_wakes_itself_and_its_dependents(
+async def test_changed_parent_queues_itself_and_its_dependents(
     before: Parent | None, after: Parent, expected: dict[str, set[str]], reason: str
 ) -> None:
-    """`top` depends on `base`; a third and a namesake of another kind do not."""
     there = scene(
         after, selecting("top", dependsOn=[{"name": "base"}]), selecting("third"), local("x", "a", dependsOn=[{"name": "base"}])
     )
@@ -366,8 +356,7 @@ async def test_a_parent_that_changes_wakes_itself_and_its_dependents(
     assert await there.woken() == expected, reason
 
 
-async def test_a_parent_that_is_gone_wakes_itself_and_its_dependents() -> None:
-    """Itself, so that what is known of it is dropped."""
+async def test_deleted_parent_queues_itself_and_its_dependents() -> None:
     base = selecting("base")
     there = scene(selecting("top", dependsOn=[{"name": "base"}]), selecting("third"))
     there.triggers.parent_gone(base)
@@ -406,10 +395,9 @@ TARGETS = [
 
 
 @pytest.mark.parametrize(("after", "remembered", "wakes", "reason"), TARGETS)
-async def test_a_target_wakes_its_unit_when_it_is_not_as_recorded(
+async def test_target_that_differs_from_its_record_queues_its_unit(
     after: Live | None, remembered: Record | None, wakes: bool, reason: str
 ) -> None:
-    """One unit of one parent."""
     of = selecting(MINE)
     there = scene(of, selecting("bystander"))
     there.parent_state(of, *([remembered] if remembered else []))
@@ -421,10 +409,10 @@ async def test_a_target_wakes_its_unit_when_it_is_not_as_recorded(
 @pytest.mark.parametrize(
     ("young", "version", "woken"), [(9.0, "99", True), (0.0, "99", False), (9.0, AS_RECORDED.version, False)]
 )
-async def test_a_write_that_is_not_ours_is_undone_while_the_replica_before_us_may_still_write(
+async def test_unexpected_write_is_undone_while_the_previous_replica_may_still_write(
     young: float, version: str, woken: bool
 ) -> None:
-    """What it had sent bears our manager and the same fields, only other values: the target is applied again."""
+    """A late write of that replica has the same field manager and the same fields, but other values."""
     of = selecting(MINE)
     there = scene(of)
     parent_state = there.parent_state(of, record(WANT))
@@ -434,8 +422,7 @@ async def test_a_write_that_is_not_ours_is_undone_while_the_replica_before_us_ma
     assert (parent_state.records[WANT.key].payload == "") is woken
 
 
-async def test_every_holder_is_woken_by_what_changes_for_it() -> None:
-    """A foreign write that takes a shared field takes it from both."""
+async def test_change_of_a_shared_target_queues_every_affected_parent() -> None:
     one, two = selecting("one"), selecting("two")
     there = scene(one, two)
     there.parent_state(one, record(WANT))
@@ -444,8 +431,7 @@ async def test_every_holder_is_woken_by_what_changes_for_it() -> None:
     assert await there.woken() == {"one": {"solar-dev"}, "two": {"elsewhere"}}
 
 
-async def test_a_write_that_is_under_way_wakes_nobody() -> None:
-    """Its answer is on its way."""
+async def test_event_during_a_write_in_flight_queues_nothing() -> None:
     of = selecting(MINE)
     there = scene(of)
     there.parent_state(of, record(WANT), in_flight={WANT.key})
@@ -453,15 +439,13 @@ async def test_a_write_that_is_under_way_wakes_nobody() -> None:
     assert await there.woken() == {}
 
 
-async def test_a_holder_that_another_replica_reconciles_is_not_ours_to_wake() -> None:
-    """Without a tenure there is nothing to compare with."""
+async def test_parent_of_another_replica_is_not_queued() -> None:
     there = scene(selecting(MINE))
     there.triggers.target(WANT.key, live(MANAGER_HOLD), None)
     assert await there.woken() == {}
 
 
-async def test_a_complete_list_shows_what_changed_while_nobody_watched() -> None:
-    """Only what differs is woken, each in its unit; other kinds are not compared."""
+async def test_relist_queues_the_targets_that_changed_without_a_watch() -> None:
     of = selecting(MINE)
     there = scene(of)
     good, gone, drifted = want("good"), want("gone", unit="a"), want("drifted", unit="b")
@@ -473,8 +457,7 @@ async def test_a_complete_list_shows_what_changed_while_nobody_watched() -> None
     assert await there.woken() == {MINE: {"a", "b"}}
 
 
-async def test_an_unchanged_cluster_wakes_nobody_after_a_restart() -> None:
-    """Ten thousand records and ten thousand objects that agree."""
+async def test_unchanged_cluster_queues_nothing_after_a_restart() -> None:
     of = selecting(MINE)
     there = scene(of)
     first = record(WANT)
@@ -487,8 +470,7 @@ async def test_an_unchanged_cluster_wakes_nobody_after_a_restart() -> None:
     assert await there.woken() == {}
 
 
-async def test_new_kinds_wake_who_waits_for_one() -> None:
-    """A CustomResourceDefinition came; others are left alone."""
+async def test_new_crd_queues_the_parents_that_wait_for_a_kind() -> None:
     waiting, other, content = selecting("waiting"), selecting("other"), selecting("content")
     there = scene(waiting, other, content)
     there.parent_state(waiting, problems={"a": (UnitProblem("a", Blocked(Reason.KIND_UNKNOWN, "no kind Gateway")),)})
@@ -498,8 +480,8 @@ async def test_new_kinds_wake_who_waits_for_one() -> None:
     assert await there.woken() == {"waiting": {ALL}}
 
 
-async def test_a_new_kind_wakes_who_has_a_default_in_its_place() -> None:
-    """A parameter is to be read from an object of it: nothing failed, and nothing could be watched."""
+async def test_new_crd_queues_the_instances_that_used_a_default_value_instead() -> None:
+    """A parameter reads an object of that kind. The read did not fail, and no watch could be started."""
     of = selecting("waiting")
     there = scene(of)
     there.parent_state(of, instances={"a": RenderedInstance({}, unserved=True)})
@@ -524,8 +506,7 @@ EACH = Source(SECRETS, "", "settings", "")
         pytest.param(Source(SECRETS, "x", "", ""), "x", {}, id="read by nobody"),
     ],
 )
-async def test_a_source_wakes_who_read_it(source: Source, namespace: str, expected: dict[str, set[str]]) -> None:
-    """All units, or the one that it was read for."""
+async def test_changed_source_queues_its_readers(source: Source, namespace: str, expected: dict[str, set[str]]) -> None:
     there = scene()
     there.triggers.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"solar-dev", "solar-prod"}))])
     there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
@@ -545,8 +526,8 @@ async def test_the_status_of_a_capsule_tenant_queues_only_its_namespaces() -> No
     assert await there.woken() == {"one": {"a"}}
 
 
-async def test_a_source_that_begins_to_be_watched_is_looked_at_once_more() -> None:
-    """What changed between the read and the watch is not missed."""
+async def test_start_of_a_source_watch_queues_its_readers_once_more() -> None:
+    """The source may have changed between the read and the start of the watch."""
     there = scene()
     there.triggers.read_by("one", [(PULL, frozenset({""}))])
     there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
@@ -564,8 +545,7 @@ async def test_change_during_a_reconcile_queues_the_units_that_read_the_source_f
     assert await there.woken() == {"one": {"solar-prod"}, "two": {ALL}}
 
 
-async def test_what_nobody_reads_any_more_is_told() -> None:
-    """Its watch can end; what another still reads goes on."""
+async def test_source_without_readers_is_reported_so_that_its_watch_can_end() -> None:
     there = scene()
     assert there.triggers.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"a"}))]) == set()
     assert there.triggers.read_by("two", [(EACH, frozenset({"b"}))]) == set()
@@ -575,6 +555,5 @@ async def test_what_nobody_reads_any_more_is_told() -> None:
     assert await there.woken() == {}
 
 
-def test_a_cluster_scoped_object_has_no_namespace() -> None:
-    """Its events wake readers for all units."""
+def test_cluster_scoped_source_queues_all_units_of_its_readers() -> None:
     assert [namespace_of({"metadata": metadata}) for metadata in ({"namespace": "a"}, {})] == ["a", ""]

@@ -45,13 +45,11 @@ def objects(folder: Path, content: bytes, name: str = "a.yaml") -> list[object]:
 @pytest.mark.parametrize("mark", ["", "\ufeff"], ids=["bare", "BOM"])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
 def test_every_unicode_encoding_is_detected(encoding: str, mark: str) -> None:
-    """With and without a byte order mark."""
     assert [decode("a", (mark + text).encode(encoding)) for text in (YAML, JSON)] == [YAML, JSON]
 
 
 @pytest.mark.parametrize("form", FORMS | MORE_FORMS)
 def test_every_form_gives_the_same_objects(tmp_path: Path, form: str) -> None:
-    """The file name does not decide the format."""
     text, count = (FORMS | MORE_FORMS)[form]
     assert objects(tmp_path, text.encode(), "A.JSON") == [OBJECT] * count
 
@@ -59,7 +57,6 @@ def test_every_form_gives_the_same_objects(tmp_path: Path, form: str) -> None:
 @pytest.mark.soak
 @pytest.mark.parametrize("form", FORMS)
 def test_kubectl_reads_the_same_objects(kubectl: Path, form: str) -> None:
-    """The real program confirms the table."""
     text, count = FORMS[form]
     command = [kubectl, "annotate", "--local", "-f", "-", "unused-", "-o", "json"]
     printed = subprocess.run(command, input=text.encode("utf-16"), capture_output=True, check=True).stdout.decode()
@@ -143,7 +140,6 @@ def write(folder: Path, files: dict[str, str]) -> list[str]:
     ],
 )
 def test_a_file_that_changes_the_result_is_never_ignored(tmp_path: Path, files: dict[str, str], says: str) -> None:
-    """`scan` warns and continues, and `read` fails."""
     paths = write(tmp_path, {"a.yaml": HEAD} | files)
     items = list(scan(paths))
     assert [item.file for item in items if isinstance(item, Found)] == [f"{tmp_path}/a.yaml"]
@@ -153,7 +149,6 @@ def test_a_file_that_changes_the_result_is_never_ignored(tmp_path: Path, files: 
 
 
 def test_a_linked_folder_is_read_and_a_loop_ends(tmp_path: Path) -> None:
-    """A kustomization that only lists files changes nothing."""
     write(tmp_path, {"base/a.yaml": HEAD, "base/kustomization.yaml": "resources: [a.yaml]", "top/README.md": ""})
     (tmp_path / "top" / "link").symlink_to(tmp_path / "base")
     (tmp_path / "base" / "back").symlink_to(tmp_path / "top")

@@ -45,12 +45,12 @@ WIDGET = {
 
 
 def config_map(name: str = "settings", namespace: str = "solar-dev", **metadata: Any) -> Manifest:
-    """A ConfigMap as a file holds it."""
+    """A ConfigMap as it is written in a file."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace, **metadata}}
 
 
 def namespace(name: str, **labels: str) -> Manifest:
-    """A Namespace as a file holds it."""
+    """A Namespace as it is written in a file."""
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
 
 
@@ -63,7 +63,6 @@ def folder(*manifests: Manifest) -> Folder:
 
 
 def test_files_folders_and_lists_are_read_in_order(tmp_path: Path) -> None:
-    """A folder with all below it, several documents in a file, Lists taken apart; other files and hidden ones are left alone."""
     (tmp_path / "b").mkdir()
     (tmp_path / ".git").mkdir()
     (tmp_path / ".git" / "x.yaml").write_text("not: ours")
@@ -76,8 +75,7 @@ def test_files_folders_and_lists_are_read_in_order(tmp_path: Path) -> None:
     assert found[1].where == f"{tmp_path / 'b' / 'c.json'} line 1 items[0]"
 
 
-def test_times_and_words_are_read_as_kubectl_reads_them(tmp_path: Path) -> None:
-    """A time stays text, `yes` is true."""
+def test_timestamps_and_booleans_are_parsed_as_in_kubectl(tmp_path: Path) -> None:
     file = tmp_path / "a.yaml"
     file.write_text("apiVersion: v1\nkind: X\nmetadata: {name: a, creationTimestamp: 2026-01-01T00:00:00Z}\nspec: {on: yes}\n")
     assert read([str(file)])[0].manifest["metadata"]["creationTimestamp"] == "2026-01-01T00:00:00Z"
@@ -97,8 +95,7 @@ def test_times_and_words_are_read_as_kubectl_reads_them(tmp_path: Path) -> None:
         pytest.param("{apiVersion: v1, kind: List, items: [1]}", r"items\[0\]: is not a Kubernetes object", id="inside a List"),
     ],
 )
-def test_what_is_no_object_is_refused_by_its_place(tmp_path: Path, text: str, says: str) -> None:
-    """File and line, and what to do."""
+def test_document_that_is_not_an_object_is_refused_with_its_file_and_line(tmp_path: Path, text: str, says: str) -> None:
     (tmp_path / "a.yaml").write_text(text)
     with pytest.raises(Invalid, match=says):
         read([str(tmp_path)])
@@ -112,8 +109,7 @@ def test_what_is_no_object_is_refused_by_its_place(tmp_path: Path, text: str, sa
         pytest.param(lambda place: _written(place / "a.yaml", b"a: \xe4"), "not text in UTF-8", id="binary"),
     ],
 )
-def test_what_cannot_be_read_is_named(tmp_path: Path, make: Callable[[Path], Path], says: str) -> None:
-    """An absent file must not look like an empty one."""
+def test_unreadable_file_is_reported(tmp_path: Path, make: Callable[[Path], Path], says: str) -> None:
     with pytest.raises(Invalid, match=says):
         read([str(make(tmp_path))])
 
@@ -126,8 +122,7 @@ def _written(path: Path, content: bytes) -> Path:
 # The World.
 
 
-async def test_objects_of_the_files_are_what_is_there() -> None:
-    """With a UID, a resourceVersion above 1, and the namespace that they live in."""
+async def test_objects_in_the_files_exist_with_a_uid_and_a_resource_version() -> None:
     world = folder(config_map(labels={"share": "yes"}), config_map("other"))
     found = await world.get(CONFIG_MAP, "solar-dev", "settings")
     assert found is not None
@@ -140,14 +135,12 @@ async def test_objects_of_the_files_are_what_is_there() -> None:
     assert [item["metadata"]["labels"] for item in spaces.items] == [{"kubernetes.io/metadata.name": "solar-dev"}]
 
 
-async def test_the_same_files_are_the_same_world() -> None:
-    """Made-up UIDs come from the identity, so that two runs agree."""
+async def test_generated_uids_are_deterministic() -> None:
     uids = [(await folder(config_map()).get(CONFIG_MAP, "solar-dev", "settings") or {})["metadata"]["uid"] for _ in range(2)]
     assert uids[0] == uids[1]
 
 
-async def test_what_a_server_said_is_kept() -> None:
-    """An export keeps its UID, resourceVersion and managedFields."""
+async def test_exported_object_keeps_its_server_metadata() -> None:
     live = config_map(uid="u1", resourceVersion="77", managedFields=[{"manager": "x"}])
     assert await folder(live).get(CONFIG_MAP, "solar-dev", "settings") == live | {
         "metadata": {"generation": 1} | live["metadata"]
@@ -163,14 +156,12 @@ async def test_what_a_server_said_is_kept() -> None:
         pytest.param([config_map(namespace="")], r"metadata\.namespace is missing", id="no namespace"),
     ],
 )
-def test_a_world_that_cannot_be_is_refused(manifests: list[Manifest], says: str) -> None:
-    """By the place in the files."""
+def test_inconsistent_files_are_refused_with_the_position(manifests: list[Manifest], says: str) -> None:
     with pytest.raises(Invalid, match=says):
         folder(*manifests)
 
 
 async def test_a_cluster_scoped_object_has_no_namespace() -> None:
-    """Whatever its file says, as with kubectl."""
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "r", "namespace": "x"}}
     world = folder(role)
     found = await world.get(await world.resource("rbac.authorization.k8s.io/v1", "ClusterRole"), "", "r")
@@ -178,8 +169,7 @@ async def test_a_cluster_scoped_object_has_no_namespace() -> None:
     assert "namespace" not in found["metadata"]
 
 
-async def test_case_110_custom_kinds_come_from_definitions_in_the_files() -> None:
-    """Served versions only, the stored one preferred."""
+async def test_case_110_custom_kinds_come_from_crds_in_the_files() -> None:
     world = folder(WIDGET)
     assert (await world.any_version("example.com", "Widget")).version == "v1"
     assert (await world.resource("example.com/v1beta1", "Widget")).path("a", "b") == (
@@ -190,15 +180,13 @@ async def test_case_110_custom_kinds_come_from_definitions_in_the_files() -> Non
 
 
 async def test_case_110_an_unknown_kind_is_never_assumed_namespaced() -> None:
-    """The remedy is in the message; its objects in the files disturb nobody."""
     gadget = {"apiVersion": "example.com/v1", "kind": "Gadget", "metadata": {"name": "g"}}
     with pytest.raises(Blocked, match="add its CustomResourceDefinition to -f") as caught:
         await folder(gadget).resource("example.com/v1", "Gadget")
     assert caught.value.reason == Reason.KIND_UNKNOWN
 
 
-def test_a_broken_definition_is_named() -> None:
-    """Which field is missing."""
+def test_broken_crd_is_reported() -> None:
     broken = {**WIDGET, "spec": {"group": "example.com", "names": {"kind": "Widget"}, "versions": [{"name": "v1"}]}}
     with pytest.raises(Invalid, match=r"CustomResourceDefinition widgets\.example\.com: field 'plural' is missing"):
         folder(broken)
@@ -215,10 +203,9 @@ def test_a_broken_definition_is_named() -> None:
         pytest.param("example.com/v1", "Widget", {"spec": {"size": 3}}, ("spec", "size"), "3", id="a field of a CRD"),
     ],
 )
-async def test_strings_are_known_without_a_server(
+async def test_string_fields_are_known_without_a_server(
     api_version: str, kind: str, manifest: Manifest, path: tuple[str, ...], value: Any
 ) -> None:
-    """As far as definitions in the files and the commonest fields go."""
     schemas = Schemas(openapi(folder(WIDGET)))
     ref = Ref.of({"apiVersion": api_version, "kind": kind, "metadata": {"name": "x"}})
     found: Any = await schemas.coerce(ref, manifest, [path])
@@ -237,8 +224,7 @@ _REQUIREMENT = st.one_of(
 
 
 @given(st.lists(_REQUIREMENT, max_size=4).map(tuple))
-def test_a_selector_is_read_back_from_its_text(requirements: tuple[Requirement, ...]) -> None:
-    """Whatever Selector writes."""
+def test_selector_round_trips_through_its_text(requirements: tuple[Requirement, ...]) -> None:
     assert selector_of(str(Selector(requirements))).requirements == requirements
 
 
@@ -251,13 +237,11 @@ def test_a_selector_is_read_back_from_its_text(requirements: tuple[Requirement, 
     ],
 )
 def test_short_forms_of_selectors_are_read(text: str, requirements: tuple[Requirement, ...]) -> None:
-    """As kubectl takes them."""
     assert selector_of(text).requirements == requirements
 
 
 @pytest.mark.parametrize("text", ["a b c d", "a near (b)"])
-def test_a_selector_that_cannot_be_read_is_refused(text: str) -> None:
-    """It must not select everything."""
+def test_unparsable_selector_is_refused(text: str) -> None:
     with pytest.raises(Invalid, match="label selector"):
         selector_of(text)
 
@@ -266,7 +250,6 @@ def test_a_selector_that_cannot_be_read_is_refused(text: str) -> None:
 
 
 async def test_parents_tenants_and_namespaces_of_the_files_count_as_applied() -> None:
-    """Their specs and labels; identity, status and other labels stay."""
     below = folder(
         namespace("solar-dev", old="1") | {"status": {"phase": "Active"}},
         {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "wind"}},
@@ -284,15 +267,13 @@ async def test_parents_tenants_and_namespaces_of_the_files_count_as_applied() ->
     assert [item["metadata"]["name"] for item in tenants.items] == ["solar", "wind"]
 
 
-async def test_other_objects_of_the_files_are_left_out_where_there_is_a_server() -> None:
-    """What is live is what the server says."""
+async def test_other_objects_in_the_files_are_ignored_if_there_is_a_server() -> None:
     world = Overlay(folder(), folder(config_map()))
     assert await world.get(CONFIG_MAP, "solar-dev", "settings") is None
     assert (await world.list(CONFIG_MAP)).items == []
 
 
 async def test_a_kind_that_the_files_declare_is_known_before_the_server_has_it() -> None:
-    """So that a change which brings both can be planned; a kind that nobody declares stays unknown."""
     world = Overlay(folder(), folder(WIDGET))
     assert (await world.resource("example.com/v1", "Widget")).namespaced
     assert (await world.any_version("example.com", "Widget")).version == "v1"
@@ -302,8 +283,7 @@ async def test_a_kind_that_the_files_declare_is_known_before_the_server_has_it()
         await world.any_version("example.com", "Gadget")
 
 
-def test_an_update_keeps_what_the_server_set() -> None:
-    """A changed spec is a new generation."""
+def test_update_keeps_the_fields_that_the_server_set() -> None:
     live = {"metadata": {"name": "a", "uid": "u", "generation": 3, "labels": {"a": "1"}}, "spec": {"x": 1}, "status": {"s": 1}}
     wanted = {"metadata": {"name": "a", "uid": "made up", "labels": {"b": "2"}}, "spec": {"x": 2}, "status": {"s": 9}}
     assert apply_file(live, wanted) == {
@@ -327,12 +307,10 @@ def test_an_update_keeps_what_the_server_set() -> None:
     ],
 )
 def test_plurals_follow_english(kind: str, word: str) -> None:
-    """As far as Kubernetes' own kinds need it."""
     assert plural(kind) == word
 
 
-def test_every_well_known_kind_is_as_the_server_says(api: Api) -> None:
-    """Plural, scope and short names of each, and no kind of Kubernetes' own that can be managed is missing."""
+def test_every_well_known_kind_matches_the_discovery_of_the_server(api: Api) -> None:
     documents = [
         api.request("GET", path, accept="application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList").expect(200).body
         for path in ("/api", "/apis")
@@ -346,7 +324,7 @@ def test_every_well_known_kind_is_as_the_server_says(api: Api) -> None:
         for document in documents
         for group in document["items"]
         for version in group["versions"]
-        for entry in version.get("resources", ())  # the group of another test may have none
+        for entry in version.get("resources", ())  # the API group of another test may have no resources
         if set(entry["verbs"]) >= NEEDED_VERBS
     }
     known = {(one.group, one.version, one.kind): (one.plural, one.namespaced, one.short_names) for one in well_known()}
@@ -355,8 +333,7 @@ def test_every_well_known_kind_is_as_the_server_says(api: Api) -> None:
     assert {key for key in builtin if "alpha" not in key[1] and "beta" not in key[1]} <= known.keys()
 
 
-def test_the_script_of_an_example_is_no_object(tmp_path: Path) -> None:
-    """A folder of examples/ can be planned as it is; elsewhere a file of that name is a file like others."""
+def test_script_of_an_example_is_not_read_as_an_object(tmp_path: Path) -> None:
     (tmp_path / "parent.yaml").write_text("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, namespace: a}\n")
     (tmp_path / "expect.yaml").write_text("steps: []\n")
     assert [found.manifest["kind"] for found in read([str(tmp_path)])] == ["ConfigMap"]
@@ -365,8 +342,8 @@ def test_the_script_of_an_example_is_no_object(tmp_path: Path) -> None:
         read([str(tmp_path)])
 
 
-def test_an_edit_beside_the_spec_is_a_new_generation() -> None:
-    """A Template has its fields beside its metadata."""
+def test_edit_outside_the_spec_increases_the_generation() -> None:
+    """The fields of a Template are at the top level, and not in a spec."""
     live = {"apiVersion": "v1", "kind": "Template", "metadata": {"name": "x", "generation": 3}, "resources": {"a": 1}}
     assert apply_file(live, {**live, "metadata": {"name": "x"}})["metadata"]["generation"] == 3
     assert apply_file(live, {**live, "metadata": {"name": "x"}, "resources": {"a": 2}})["metadata"]["generation"] == 4

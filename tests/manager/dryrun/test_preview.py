@@ -1,4 +1,4 @@
-"""What an apply would change, worked out from managedFields; and what is never shown."""
+"""The preview of an apply, computed from managedFields, and the values that it hides."""
 
 from typing import Any
 
@@ -42,8 +42,7 @@ LABELS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
         pytest.param({"a": "x"}, {"a": {"b": 1}}, [FieldChange(".a", "x", {"b": 1})], id="another type"),
     ],
 )
-def test_changes_are_told_by_their_paths(before: Manifest, after: Manifest, found: list[FieldChange]) -> None:
-    """The leaves that differ, in order."""
+def test_changes_are_listed_by_path(before: Manifest, after: Manifest, found: list[FieldChange]) -> None:
     assert list(changes(before, after)) == found
 
 
@@ -56,7 +55,6 @@ _JSON: Any = st.recursive(
 
 @given(_JSON)
 def test_nothing_changes_between_equal_values(value: Any) -> None:
-    """Whatever they are; and what is the same says what is wanted."""
     assert list(changes(value, value)) == []
     assert same(value, value)
 
@@ -64,8 +62,7 @@ def test_nothing_changes_between_equal_values(value: Any) -> None:
 @given(
     st.dictionaries(st.text(min_size=1, max_size=3), _JSON, max_size=3), st.dictionaries(st.text(min_size=1, max_size=3), _JSON)
 )
-def test_what_is_applied_is_there_afterwards(before: Manifest, wanted: Manifest) -> None:
-    """And applying it once more changes nothing."""
+def test_simulated_apply_sets_the_fields_and_is_idempotent(before: Manifest, wanted: Manifest) -> None:
     live = stored(body={"data": before})
     ours = body(**wanted)
     once = simulate_apply(live, ours, MANAGER)
@@ -83,7 +80,7 @@ def body(**data: Any) -> Manifest:
 
 
 def there(**data: str) -> Manifest:
-    """A ConfigMap that we and kubectl own together."""
+    """A ConfigMap that Copyhold and kubectl own together."""
     return stored(OURS, OTHERS, labels=LABELS, body={"data": data})
 
 
@@ -104,14 +101,13 @@ def there(**data: str) -> Manifest:
         ),
     ],
 )
-def test_an_apply_on_paper_follows_ownership(wanted: dict[str, str], data: dict[str, str]) -> None:
-    """As server-side apply does."""
+def test_simulated_apply_follows_field_ownership(wanted: dict[str, str], data: dict[str, str]) -> None:
     live = there(mine="1", shared="s", old="o", theirs="t")
     assert simulate_apply(live, body(**wanted), MANAGER)["data"] == data
 
 
 def spec(live: Any, fields: Manifest, wanted: Any) -> Any:
-    """What becomes of `spec` when a stranger applies `wanted` over `live`, whose owner has these fields."""
+    """The `spec` after a new field manager applies `wanted` over `live`, whose owner has these fields."""
     there = stored(entry("kubectl", {"f:spec": fields}), body={"spec": live})
     ours = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "spec": wanted}
     return simulate_apply(there, ours, MANAGER)["spec"]
@@ -136,34 +132,29 @@ def spec(live: Any, fields: Manifest, wanted: Any) -> Any:
         pytest.param({"a": [{"x": 1, "d": 0}]}, {"f:a": {}}, {"a": [{"x": 1}]}, {"a": [{"x": 1, "d": 0}]}, id="defaults stay"),
     ],
 )
-def test_a_list_is_merged_by_the_keys_that_somebody_owns(live: Any, fields: Manifest, wanted: Any, result: Any) -> None:
-    """Without a schema, managedFields say how a list is merged."""
+def test_list_is_merged_by_the_keys_in_managed_fields(live: Any, fields: Manifest, wanted: Any, result: Any) -> None:
     assert spec(live, fields, wanted) == result
 
 
-def test_an_item_that_only_we_owned_goes() -> None:
-    """From a list that is merged by key."""
+def test_dropped_list_item_without_another_owner_is_removed() -> None:
     fields: Manifest = {"f:a": {'k:{"k":1}': {".": {}, "f:k": {}}, 'k:{"k":2}': {".": {}, "f:k": {}}}}
     there = stored(applied(f_spec=fields), labels=LABELS, body={"spec": {"a": [{"k": 1}, {"k": 2}]}})
     ours = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "spec": {"a": [{"k": 2}]}}
     assert simulate_apply(there, ours, MANAGER)["spec"] == {"a": [{"k": 2}]}
 
 
-def test_what_others_hold_with_another_value_is_a_conflict() -> None:
-    """By field and manager; an equal value is shared."""
+def test_different_value_of_another_field_manager_is_a_conflict() -> None:
     live = there(theirs="t", shared="s")
     assert held_by_others(body(theirs="t", shared="s"), live, MANAGER) == {}
     assert held_by_others(body(theirs="x", shared="y"), live, MANAGER) == {".data.theirs": "kubectl", ".data.shared": "kubectl"}
 
 
-def test_a_status_entry_holds_nothing_of_ours() -> None:
-    """Subresources are written apart."""
+def test_managed_fields_entry_of_the_status_is_ignored() -> None:
     live = stored(entry("controller", {"f:data": {"f:a": {}}}, subresource="status"))
     assert held_by_others(body(a="2"), live, MANAGER) == {}
 
 
-def test_what_only_we_own_falls_on_release() -> None:
-    """Marks are not told: they always go."""
+def test_release_removes_the_fields_without_another_owner() -> None:
     assert falling(there(), MANAGER) == (".data.mine", ".data.old")
 
 
@@ -175,15 +166,13 @@ async def look(decision: Decision, live: Manifest) -> Preview:
     return await OfflinePreview(Folder([Found(live, "file")]))(decision, OWNER)
 
 
-async def test_an_adoption_tells_fields_and_not_marks() -> None:
-    """Marks are told as one word."""
+async def test_adoption_lists_the_fields_and_summarizes_the_metadata() -> None:
     live = stored(entry("kubectl", {"f:data": {"f:b": {}}}), body={"data": {"b": "1"}})
     preview = await look(Decision(item(want(creation="Merge"), observe(live)), Verb.ADOPT, Reason.FOREIGN), live)
     assert preview == Preview((FieldChange(".data.a", None, "1"),), marks=True)
 
 
-async def test_a_field_of_another_manager_is_a_conflict_on_paper() -> None:
-    """Unless it is taken by force, which is told."""
+async def test_field_of_another_manager_is_previewed_as_a_conflict() -> None:
     live = stored(entry("kubectl", {"f:data": {"f:a": {}}}), body={"data": {"a": "2"}})
     gentle = await look(Decision(item(want(), observe(live)), Verb.APPLY, Reason.CHANGED), live)
     assert gentle == Preview(taken={".data.a": "kubectl"})
@@ -191,27 +180,23 @@ async def test_a_field_of_another_manager_is_a_conflict_on_paper() -> None:
     assert forced == Preview((FieldChange(".data.a", "2", "1"),), marks=True, taken={".data.a": "kubectl"})
 
 
-async def test_an_apply_of_what_is_there_changes_nothing() -> None:
-    """Neither fields nor marks."""
+async def test_apply_of_the_live_content_changes_nothing() -> None:
     desired = want()
     live = payload(desired, ME, OWNER.account, created=True)
     live["metadata"] |= {"uid": "u1", "resourceVersion": "10", "managedFields": [applied(f_data={"f:a": {}})]}
     assert await look(Decision(item(desired, observe(live)), Verb.APPLY, Reason.CHANGED, created=True), live) == Preview()
 
 
-async def test_a_release_tells_what_falls() -> None:
-    """From our own entry."""
+async def test_release_lists_the_removed_fields() -> None:
     live = there(mine="1", old="2", shared="s")
     preview = await look(Decision(item(None, observe(live), record()), Verb.RELEASE, Reason.NOT_WANTED), live)
     assert preview.falls == (".data.mine", ".data.old")
 
 
 async def test_a_removal_needs_no_preview() -> None:
-    """The object goes as a whole."""
     live = there(mine="1")
     assert await look(Decision(item(None, observe(live), record()), Verb.REMOVE, Reason.NOT_WANTED), live) == Preview()
 
 
-def test_values_can_be_withheld() -> None:
-    """Paths stay."""
+def test_values_can_be_hidden() -> None:
     assert Preview((FieldChange(".data.a", "secret", "also secret"),)).without_values() == Preview((FieldChange(".data.a"),))

@@ -65,7 +65,6 @@ def errors(kind: str, fields: str, **options: bool) -> str:
     ],
 )
 def test_an_invalid_object_is_reported_by_field(kind: str, fields: str, says: str, also_in_a_patch: bool) -> None:
-    """An object that is merged into an existing one may be incomplete."""
     assert says in errors(kind, fields)
     assert bool(errors(kind, fields, complete=False)) is also_in_a_patch
 
@@ -85,7 +84,6 @@ def test_an_error_about_a_value_from_a_secret_omits_the_value() -> None:
     ],
 )
 def test_a_broken_crd_is_named(right: str, wrong: str, says: str) -> None:
-    """With its file, before its schema is used."""
     broken = yaml.safe_load(yaml.safe_dump(CRD).replace(right, wrong))
     with pytest.raises(Invalid, match=rf"crd.yaml line 1 .*widgets\.example\.com: .*{says}"):
         check_served([Found(broken, "crd.yaml line 1")])

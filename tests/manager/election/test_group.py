@@ -1,4 +1,4 @@
-"""Replicas that work for other kinds have Leases of their own."""
+"""Replicas that serve different kinds use separate Leases."""
 
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, kinds, parents
@@ -9,12 +9,12 @@ ONE, OTHER = parents()[:2]
 
 
 def lease(name: str, **labels: str) -> Manifest:
-    """A Lease of the manager's namespace."""
+    """A Lease in the controller's namespace."""
     return {"metadata": {"name": name, "labels": labels}}
 
 
-def test_who_works_for_everything_has_the_plain_names() -> None:
-    """So that replicas of an older version are of the same crowd."""
+def test_replica_that_serves_all_kinds_uses_the_plain_lease_names() -> None:
+    """Replicas of older versions then join the same election group."""
     crowd = ElectionGroup.of(None)
     assert crowd == ElectionGroup()
     assert crowd.named("copyhold-shard-0") == "copyhold-shard-0"
@@ -23,8 +23,7 @@ def test_who_works_for_everything_has_the_plain_names() -> None:
     assert not crowd.has(lease("other"))
 
 
-def test_a_word_stands_for_a_set_of_kinds() -> None:
-    """Whatever their order; no two sets share one, and nobody works for none by mistake."""
+def test_each_set_of_kinds_has_its_own_group_name() -> None:
     words = {
         ElectionGroup.of([ONE]).word,
         ElectionGroup.of([OTHER]).word,
@@ -37,8 +36,7 @@ def test_a_word_stands_for_a_set_of_kinds() -> None:
     assert len(ElectionGroup.of(kinds()).word) <= 63
 
 
-def test_a_name_is_found_again() -> None:
-    """What the server calls a Lease, and what policy calls it."""
+def test_lease_names_round_trip() -> None:
     crowd = ElectionGroup.of([ONE])
     name = crowd.named("copyhold-member-host.example-1")
     assert name.startswith("copyhold-member-host.example-1.")
@@ -52,16 +50,15 @@ def member(holder: str, crowd: ElectionGroup) -> Manifest:
     return lease(crowd.named(f"copyhold-member-{holder}"), **crowd.labels) | {"spec": {"holderIdentity": holder}}
 
 
-def test_a_lease_says_which_families_its_holder_serves() -> None:
-    """Nothing beyond the native one where it serves no other, so that such replicas are like those of an older version."""
+def test_lease_lists_the_api_groups_that_its_holder_serves() -> None:
+    """A replica that serves only Copyhold's own API group lists nothing, like a replica of an older version."""
     assert served_by(lease("x", **ElectionGroup.of(None, EVERY).labels)) == EVERY
     assert served_by(lease("x", **ElectionGroup.of([ONE], NATIVE | {Family.V2}).labels)) == NATIVE | {Family.V2}
     assert served_by(lease("x", **{FAMILIES: "stakater-v1.stakater-v9"})) == NATIVE | {Family.V1}
     assert FAMILIES not in ElectionGroup.of(None).labels
 
 
-def test_strangers_are_members_of_the_crowd_that_serve_other_families() -> None:
-    """Whoever has kinds of its own is of another crowd, and none."""
+def test_members_that_serve_other_api_groups_are_detected() -> None:
     mine, other, apart = ElectionGroup.of(None, EVERY), ElectionGroup.of(None), ElectionGroup.of([ONE])
     leases = [member("me", mine), member("like-me", mine), member("native", other), member("apart", apart)]
     shard = lease("copyhold-shard-0", **other.labels) | {"spec": {"holderIdentity": "native"}}

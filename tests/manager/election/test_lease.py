@@ -1,4 +1,4 @@
-"""Leases in their thread: gained, renewed, handed over, and fenced, against a store in memory and against a real server."""
+"""Acquiring, renewing, handing over and fencing Leases, against an in-memory store and a real server."""
 
 import asyncio
 import subprocess
@@ -45,12 +45,11 @@ class Clock:
     now = 100.0
 
     def __call__(self) -> float:
-        """What it shows."""
         return self.now
 
 
 class Replica:
-    """An Elector, and what it told."""
+    """An Elector and its recorded callbacks."""
 
     def __init__(self, opened: Callable[[], AbstractAsyncContextManager[Cluster]], namespace: str, name: str, **options) -> None:
         self.held: set[int] = set()
@@ -67,7 +66,6 @@ class Replica:
 
 
 async def eventually(condition: Callable[[], object]) -> None:
-    """Wait until the condition holds."""
     deadline = time.monotonic() + scaled(10)
     while not condition():
         assert time.monotonic() < deadline, "it never came to hold"
@@ -75,7 +73,7 @@ async def eventually(condition: Callable[[], object]) -> None:
 
 
 def kept(objects: Objects) -> Callable[[], AbstractAsyncContextManager[Cluster]]:
-    """Opens a store in memory; the replicas share it, as they share a server."""
+    """Opens an in-memory store that the replicas share."""
 
     @asynccontextmanager
     async def opened() -> AsyncIterator[Cluster]:
@@ -88,7 +86,6 @@ def kept(objects: Objects) -> Callable[[], AbstractAsyncContextManager[Cluster]]
 
 
 def test_a_fence_is_open_until_its_deadline():
-    """Whoever asks later gets less, and nothing after the deadline, however long the process was stopped."""
     clock = Clock()
     fence = Fence(clock)
     fence.grant({1: Span(acquired=99.0, until=103.0)})
@@ -97,8 +94,7 @@ def test_a_fence_is_open_until_its_deadline():
     assert (fence.remaining(1), fence.acquired_at(1)) == (0.0, None)
 
 
-def test_a_gate_speaks_for_the_tenure_that_it_was_bound_to():
-    """A later tenure of the same shard does not let through what was decided in the earlier one."""
+def test_gate_is_valid_only_for_the_tenure_that_it_was_bound_to():
     clock = Clock()
     fence = Fence(clock)
     fence.grant({1: Span(100.0, 103.0)})
@@ -111,8 +107,7 @@ def test_a_gate_speaks_for_the_tenure_that_it_was_bound_to():
     assert fence.gate() is None
 
 
-def test_a_gate_is_closed_for_a_shard_that_is_not_ours():
-    """Nothing is sent for a shard before it is gained, also when it is gained in the meantime."""
+def test_gate_is_closed_for_a_shard_that_the_replica_does_not_own():
     fence = Fence(Clock())
     with fence.writing(1):
         assert fence.gate() == 0.0
@@ -123,8 +118,7 @@ def test_a_gate_is_closed_for_a_shard_that_is_not_ours():
 # The thread
 
 
-async def test_one_replica_has_all_shards_and_gives_them_back():
-    """Alone it has everything; after it left nothing is held and no member is left."""
+async def test_single_replica_acquires_all_shards_and_releases_them():
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=QUICK)
     await replica.elector.start()
@@ -138,8 +132,7 @@ async def test_one_replica_has_all_shards_and_gives_them_back():
 
 
 @pytest.mark.essential
-async def test_two_replicas_share_and_the_other_takes_over_at_once():
-    """A second replica gets its part when the first has drained it, and everything when the first leaves."""
+async def test_two_replicas_share_the_shards_and_one_takes_over_at_once():
     objects = Objects(LEASES)
     drained: list[int] = []
 
@@ -160,7 +153,6 @@ async def test_two_replicas_share_and_the_other_takes_over_at_once():
 
 
 async def test_work_that_does_not_end_is_fenced_and_the_shard_released():
-    """A replica that leaves does not wait for ever for what it had begun."""
     objects = Objects(LEASES)
 
     async def drain(shard: int) -> None:
@@ -176,8 +168,7 @@ async def test_work_that_does_not_end_is_fenced_and_the_shard_released():
         task.cancel()
 
 
-async def test_a_server_that_does_not_answer_costs_the_shards():
-    """Without renewals the fence closes and the loss is told; afterwards everything is gained anew."""
+async def test_replica_loses_its_shards_if_the_server_does_not_respond():
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=QUICK)
     await replica.elector.start()
@@ -193,7 +184,6 @@ async def test_a_server_that_does_not_answer_costs_the_shards():
 
 
 async def test_a_suspended_replica_leaves_its_shards_to_the_others_and_comes_back():
-    """It keeps running, without a shard and without a member Lease."""
     objects = Objects(LEASES)
     first, second = (Replica(kept(objects), "manager", name, terms=QUICK) for name in ("a", "b"))
     await first.elector.start()
@@ -208,7 +198,6 @@ async def test_a_suspended_replica_leaves_its_shards_to_the_others_and_comes_bac
 
 
 async def test_a_request_that_hangs_delays_no_other_lease():
-    """The shard of the hanging request is lost, and the others are renewed."""
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=Terms(lease=2.0, renew=0.1, retry=0.1, margin=0.2, drain=0.5))
     await replica.elector.start()
@@ -227,19 +216,17 @@ async def test_a_request_that_hangs_delays_no_other_lease():
 
 
 async def test_a_busy_main_loop_does_not_lose_its_leases():
-    """The thread renews while the main loop is blocked for longer than a lease."""
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=QUICK)
     await replica.elector.start()
     await eventually(lambda: replica.held == SHARDS)
-    time.sleep(QUICK.lease + 0.5)  # noqa: ASYNC251 - that is the point
+    time.sleep(QUICK.lease + 0.5)  # noqa: ASYNC251 - blocks the loop on purpose
     assert all(replica.elector.fence.remaining(shard) > 0 for shard in SHARDS)
     await replica.elector.stop()
     assert [word for word, _ in replica.told] == ["gained"] * 4 + ["lost"] * 4
 
 
-async def test_replicas_that_work_for_other_kinds_exclude_nobody():
-    """Each crowd has all shards, by Leases of its own, and leaves those of the others alone."""
+async def test_replicas_for_different_kinds_do_not_compete_for_shards():
     objects = Objects(LEASES)
     crowds = [ElectionGroup(), *(ElectionGroup.of([kind]) for kind in parents()[:2])]
     replicas = [Replica(kept(objects), "manager", f"r{at}", terms=QUICK, group=group) for at, group in enumerate(crowds)]
@@ -255,7 +242,6 @@ async def test_replicas_that_work_for_other_kinds_exclude_nobody():
 
 
 async def test_the_lease_of_a_member_that_crashed_is_deleted():
-    """What nobody renews is removed by whoever lives."""
     objects = Objects(LEASES)
     dead = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "spec": {"holderIdentity": "x", "leaseDurationSeconds": 1}}
     objects.put(LEASES, dead | {"metadata": {"name": "copyhold-member-x", "namespace": "manager"}})
@@ -265,9 +251,7 @@ async def test_the_lease_of_a_member_that_crashed_is_deleted():
     await replica.elector.stop()
 
 
-async def test_what_ends_the_thread_is_raised():
-    """A thread that cannot go on holds nothing and says so."""
-
+async def test_exception_in_the_thread_is_raised():
     @asynccontextmanager
     async def broken() -> AsyncIterator[Cluster]:
         raise RuntimeError("no connection can be made")
@@ -296,8 +280,7 @@ def real(server: Access) -> Callable[[], AbstractAsyncContextManager[Cluster]]:
     return opened
 
 
-async def test_on_a_real_server_leaving_hands_over(server: Access, api: Api, namespace: str):
-    """Two replicas share; when one leaves, the other learns it from its watch, long before its next list."""
+async def test_on_a_real_server_a_stopping_replica_hands_over(server: Access, api: Api, namespace: str):
     first, second = (Replica(real(server), namespace, name) for name in ("a", "b"))
     await first.elector.start()
     await eventually(lambda: first.held == SHARDS)
@@ -336,8 +319,7 @@ asyncio.run(main())
 """
 
 
-async def test_on_a_real_server_a_crash_hands_over(server: Access, namespace: str, tmp_path: Path):
-    """A process that is killed gives nothing back: its lease runs out, and its member is not counted any more."""
+async def test_on_a_real_server_the_shards_of_a_crashed_replica_are_taken_over(server: Access, namespace: str, tmp_path: Path):
     access = tmp_path / "access.json"
     access.write_text(server.dump())
     process = await asyncio.create_subprocess_exec(
@@ -357,7 +339,7 @@ async def test_on_a_real_server_a_crash_hands_over(server: Access, namespace: st
 
 
 def test_a_released_lease_reads_as_free():
-    """The server leaves out what is empty."""
+    """The server omits empty fields."""
     manifest = {"metadata": {"name": "copyhold-shard-0", "resourceVersion": "7", "uid": "u"}}
     assert lease_of(manifest).holder == ""
 
@@ -368,7 +350,6 @@ def test_a_lease_without_the_protocol_annotation_is_from_an_older_release():
 
 
 async def test_an_unavailable_discovery_is_waited_for():
-    """A replica that starts before its server takes part as soon as it answers."""
     objects = Objects(LEASES)
     answers = iter([Unavailable("not yet"), Unavailable("not yet")])
     lookup = objects.resource

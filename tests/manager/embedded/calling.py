@@ -1,4 +1,4 @@
-"""Requests to an ApiServer without HTTP: a server in the test itself, on a clock that the test holds."""
+"""Sends requests to an in-process ApiServer without HTTP, with a clock that the test controls."""
 
 import json
 from collections.abc import Iterator, Mapping
@@ -29,7 +29,7 @@ BEGIN = datetime(2030, 1, 1, tzinfo=UTC)
 
 @dataclass(frozen=True)
 class Answer:
-    """What came back."""
+    """A response."""
 
     status: int
     body: Any
@@ -43,7 +43,7 @@ class Answer:
 
 @dataclass
 class Caller:
-    """A server, and the means to ask it something as its administrator or as `alice`."""
+    """A server, and a client for it as the administrator or as `alice`."""
 
     store: Store = field(default_factory=Store)
     now: datetime = BEGIN
@@ -58,12 +58,12 @@ class Caller:
         self.settle()
 
     def settle(self, rounds: int = 3) -> None:
-        """Let the controllers do all that there is to do, and try again what they could not."""
+        """Run the controllers until they are idle, including retries."""
         for _ in range(rounds):
             self.controllers.run()
 
     def later(self, seconds: float) -> None:
-        """Let time pass."""
+        """Advance the clock."""
         self.now += timedelta(seconds=seconds)
 
     def ask(
@@ -87,7 +87,7 @@ class Caller:
         return answer if isinstance(answer, Watch) else Answer(answer.status, _decoded(answer), answer)
 
     def __call__(self, method: str, path: str, body: Any = None, **rest: Any) -> Answer:
-        """Send a request that is no watch."""
+        """Send a request other than a watch."""
         answer = self.ask(method, path, body, **rest)
         assert isinstance(answer, Answer)
         return answer
@@ -106,14 +106,13 @@ class Caller:
 
 
 def events(watch: Watch) -> Iterator[tuple[str, str]]:
-    """What waits in a watch: the type of each event and the name it is about."""
+    """The type and the object name of each pending watch event."""
     for line in watch.take(watch.store.revision):
         event = orjson.loads(line)
         yield event["type"], event["object"]["metadata"].get("name", "")
 
 
 def config_map(name: str, **metadata: Any) -> Manifest:
-    """A ConfigMap."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, **metadata}, "data": {"a": "1"}}
 
 

@@ -1,4 +1,4 @@
-"""Definitions that the server refuses, each for something else; a definition is built from the schema of its `spec`."""
+"""CRDs that the server refuses, each for another reason, and builders for them."""
 
 from copy import deepcopy
 from typing import Any
@@ -9,7 +9,7 @@ STRING: Manifest = {"type": "string"}
 
 
 def definition(group: str = "hostile.example.com", **changes: Any) -> Manifest:
-    """A definition without a fault; `changes` are made to its spec."""
+    """A valid CRD with `changes` in its spec."""
     spec = {
         "group": group,
         "scope": "Namespaced",
@@ -31,24 +31,24 @@ def version(name: str = "v1", *, storage: bool = True, schema: Manifest | None =
 
 
 def field(schema: Manifest) -> Manifest:
-    """The definition whose `spec.x` has this schema."""
+    """The CRD whose `spec.x` has this schema."""
     spec = {"type": "object", "properties": {"x": schema}}
     return definition(versions=[version(schema={"type": "object", "properties": {"spec": spec}})])
 
 
 def root(**schema: Any) -> Manifest:
-    """The definition with this schema."""
+    """The CRD with this schema."""
     return definition(versions=[version(schema={"type": "object"} | schema)])
 
 
 def listed(**words: Any) -> Manifest:
-    """The definition whose `spec.x` is a list of objects with a key."""
+    """The CRD whose `spec.x` is a list of objects with a key."""
     items = {"type": "object", "required": ["key"], "properties": {"key": STRING, "other": STRING}}
     return field({"type": "array", "items": items} | words)
 
 
 def ruled(rule: Manifest, **words: Any) -> Manifest:
-    """The definition whose `spec.x` is a short string with a rule."""
+    """The CRD whose `spec.x` is a short string with a rule."""
     return field({"type": "string", "maxLength": 10, "x-kubernetes-validations": [rule]} | words)
 
 
@@ -177,7 +177,7 @@ HOSTILE: dict[str, Manifest] = {
 
 
 def about_object(rule: str, **words: Any) -> Manifest:
-    """The definition whose `spec.x` is an object with fields, a list and a map, and a rule about them."""
+    """The CRD whose `spec.x` is an object with fields, a list, a map and a rule."""
     item = {"type": "object", "properties": {"a-b": {"type": "string", "maxLength": 5}}}
     properties = {
         "a": {"type": "string", "maxLength": 5},
@@ -209,7 +209,7 @@ MISTAKEN_RULES: dict[str, Manifest] = {
     "a rule that is no CEL": ruled({"rule": "self ==="}),
     "a message expression that is no CEL": ruled({"rule": "true", "messageExpression": "'a' +"}),
 }
-"""What is wrong is told in words of the CEL compiler, which differ; the field and the reason do not."""
+"""The two CEL compilers have different messages for these, but the field and the reason are the same."""
 
 FAULTLESS: dict[str, Manifest] = {
     "a rule about fields of all sorts": about_object(
@@ -221,4 +221,4 @@ FAULTLESS: dict[str, Manifest] = {
     "items only below a junctor": field({"type": "object", "allOf": [{"items": {"minLength": 1}}]}),
     "an unheard-of format": field({"type": "string", "format": "unheard-of"}),
 }
-"""What the server lets pass."""
+"""CRDs that the server accepts."""

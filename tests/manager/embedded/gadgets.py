@@ -1,4 +1,4 @@
-"""A definition with one of everything that a schema may say, and objects that it judges."""
+"""A CRD that uses every schema feature, and objects to validate against it."""
 
 from typing import Any
 
@@ -163,7 +163,7 @@ RULED: Manifest = {
 
 
 def definition(group: str, *, kind: str = "Gadget", spec: Manifest | None = None, ruled: Manifest | None = None) -> Manifest:
-    """The definition in a group, with status and scale."""
+    """The CRD in an API group, with the status and scale subresources."""
     plural = f"{kind.lower()}s"
     root = {
         "type": "object",

@@ -1,4 +1,4 @@
-"""Patches of three types, and what they are applied to."""
+"""Patches of the three types, and the objects that they are applied to."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""The controllers: definitions, namespaces, aggregated roles, slices, garbage."""
+"""The embedded controllers: CRDs, namespaces, aggregated roles, EndpointSlices and garbage collection."""
 
 from typing import Any
 
@@ -15,7 +15,7 @@ HELD = ["tests.example/held"]
 
 @pytest.fixture
 def call() -> Caller:
-    """A server of the test's own."""
+    """A new server for one test."""
     return Caller()
 
 
@@ -28,12 +28,12 @@ def definition(plural: str = "gadgets", kind: str = "Gadget", **more: Any) -> di
 
 
 def gadget(name: str, **metadata: Any) -> dict[str, Any]:
-    """An object of the definition."""
+    """A custom resource of the CRD."""
     return {"apiVersion": "core.example/v1", "kind": "Gadget", "metadata": {"name": name, **metadata}}
 
 
 def owner(answer: Any, *, block: bool = False) -> dict[str, Any]:
-    """A reference to an object."""
+    """An owner reference to an object."""
     body = answer.body
     named = {"apiVersion": body["apiVersion"], "kind": body["kind"], "name": body["metadata"]["name"]}
     return named | {"uid": body["metadata"]["uid"], "blockOwnerDeletion": block}
@@ -44,11 +44,10 @@ def conditions(status: dict[str, Any]) -> dict[str, tuple[str, str]]:
     return {each["type"]: (each["status"], each["reason"]) for each in status["conditions"]}
 
 
-# Definitions.
+# CRDs.
 
 
-def test_a_definition_is_served_when_its_names_are_accepted(call: Caller) -> None:
-    """With the conditions that clients wait for."""
+def test_crd_is_served_when_its_names_are_accepted(call: Caller) -> None:
     made = call("POST", CRDS, definition())
     assert made.body["status"]["conditions"] is None
     assert call("GET", GADGETS).status == 404
@@ -59,8 +58,7 @@ def test_a_definition_is_served_when_its_names_are_accepted(call: Caller) -> Non
     assert call("POST", GADGETS, gadget("a")).status == 201
 
 
-def test_a_name_that_another_has_is_not_accepted(call: Caller) -> None:
-    """Until the other one goes."""
+def test_name_of_another_crd_is_not_accepted(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
     call("POST", CRDS, definition("others"))
@@ -72,8 +70,7 @@ def test_a_name_that_another_has_is_not_accepted(call: Caller) -> None:
     assert conditions(call("GET", f"{CRDS}/others.core.example").body["status"])["Established"][0] == "True"
 
 
-def test_the_instances_go_before_their_definition(call: Caller) -> None:
-    """A held instance holds the definition."""
+def test_custom_resources_are_deleted_before_their_crd(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
     call("POST", GADGETS, gadget("free"))
@@ -93,8 +90,7 @@ def test_the_instances_go_before_their_definition(call: Caller) -> None:
 # Namespaces.
 
 
-def test_a_new_namespace_holds_what_pods_need(call: Caller) -> None:
-    """The account `default` and the CA; both come back when they are deleted."""
+def test_new_namespace_gets_the_default_service_account_and_the_root_ca(call: Caller) -> None:
     call("POST", NAMESPACES, {"metadata": {"name": "new"}})
     call.settle()
     for path in (f"{NAMESPACES}/new/serviceaccounts/default", f"{NAMESPACES}/new/configmaps/kube-root-ca.crt"):
@@ -104,8 +100,7 @@ def test_a_new_namespace_holds_what_pods_need(call: Caller) -> None:
         assert call("GET", path).body["metadata"]["uid"] != uid
 
 
-def test_a_namespace_goes_with_everything_in_it(call: Caller) -> None:
-    """Custom resources too; what has a finalizer holds it, and the status says so."""
+def test_namespace_is_deleted_with_its_content(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
     call("POST", NAMESPACES, {"metadata": {"name": "new"}})
@@ -130,8 +125,7 @@ def test_a_namespace_goes_with_everything_in_it(call: Caller) -> None:
     assert [key for key in call.store.resources() if call.store.members(key, "new")] == []
 
 
-def test_a_policy_in_the_way_is_told_in_the_status(call: Caller) -> None:
-    """NamespaceDeletionContentFailure, and another try when the policy is gone."""
+def test_policy_that_blocks_namespace_deletion_is_reported_in_the_status(call: Caller) -> None:
     group = "/apis/admissionregistration.k8s.io/v1"
     rule = {"apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"], "operations": ["DELETE"]}
     spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}
@@ -153,7 +147,6 @@ def test_a_policy_in_the_way_is_told_in_the_status(call: Caller) -> None:
 
 
 def test_an_aggregated_role_has_the_rules_of_others(call: Caller) -> None:
-    """The rules are added and removed with the role, and with its label."""
     rule = {"apiGroups": ["core.example"], "resources": ["gadgets"], "verbs": ["get"]}
     label = {"rbac.authorization.k8s.io/aggregate-to-view": "true"}
     assert call("GET", f"{ROLES}/view").body["rules"]
@@ -169,11 +162,10 @@ def test_an_aggregated_role_has_the_rules_of_others(call: Caller) -> None:
     assert rule not in call("GET", f"{ROLES}/view").body["rules"]
 
 
-# Slices.
+# EndpointSlices.
 
 
-def test_a_service_with_a_selector_has_a_slice(call: Caller) -> None:
-    """It bears the labels of the Service, and goes with it."""
+def test_service_with_a_selector_has_an_endpoint_slice(call: Caller) -> None:
     services, slices = f"{NAMESPACES}/default/services", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
     spec = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
     call("POST", services, {"metadata": {"name": "web", "labels": {"l": "1"}}, "spec": spec})
@@ -188,16 +180,15 @@ def test_a_service_with_a_selector_has_a_slice(call: Caller) -> None:
     assert call("GET", slices).body["items"] == []
 
 
-# Garbage.
+# Garbage collection.
 
 
 def there(call: Caller, name: str) -> bool:
-    """Is the ConfigMap there?"""
+    """Whether the ConfigMap exists."""
     return call("GET", f"{CONFIG_MAPS}/{name}").status == 200
 
 
-def test_dependents_go_after_their_last_owner(call: Caller) -> None:
-    """As long as one is there, only the reference to the other goes."""
+def test_dependents_are_deleted_after_their_last_owner(call: Caller) -> None:
     one, two = (call("POST", CONFIG_MAPS, config_map(name)) for name in ("one", "two"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(one), owner(two)]))
     call("DELETE", f"{CONFIG_MAPS}/one")
@@ -210,16 +201,14 @@ def test_dependents_go_after_their_last_owner(call: Caller) -> None:
 
 
 @pytest.mark.parametrize("change", [{"uid": "00000000-0000-0000-0000-000000000000"}, {"name": "never-there"}])
-def test_an_owner_that_is_not_there_owns_nothing(call: Caller, change: dict[str, str]) -> None:
-    """By its uid: another object of that name is not it."""
+def test_owner_with_another_uid_counts_as_absent(call: Caller, change: dict[str, str]) -> None:
     one = call("POST", CONFIG_MAPS, config_map("one"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(one) | change]))
     call.settle()
     assert not there(call, "child")
 
 
-def test_an_owner_of_a_kind_that_nobody_serves_is_not_judged(call: Caller) -> None:
-    """Nothing is deleted on a guess."""
+def test_dependent_of_an_unserved_kind_is_not_deleted(call: Caller) -> None:
     stranger = {"apiVersion": "none.example/v1", "kind": "None", "name": "x", "uid": "00000000-0000-0000-0000-000000000000"}
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[stranger]))
     call.settle()
@@ -227,7 +216,6 @@ def test_an_owner_of_a_kind_that_nobody_serves_is_not_judged(call: Caller) -> No
 
 
 def test_an_owner_in_another_namespace_counts_as_absent(call: Caller) -> None:
-    """And an Event says so."""
     other = call("POST", CONFIG_MAPS.replace("default", "kube-public"), config_map("far"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(other)]))
     call.settle()
@@ -236,8 +224,7 @@ def test_an_owner_in_another_namespace_counts_as_absent(call: Caller) -> None:
     assert (event["reason"], event["involvedObject"]["name"]) == ("OwnerRefInvalidNamespace", "child")
 
 
-def test_a_foreground_deletion_waits_for_those_who_block_it(call: Caller) -> None:
-    """Dependents are deleted first; one that blocks and is held holds the owner."""
+def test_foreground_deletion_waits_for_blocking_dependents(call: Caller) -> None:
     parent = call("POST", CONFIG_MAPS, config_map("parent"))
     call("POST", CONFIG_MAPS, config_map("blocks", ownerReferences=[owner(parent, block=True)], finalizers=HELD))
     call("POST", CONFIG_MAPS, config_map("follows", ownerReferences=[owner(parent)]))
@@ -250,8 +237,7 @@ def test_a_foreground_deletion_waits_for_those_who_block_it(call: Caller) -> Non
     assert not there(call, "parent")
 
 
-def test_orphans_are_let_go(call: Caller) -> None:
-    """The owner goes, the dependents stay without the reference."""
+def test_orphaned_dependents_lose_their_owner_reference(call: Caller) -> None:
     parent = call("POST", CONFIG_MAPS, config_map("parent"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(parent)]))
     call("DELETE", f"{CONFIG_MAPS}/parent", {"propagationPolicy": "Orphan"})
@@ -260,13 +246,12 @@ def test_orphans_are_let_go(call: Caller) -> None:
     assert "ownerReferences" not in call("GET", f"{CONFIG_MAPS}/child").body["metadata"]
 
 
-def test_a_restarted_server_goes_on_with_what_was_left(call: Caller) -> None:
-    """Definitions are served, and garbage is collected, from what the store holds."""
+def test_restarted_server_resumes_its_controllers_from_the_store(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
     parent = call("POST", GADGETS, gadget("a"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(parent)]))
-    call("DELETE", f"{GADGETS}/a")  # nobody reacts any more
+    call("DELETE", f"{GADGETS}/a")  # the controllers have stopped
     again = Caller(store=call.store)
     assert again("GET", GADGETS).status == 200
     assert not there(again, "child")

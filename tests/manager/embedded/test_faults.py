@@ -1,4 +1,4 @@
-"""Each fault, as our own client meets it: what it sees, and whether the request was carried out."""
+"""Each injected fault: what Copyhold's client sees, and whether the request was processed."""
 
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator
@@ -50,7 +50,7 @@ async def server() -> AsyncIterator[Embedded]:
 
 @pytest.fixture
 def faults(server: Embedded) -> Faults:
-    """What that server does to requests."""
+    """The fault injector of that server."""
     server.intercept = made = Faults()
     return made
 
@@ -70,7 +70,7 @@ async def apply(cluster: ApiCluster, name: str = "x", **data: str) -> None:
 
 
 def telling(make: Make, begun: asyncio.Event) -> Make:
-    """The same fault, and an event when its request has come."""
+    """The same fault, which also sets `begun` when its request arrives."""
 
     def made() -> Fault:
         begun.set()
@@ -80,7 +80,7 @@ def telling(make: Make, begun: asyncio.Event) -> Make:
 
 
 async def there(cluster: ApiCluster, name: str = "x") -> bool:
-    """Is it?"""
+    """Whether the ConfigMap exists."""
     return await cluster.get(CONFIG_MAP, "default", name) is not None
 
 
@@ -95,10 +95,9 @@ async def there(cluster: ApiCluster, name: str = "x") -> bool:
         pytest.param(partial(FailAnswer, 504), True, True, None, id="done, and 504"),
     ],
 )
-async def test_a_write_fails_and_was_done_or_not(
+async def test_failed_write_reports_whether_it_may_have_been_processed(
     cluster: ApiCluster, faults: Faults, make: Make, done: bool, maybe: bool, retry_after: float | None
 ) -> None:
-    """The client says rightly whether it may have been done; the next one goes through."""
     faults.at(1, make, APPLIES)
     with pytest.raises(Unavailable) as caught:
         await apply(cluster)
@@ -108,8 +107,7 @@ async def test_a_write_fails_and_was_done_or_not(
     assert [hit.method for hit in faults.hits] == ["PATCH"]
 
 
-async def test_a_delay_lets_others_go_first(cluster: ApiCluster, faults: Faults) -> None:
-    """The request is carried out when the time is over, on the object as it is then."""
+async def test_delayed_request_is_overtaken_by_others(cluster: ApiCluster, faults: Faults) -> None:
     begun = asyncio.Event()
     faults.at(1, telling(partial(Delay, 0.2), begun), APPLIES)
     order: list[str] = []
@@ -126,8 +124,7 @@ async def test_a_delay_lets_others_go_first(cluster: ApiCluster, faults: Faults)
 
 
 @pytest.mark.parametrize("late", [False, True], ids=["before", "after"])
-async def test_a_strike_does_something_of_the_tests_own(cluster: ApiCluster, faults: Faults, late: bool) -> None:
-    """Before the request is carried out, or after; no answer comes."""
+async def test_fault_can_run_a_callback_before_or_after_the_request(cluster: ApiCluster, faults: Faults, late: bool) -> None:
     struck: list[str] = []
     faults.at(1, partial(Strike, partial(struck.append, "struck"), late=late), APPLIES)
     with pytest.raises(Unavailable):
@@ -136,10 +133,7 @@ async def test_a_strike_does_something_of_the_tests_own(cluster: ApiCluster, fau
     assert await there(cluster) is late
 
 
-async def test_a_page_that_expired_makes_a_list_begin_anew(
-    cluster: ApiCluster, faults: Faults, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """410 on the second page: nothing of the first one counts."""
+async def test_expired_page_restarts_the_list(cluster: ApiCluster, faults: Faults, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clusters, "PAGE", 2)
     for name in ("a", "b", "c"):
         await apply(cluster, name, of="test")
@@ -153,7 +147,7 @@ async def test_a_page_that_expired_makes_a_list_begin_anew(
 
 
 async def read(cluster: ApiCluster, since: str, into: list[Event], most: int = 0) -> None:
-    """Read a watch to its end, or until there are `most` events; bookmarks apart."""
+    """Read a watch to its end or up to `most` events, without bookmarks."""
     watch = cluster.watch(CONFIG_MAP, "default", since=since, metadata=True)
     assert isinstance(watch, AsyncGenerator)
     async with aclosing(watch) as stream:
@@ -164,12 +158,12 @@ async def read(cluster: ApiCluster, since: str, into: list[Event], most: int = 0
 
 
 def names(events: list[Event]) -> list[str]:
-    """Whose events they are."""
+    """The object names of the events."""
     return [event.object["metadata"]["name"] for event in events]
 
 
 async def watched(cluster: ApiCluster, faults: Faults, make: Make, *written: str) -> tuple[list[Event], Problem | None, str]:
-    """What a watch with this fault shows of these writes until it ends, how it ends, and the version to go on from."""
+    """Watch these writes with this fault. Returns the events, the final error and the version to resume from."""
     begun = asyncio.Event()
     faults.at(1, telling(make, begun), WATCHES)
     since = (await cluster.list(CONFIG_MAP, "default", metadata=True)).resource_version
@@ -186,15 +180,13 @@ async def watched(cluster: ApiCluster, faults: Faults, make: Make, *written: str
     return events, None, events[-1].object["metadata"]["resourceVersion"] if events else since
 
 
-async def test_a_watch_breaks_off(cluster: ApiCluster, faults: Faults) -> None:
-    """After as many events as were wished for, without a good end."""
+async def test_watch_is_cut_after_a_number_of_events(cluster: ApiCluster, faults: Faults) -> None:
     events, problem, _ = await watched(cluster, faults, partial(CutStream, 1), "a", "b")
     assert names(events) == ["a"]
     assert isinstance(problem, Unavailable)
 
 
-async def test_a_watch_leaves_out_events_and_ends(cluster: ApiCluster, faults: Faults) -> None:
-    """Whoever goes on from the last event that he saw misses nothing."""
+async def test_watch_omits_events_and_ends(cluster: ApiCluster, faults: Faults) -> None:
     events, problem, since = await watched(cluster, faults, partial(Gap, 1), "a", "b", "c")
     assert names(events) == ["a"]
     assert problem is None
@@ -204,18 +196,16 @@ async def test_a_watch_leaves_out_events_and_ends(cluster: ApiCluster, faults: F
 
 
 @pytest.mark.parametrize("make", [ExpireWatch, partial(Fail, 410)], ids=["as an event", "as the answer"])
-async def test_a_watch_is_too_old(cluster: ApiCluster, faults: Faults, make: Make) -> None:
-    """410 in both forms."""
+async def test_watch_fails_with_410(cluster: ApiCluster, faults: Faults, make: Make) -> None:
     events, problem, _ = await watched(cluster, faults, make)
     assert events == []
     assert isinstance(problem, Expired)
 
 
-# A server that comes back.
+# Server restarts.
 
 
-async def test_a_server_that_restarts_is_the_same_one(tmp_path: Path) -> None:
-    """Same address, certificate, token and objects; watches of its former life have to list again."""
+async def test_restarted_server_keeps_its_address_credentials_and_objects(tmp_path: Path) -> None:
     async with Reborn(tmp_path / "data") as reborn:
         before = reborn.cluster
         client = Client(endpoint(before.url, before.ca, before.token))
@@ -236,11 +226,11 @@ async def test_a_server_that_restarts_is_the_same_one(tmp_path: Path) -> None:
         await client.close(1.0)
 
 
-# Which requests.
+# Request matching.
 
 
 def request(method: str, target: str, **headers: str) -> Request:
-    """A request as it comes in; header names with underscores."""
+    """An incoming request. Header names use underscores."""
     path, _, query = target.partition("?")
     return Request(method, path, query, tuple((name.replace("_", "-"), value) for name, value in headers.items()))
 
@@ -270,13 +260,11 @@ ROOT = request("GET", "/apis")
         (Match(verb="get"), ROOT, False),
     ],
 )
-def test_a_request_is_meant_or_not(match: Match, asked: Request, meant: bool) -> None:
-    """What is empty means any; a path that names no resource is only meant by what is no part of one."""
+def test_requests_are_matched(match: Match, asked: Request, meant: bool) -> None:
     assert match(asked) is meant
 
 
-def test_a_rule_strikes_once_or_always() -> None:
-    """The n-th request that it means, counted from when it was made; the first rule that is due decides, and all count."""
+def test_rule_fires_once_or_always() -> None:
     faults = Faults()
     faults.at(2, Drop, Match(method="GET")).at(2, CutAnswer).always(ExpireWatch, Match(method="PATCH"))
     struck: list[Any] = [faults(one) for one in (ROOT, ROOT, ROOT, PATCH)]

@@ -1,6 +1,6 @@
-"""Policies without a server: which requests they see, what they say, and that ours hold here as on the real server.
+"""Admission policies without a server: matching, messages, and Copyhold's own policies.
 
-What the engine says word by word is judged beside the real server in tests/contract/test_admission_policies.py.
+tests/contract/test_admission_policies.py compares the exact messages with the real server.
 """
 
 from dataclasses import dataclass, replace
@@ -31,7 +31,7 @@ CONTROLLER = User("system:serviceaccount:kube-system:endpointslice-controller")
 
 @dataclass(frozen=True, slots=True)
 class Stand:
-    """A store with policies in force."""
+    """A store with active policies."""
 
     store: Store
     engine: Policies
@@ -63,7 +63,7 @@ def config_map(name: str = "c", **metadata: Any) -> Manifest:
 
 
 def request(new: Manifest | None, old: Manifest | None = None, user: User = ALICE, **more: Any) -> AdmissionRequest:
-    """The write that makes `new` of `old`."""
+    """The request that changes `old` into `new`."""
     operation = Operation.CREATE if old is None else Operation.DELETE if new is None else Operation.UPDATE
     metadata = (new or old or {})["metadata"]
     fields = {
@@ -91,7 +91,6 @@ def policy(name: str = "p", expression: str = "false", **spec: Any) -> tuple[Man
 
 
 def test_a_denial_names_policy_and_binding() -> None:
-    """The words, code, reason and cause are those of the real server."""
     with pytest.raises(StatusError) as denied:
         Stand.build(*policy()).engine.admit(request(config_map()))
     said = "ValidatingAdmissionPolicy 'p' with binding 'p' denied request: failed expression: false"
@@ -107,14 +106,12 @@ def test_a_denial_names_policy_and_binding() -> None:
     }
 
 
-def test_a_policy_without_a_binding_says_nothing() -> None:
-    """Only a binding puts it in force."""
+def test_policy_without_a_binding_has_no_effect() -> None:
     written, _ = policy()
     assert Stand.build(written).verdict(request(config_map())) == 200
 
 
-def test_a_policy_counts_from_when_it_is_stored_to_when_it_is_deleted() -> None:
-    """Nothing that was remembered outlives a change."""
+def test_policy_is_active_from_its_creation_to_its_deletion() -> None:
     stand = Stand.build()
     asked = request(config_map())
     assert stand.verdict(asked) == 200
@@ -127,14 +124,13 @@ def test_a_policy_counts_from_when_it_is_stored_to_when_it_is_deleted() -> None:
     assert stand.verdict(asked) == 200
 
 
-def test_what_no_policy_is_about_is_not_looked_at() -> None:
-    """A request costs nothing when no rule names its resource: its object is not even read."""
+def test_request_without_a_matching_policy_is_not_evaluated() -> None:
     nothing = replace(request(config_map()), resource=VersionedResource("", "v1", "secrets"), object={})
     assert Stand.build(*policy()).verdict(nothing) == 200
 
 
-def test_policies_are_not_asked_about_themselves() -> None:
-    """Or nobody could repair one that refuses everything."""
+def test_policies_do_not_apply_to_policies() -> None:
+    """Otherwise a policy that refuses everything could not be repaired."""
     rules = [{"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*"]}]
     stand = Stand.build(*policy(matchConstraints={"resourceRules": rules}))
     assert stand.verdict(request(config_map())) == 422
@@ -147,13 +143,11 @@ def test_policies_are_not_asked_about_themselves() -> None:
 
 
 def test_the_first_policy_by_name_is_named() -> None:
-    """Several denials make one answer."""
     with pytest.raises(StatusError, match="ValidatingAdmissionPolicy 'a'"):
         Stand.build(*policy("b"), *policy("a")).engine.admit(request(config_map()))
 
 
-def test_warnings_come_with_the_answer() -> None:
-    """A binding that only warns lets the request pass."""
+def test_warnings_are_returned_with_the_response() -> None:
     written, bound = policy()
     bound["spec"]["validationActions"] = ["Warn", "Audit"]
     said = "Validation failed for ValidatingAdmissionPolicy 'p' with binding 'p': failed expression: false"
@@ -161,7 +155,6 @@ def test_warnings_come_with_the_answer() -> None:
 
 
 def test_another_version_of_the_same_resource_matches() -> None:
-    """With matchPolicy Equivalent a policy sees the version that it names, whatever the client used; with Exact it does not."""
     rules = [{"apiGroups": ["x.io"], "apiVersions": ["v1"], "operations": ["*"], "resources": ["things"]}]
     expression = "object.apiVersion != 'x.io/v1' || request.kind.version != 'v1' || request.requestKind.version != 'v2'"
     asked = request(
@@ -177,40 +170,37 @@ def test_another_version_of_the_same_resource_matches() -> None:
 
 ASKS = "authorizer.group('').resource('pods').check('get').allowed()"
 COSTLY = f"!{ASKS} && !{ASKS}"
-"""Two questions about rights cost 700,000 units, of a million that one expression may cost and ten million for all."""
+"""Two authorizer checks cost 700,000 units. The limits are one million per expression and ten million in total."""
 
 
 def test_variables_are_computed_once_and_only_when_read() -> None:
-    """A costly variable can be read by twenty validations, and one that fails is not seen when nobody reads it."""
     variables = [{"name": "costly", "expression": COSTLY}, {"name": "bad", "expression": "object.none"}]
     validations = [{"expression": "variables.costly"}] * 20
     assert Stand.build(*policy(variables=variables, validations=validations)).verdict(request(config_map())) == 200
 
 
 def test_all_expressions_together_have_a_budget() -> None:
-    """Twenty validations that each cost most of what one may are too many; ten are not."""
     assert Stand.build(*policy(validations=[{"expression": COSTLY}] * 10)).verdict(request(config_map())) == 200
     with pytest.raises(StatusError, match="running out of cost budget"):
         Stand.build(*policy(validations=[{"expression": COSTLY}] * 20)).engine.admit(request(config_map()))
 
 
-# Our own policies
+# Copyhold's policies
 
 
 def ours() -> tuple[Manifest, ...]:
-    """All policies and bindings that the manager writes."""
+    """All policies and bindings that the controller writes."""
     return sync.manifests(manager_namespace="copyhold-system", allowed=("kube-system/chosen",))
 
 
-def test_our_policies_are_right() -> None:
-    """All their expressions compile, with the types that they must have."""
+def test_copyhold_policies_compile() -> None:
     for manifest in ours():
         check = check_policy if manifest["kind"] == "ValidatingAdmissionPolicy" else check_binding
         assert check(manifest) == [], manifest["metadata"]["name"]
 
 
 def held(name: str = "c", parent: str = "f00d", account: str = DEPLOYER.name, **body: Any) -> Manifest:
-    """A ConfigMap that a parent holds."""
+    """A ConfigMap that a parent protects."""
     labels = {MANAGED: "true", PROTECTED: "true", f"{PARENT_PREFIX}{parent}": "created"}
     annotations = {f"{ACCOUNT_PREFIX}{parent}": account, f"{TARGET_PREFIX}{parent}": "ConfigMap./c"}
     entries = [{"manager": f"copyhold.dev/tenantresource/{parent}", "operation": "Apply"}]
@@ -223,7 +213,7 @@ def without(manifest: Manifest, *names: str) -> Manifest:
 
 
 def joined(*objects: Manifest) -> Manifest:
-    """A held object with the marks of several parents."""
+    """A protected object with the metadata of several parents."""
     first = objects[0]
     marks = {key: {k: v for each in objects for k, v in each["metadata"][key].items()} for key in ("labels", "annotations")}
     return first | {"metadata": first["metadata"] | marks}
@@ -266,13 +256,11 @@ LEAVING = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["a/b"]}
         pytest.param(FREE | RED, FREE, ALICE, 200, id="a free object is edited"),
     ],
 )
-def test_a_held_object_is_protected(new: Manifest | None, old: Manifest | None, user: User, code: int) -> None:
-    """The verdicts of the design's table, with the policies as they are installed."""
+def test_managed_object_is_protected(new: Manifest | None, old: Manifest | None, user: User, code: int) -> None:
     assert Stand.build(*ours()).verdict(request(new, old, user)) == code
 
 
-def test_a_refusal_says_who_holds_the_object_and_what_helps() -> None:
-    """The message is computed by the policy."""
+def test_refusal_names_the_parent_and_the_remedy() -> None:
     with pytest.raises(StatusError) as denied:
         Stand.build(*ours()).engine.admit(request(HELD | RED, HELD))
     assert denied.value.message == (
@@ -284,15 +272,13 @@ def test_a_refusal_says_who_holds_the_object_and_what_helps() -> None:
     )
 
 
-def test_what_leaves_with_its_namespace_is_free() -> None:
-    """A namespace that is being deleted takes held objects along."""
+def test_objects_in_a_terminating_namespace_can_be_deleted() -> None:
     stand = Stand.build(*ours())
     put(stand.store, named("Namespace", "blue") | {"metadata": {"name": "blue", **LEAVING}})
     assert stand.verdict(request(None, HELD)) == 200
 
 
-def test_marks_cannot_be_changed_through_a_subresource() -> None:
-    """A status may be written, with the marks as they were."""
+def test_ownership_metadata_cannot_be_changed_through_a_subresource() -> None:
     stand = Stand.build(*ours())
     assert stand.verdict(request(HELD | {"status": {}}, HELD, subresource="status")) == 200
     assert stand.verdict(request(without(HELD, "annotations"), HELD, subresource="status")) == 403
@@ -315,8 +301,9 @@ def parent(account: str = "") -> Manifest:
         pytest.param(parent("robot"), parent("own"), ALICE, 403, id="another account"),
     ],
 )
-def test_an_account_is_named_by_who_may_act_as_it(new: Manifest, old: Manifest | None, user: User, code: int) -> None:
-    """The policy asks the server's own authorizer."""
+def test_naming_a_service_account_needs_the_permission_to_impersonate_it(
+    new: Manifest, old: Manifest | None, user: User, code: int
+) -> None:
     mine = role("r", rule("serviceaccounts", "impersonate", resourceNames=["own"]), namespace="blue")
     stand = Stand.build(*ours(), mine, binding("b", "Role/r", "User/alice", namespace="blue"))
     kind, resource = (
@@ -336,8 +323,7 @@ def test_an_account_is_named_by_who_may_act_as_it(new: Manifest, old: Manifest |
         pytest.param({"copyhold.dev/tenant": "later"}, ALICE, 403, id="the label of a Tenant to come"),
     ],
 )
-def test_a_namespace_joins_a_tenant_by_who_may_assign(labels: Manifest, user: User, code: int) -> None:
-    """A policy with parameters is asked for each Tenant."""
+def test_adding_a_namespace_to_a_tenant_needs_the_assign_permission(labels: Manifest, user: User, code: int) -> None:
     tenants = [
         named("Tenant", name, "", "copyhold.dev/v1alpha1", spec={"namespaceSelector": {"matchLabels": {"team": name}}})
         for name in ("solar", "wind")
@@ -355,8 +341,7 @@ def test_a_namespace_joins_a_tenant_by_who_may_assign(labels: Manifest, user: Us
     assert stand.verdict(asked) == code
 
 
-def test_memory_is_written_by_who_may_update_records() -> None:
-    """Neither the owner of a parent nor an account writes what the manager remembers."""
+def test_writing_the_inventory_needs_the_permission_to_update_records() -> None:
     kind, resource = (
         VersionedKind("copyhold.dev", "v1alpha1", "TargetRecord"),
         VersionedResource("copyhold.dev", "v1alpha1", "targetrecords"),

@@ -1,10 +1,9 @@
-"""The six promises on the embedded cluster: whatever the server does to any one request, the world ends up the same.
+"""The six guarantees hold on the embedded cluster after a server-side fault at any request.
 
-The story of `tests/support/crash_scenario.py` is told again and again, each time with one fault at one request of the manager: at
-the first, at the second, and so on, until the story has fewer. Unlike in `tests/scenario/test_sweep.py` the fault is on the
-server's side of the wire, so that discovery, watches and the HTTP client are in it too.
+The scenario of `tests/support/crash_scenario.py` runs once for each request of the controller, with a fault at that request.
+Unlike in `tests/scenario/test_sweep.py`, the server injects the fault, so discovery, watches and the HTTP client are tested too.
 
-A run takes every `STRIDE`-th request, beginning elsewhere for each fault; COPYHOLD_STRIDE=1 takes all of them, for an hour.
+Each fault is injected at every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests, in an hour.
 """
 
 import asyncio
@@ -28,11 +27,11 @@ from tests.support.stage import Stage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "53"))
 
-# The story under one fault.
+# The scenario with one fault.
 
 
 async def tell(story: CrashScenario, playing: Restarter, faults: Faults) -> None:
-    """After each chapter the world is as it must be; before the last, a further manager writes nothing."""
+    """Check the state after each chapter. Before the last chapter, check that a new controller writes nothing."""
     await playing.begin()
     try:
         for chapter in CHAPTERS:
@@ -48,10 +47,7 @@ async def tell(story: CrashScenario, playing: Restarter, faults: Faults) -> None
 
 
 async def sweep(stories: list[CrashScenario], at: FaultServer, choose: Choose, match: Match, first: int) -> int:
-    """Tell the story with the fault at one request after the other; answers how often it struck.
-
-    There are as many lanes as stories.
-    """
+    """Run the stories in parallel, with the fault at each request in turn. Returns the number of injected faults."""
     numbers = count(first, STRIDE)
 
     async def lane(story: CrashScenario, token: str, renderer: Renderer) -> int:
@@ -79,7 +75,7 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultServer]:
 
 @pytest.fixture
 def stories(server: FaultServer, request: pytest.FixtureRequest) -> Iterator[list[CrashScenario]]:
-    """Places in which the story is told side by side."""
+    """Scenarios that can run in parallel."""
     with ExitStack() as stack:
         api = stack.enter_context(RestartSafeApi(server))
         made = []
@@ -92,10 +88,9 @@ def stories(server: FaultServer, request: pytest.FixtureRequest) -> Iterator[lis
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
-def test_whatever_the_server_does_to_one_request_the_world_ends_up_the_same(
+def test_cluster_reaches_the_same_state_after_a_server_fault_at_any_request(
     server: FaultServer, stories: list[CrashScenario], choose: Choose, match: Match, request: pytest.FixtureRequest
 ) -> None:
-    """All promises at once: nothing leaks, nothing foreign is touched, and a further run is silent."""
     position = [param.id for param in FAULTS].index(request.node.callspec.id)
     first = 1 + position * 5 % STRIDE if match == Match() else 1 + position % min(STRIDE, 5)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

@@ -1,4 +1,4 @@
-"""Validating webhooks: which requests they see, what their answers mean, and that they are asked over HTTPS."""
+"""Validating webhooks: matching, responses, and calls over HTTPS."""
 
 import asyncio
 import json
@@ -66,32 +66,29 @@ def request(**more: Any) -> AdmissionRequest:
 
 @dataclass(slots=True)
 class Asked:
-    """Answers every call with the same response, and remembers the calls."""
+    """Returns the same response to every call, and records the calls."""
 
     response: Manifest = field(default_factory=lambda: ALLOWED)
     failure: str = ""
     calls: list[WebhookCall] = field(default_factory=list)
 
     async def __call__(self, call: WebhookCall) -> CallResult:
-        """Answer a call."""
         self.calls.append(call)
         return CallResult(self.response, self.failure)
 
 
 async def admit(webhooks: Webhooks, asked: Asked, what: AdmissionRequest | None = None) -> list[str]:
-    """Judge a request, with whatever has to be asked."""
+    """Run admission for a request, including its webhook calls."""
     return await answered(lambda: webhooks.admit(what or request()), asked)
 
 
-async def test_a_webhook_is_asked_once_and_its_warnings_come_along() -> None:
-    """The request is handled anew with the answer; a second object would be a second question."""
+async def test_webhook_is_called_once_and_its_warnings_are_returned() -> None:
     asked = Asked({"allowed": True, "warnings": ["careful"]})
     assert await admit(judges(hook()), asked) == ["careful"]
     assert len(asked.calls) == 1
 
 
-def test_nothing_is_asked_where_nobody_can_ask() -> None:
-    """What controllers write passes."""
+def test_writes_of_embedded_controllers_skip_webhooks() -> None:
     assert judges(hook()).admit(request()) == []
 
 
@@ -112,8 +109,7 @@ def test_nothing_is_asked_where_nobody_can_ask() -> None:
         ),
     ],
 )
-async def test_a_webhook_sees_what_it_wants(wanted: Manifest, what: Manifest, calls: int) -> None:
-    """Rules, selectors and conditions are those of policies."""
+async def test_webhook_is_called_only_for_matching_requests(wanted: Manifest, what: Manifest, calls: int) -> None:
     asked = Asked()
     await admit(judges(hook(**wanted)), asked, request(**what))
     assert len(asked.calls) == calls
@@ -128,8 +124,9 @@ async def test_a_webhook_sees_what_it_wants(wanted: Manifest, what: Manifest, ca
         pytest.param({"allowed": False, "status": {"code": 200}}, 400, "", "without explanation", id="a code of success"),
     ],
 )
-async def test_a_denial_is_what_the_webhook_says(response: Manifest, code: int, reason: str, message: str) -> None:
-    """Code, reason and message go to the client."""
+async def test_denial_has_the_code_reason_and_message_of_the_webhook(
+    response: Manifest, code: int, reason: str, message: str
+) -> None:
     with pytest.raises(StatusError) as denied:
         await admit(judges(hook()), Asked(response))
     said = 'admission webhook "check.tests.example" denied the request'
@@ -138,8 +135,7 @@ async def test_a_denial_is_what_the_webhook_says(response: Manifest, code: int, 
     assert (denied.value.code, denied.value.reason) == (code, reason)
 
 
-async def test_a_failure_is_the_request_s_unless_it_is_ignored() -> None:
-    """failurePolicy decides."""
+async def test_webhook_failure_follows_the_failure_policy() -> None:
     asked = Asked(failure="failed to call webhook: no")
     with pytest.raises(StatusError) as failed:
         await admit(judges(hook()), asked)
@@ -157,14 +153,13 @@ async def test_a_failure_is_the_request_s_unless_it_is_ignored() -> None:
     assert await admit(judges(hook(failurePolicy="Ignore")), asked) == []
 
 
-async def test_a_webhook_with_side_effects_is_no_good_for_a_dry_run() -> None:
-    """400, in the words of the real server."""
+async def test_webhook_with_side_effects_refuses_a_dry_run() -> None:
     with pytest.raises(StatusError, match="does not support dry run"):
         await admit(judges(hook(sideEffects="Some")), Asked(), request(dry_run=True))
 
 
-async def test_a_question_is_the_same_when_only_the_server_s_fields_differ() -> None:
-    """Handled anew, a creation gets another uid and another time."""
+async def test_webhook_response_is_reused_if_only_server_fields_differ() -> None:
+    """A create is processed again after the call, and then gets another UID and timestamp."""
     asked, round_ = Asked(), iter(range(10))
     webhooks = judges(hook())
 
@@ -176,8 +171,7 @@ async def test_a_question_is_the_same_when_only_the_server_s_fields_differ() -> 
     assert len(asked.calls) == 1
 
 
-async def test_a_request_that_changes_for_ever_times_out() -> None:
-    """There is an end to asking."""
+async def test_request_that_keeps_changing_times_out() -> None:
     round_ = iter(range(1000))
     webhooks = judges(hook())
     with pytest.raises(StatusError) as ended:
@@ -185,8 +179,7 @@ async def test_a_request_that_changes_for_ever_times_out() -> None:
     assert ended.value.code == 504
 
 
-def test_what_is_unanswered_says_how_much() -> None:
-    """For logs; the objects themselves are not in it."""
+def test_pending_calls_are_described_without_their_objects() -> None:
     assert str(Unanswered(())) == "0 webhooks have to be asked"
 
 
@@ -195,7 +188,7 @@ def test_what_is_unanswered_says_how_much() -> None:
 
 @dataclass(slots=True)
 class Outside:
-    """A server of webhooks on loopback; `respond` makes the body of an answer from that of a question."""
+    """A webhook server on loopback. `respond` builds the response body from the request body."""
 
     authority: Authority
     port: int = 0
@@ -224,7 +217,6 @@ class Outside:
 
 @pytest.fixture
 async def outside() -> AsyncIterator[Outside]:
-    """A server of webhooks."""
     served = Outside(new_authority())
     server = await asyncio.start_server(served.serve, "127.0.0.1", 0, ssl=server_context(served.authority))
     served.port = server.sockets[0].getsockname()[1]
@@ -234,7 +226,6 @@ async def outside() -> AsyncIterator[Outside]:
 
 
 async def test_a_webhook_is_called_with_a_review(outside: Outside) -> None:
-    """It sees the request as the real server shows it."""
     webhooks = judges(outside.hook())
     assert await answered(lambda: webhooks.admit(request()), ask) == []
     line, review = outside.seen[0]
@@ -264,8 +255,7 @@ async def test_a_webhook_is_called_with_a_review(outside: Outside) -> None:
         ),
     ],
 )
-async def test_an_answer_that_is_none_is_a_failure(outside: Outside, respond: Callable[[Any], Any], message: str) -> None:
-    """What a webhook must not say is told as the real server tells it."""
+async def test_invalid_response_is_a_failure(outside: Outside, respond: Callable[[Any], Any], message: str) -> None:
     outside.respond = respond
     webhooks = judges(outside.hook())
     with pytest.raises(StatusError) as failed:
@@ -282,15 +272,13 @@ async def test_an_answer_that_is_none_is_a_failure(outside: Outside, respond: Ca
         pytest.param({"url": "https://127.0.0.1:1/", "caBundle": "eA=="}, id="a CA that is none"),
     ],
 )
-async def test_a_webhook_that_cannot_be_asked_is_a_failure(client: Manifest) -> None:
-    """The request fails, and says which webhook it was."""
+async def test_unreachable_webhook_is_a_failure(client: Manifest) -> None:
     webhooks = judges(hook(clientConfig=client))
     with pytest.raises(StatusError, match="failed calling webhook"):
         await answered(lambda: webhooks.admit(request()), ask)
 
 
 async def test_a_webhook_of_another_ca_is_not_trusted(outside: Outside) -> None:
-    """The bundle is all that is trusted."""
     bundle = b64encode(new_authority().certificate.encode()).decode()
     webhooks = judges(hook(clientConfig={"url": f"https://127.0.0.1:{outside.port}/", "caBundle": bundle}))
     with pytest.raises(StatusError, match="failed calling webhook"):

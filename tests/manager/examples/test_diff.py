@@ -1,4 +1,4 @@
-"""Partial comparison, and diffs that people can read and that show no Secret."""
+"""Partial comparison, and readable diffs that show no Secret values."""
 
 from typing import Any
 
@@ -34,14 +34,12 @@ VALUES = st.recursive(
         ({"a": "1"}, {"a": 1}, False),
     ],
 )
-def test_an_expectation_is_a_part(expected: Manifest, found: Manifest, fits: bool) -> None:
-    """Maps may hold more, lists may not; null is absence; types count."""
+def test_expectation_matches_a_subset_of_the_object(expected: Manifest, found: Manifest, fits: bool) -> None:
     assert matches(expected, found) is fits
 
 
 @given(VALUES, VALUES)
-def test_what_does_not_match_differs_where_it_was_asked_about(expected: Any, found: Any) -> None:
-    """A failure never comes with an empty diff, and a success always would."""
+def test_diff_is_empty_exactly_if_the_expectation_matches(expected: Any, found: Any) -> None:
     same = project(expected, found) == expected and _types(project(expected, found)) == _types(expected)
     if not _has_null(expected):
         assert matches(expected, found) is same
@@ -58,8 +56,7 @@ def _has_null(value: Any) -> bool:
     return value is None or any(map(_has_null, inner))
 
 
-def test_a_diff_shows_what_was_asked_about_and_no_more() -> None:
-    """In the order of the expectation, with - for what was expected and + for what is there."""
+def test_diff_shows_only_the_expected_fields() -> None:
     expected = {"apiVersion": "v1", "kind": "ConfigMap", "data": {"b": "2", "a": "1"}}
     found = {"kind": "ConfigMap", "apiVersion": "v1", "data": {"a": "1", "b": "3", "c": "4"}}
     assert difference(expected, found).splitlines()[3:] == [
@@ -72,13 +69,11 @@ def test_a_diff_shows_what_was_asked_about_and_no_more() -> None:
     ]
 
 
-def test_a_diff_says_that_nothing_is_there() -> None:
-    """Instead of a diff against an empty map."""
+def test_diff_reports_a_missing_object() -> None:
     assert "+# the object does not exist" in difference({"kind": "ConfigMap"}, None)
 
 
 def test_a_diff_shows_hashes_instead_of_secrets() -> None:
-    """Neither what was expected nor what is there; stringData is compared with the data that the server makes of it."""
     secret = {"apiVersion": "v1", "kind": "Secret"}
     found = secret | {"data": {"key": "aHVzaC1mb3VuZA=="}, "metadata": {"annotations": {"copy": "hush-found"}}}
     wanted = secret | {"stringData": {"key": "hush-wanted"}, "metadata": {"annotations": {"copy": "hush-wanted"}}}
@@ -101,7 +96,6 @@ def test_a_diff_shows_hashes_instead_of_secrets() -> None:
     ],
 )
 def test_a_field_is_named_by_its_path(path: str, value: Any) -> None:
-    """Keys with dots stand in brackets, as do positions."""
     manifest = {
         "data": {"a": "1"},
         "metadata": {"annotations": {"a.b/c": "2"}},
@@ -110,8 +104,7 @@ def test_a_field_is_named_by_its_path(path: str, value: Any) -> None:
     assert field(manifest, path) == value
 
 
-def test_the_managers_of_fields_are_those_of_all_entries() -> None:
-    """By apply or by update; who owns a field together with others stands beside them."""
+def test_field_managers_are_taken_from_all_entries() -> None:
     entries = [
         {"manager": "b", "operation": "Apply", "fieldsV1": {"f:data": {"f:x": {}, "f:y": {}}}},
         {"manager": "a", "operation": "Update", "fieldsV1": {"f:data": {".": {}, "f:x": {}}}},

@@ -1,4 +1,4 @@
-"""Reading example folders: what is taken, and how an error names file, line, step, field and remedy."""
+"""Reading example folders, and errors that name the file, line, step, field and remedy."""
 
 from pathlib import Path
 
@@ -32,7 +32,7 @@ PLACE = "{apiVersion: v1, kind: ConfigMap, namespace: a, name: x}"
 
 
 def wrong(steps: str) -> str:
-    """What is said about these steps."""
+    """The error for these steps."""
     with pytest.raises(Invalid) as caught:
         script("expect.yaml", STEPS + steps)
     return str(caught.value)
@@ -88,14 +88,12 @@ def wrong(steps: str) -> str:
         pytest.param("- a: [\n", "expect.yaml line 3:", id="broken YAML"),
     ],
 )
-def test_what_is_wrong_is_named_with_line_step_field_and_remedy(steps: str, said: str) -> None:
-    """The first error has its line; every error has its path and says what to do."""
+def test_error_names_the_line_step_field_and_remedy(steps: str, said: str) -> None:
     assert said in wrong(steps)
 
 
 @pytest.mark.parametrize("verb", ["approve", "deny", "expire", "retry"])
-def test_a_person_is_a_name_or_a_name_with_groups(verb: str) -> None:
-    """`as: alice` is short for `as: {user: alice}`; a step asks for one transition."""
+def test_user_is_a_name_or_a_name_with_groups(verb: str) -> None:
     step = f"{verb}: {{namespace: a, name: x}}"
     first, second = script("expect.yaml", f"{STEPS}- as: alice\n  {step}\n- as: {{user: bob, groups: [sre]}}\n  {step}\n").steps
     assert (first.person, second.person) == (Impersonate(user="alice"), Impersonate(user="bob", groups=("sre",)))
@@ -104,8 +102,7 @@ def test_a_person_is_a_name_or_a_name_with_groups(verb: str) -> None:
     assert (first.transition[0], str(first.transition[1].ref)) == (phases[verb], "ResourcePermit.copyhold.dev a/x")
 
 
-def test_what_is_no_list_of_steps_is_refused() -> None:
-    """Text that is no map, and a map without steps."""
+def test_script_without_a_list_of_steps_is_refused() -> None:
     with pytest.raises(Invalid, match=r"must be a map with `steps`"):
         script("expect.yaml", "- a")
     with pytest.raises(Invalid, match=r"expect.yaml line 1: steps: must have at least 1 entries"):
@@ -113,7 +110,6 @@ def test_what_is_no_list_of_steps_is_refused() -> None:
 
 
 def test_a_folder_is_read_in_the_order_in_which_it_can_be_applied(tmp_path: Path) -> None:
-    """Namespaces first, whatever the names of files and the order in them; parents after everything else."""
     (tmp_path / "cluster").mkdir()
     (tmp_path / "cluster" / "a.yaml").write_text(
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, namespace: a}\n---\n"
@@ -130,8 +126,7 @@ def test_a_folder_is_read_in_the_order_in_which_it_can_be_applied(tmp_path: Path
     assert read.title == tmp_path.name
 
 
-def test_a_folder_says_which_families_it_needs_and_who_acts_for_them(tmp_path: Path) -> None:
-    """The families by the kinds that it makes, in steps too; the accounts in its script."""
+def test_folder_declares_its_api_groups_and_their_service_accounts(tmp_path: Path) -> None:
     (tmp_path / "parent.yaml").write_text(yaml.safe_dump(single().object))
     strict = {"apiVersion": "templates.v2.stakater.com/v2alpha1", "kind": "Template", "metadata": {"name": "x", "namespace": "a"}}
     strict["spec"] = {"sync": {"mode": "strict"}}
@@ -144,8 +139,7 @@ def test_a_folder_says_which_families_it_needs_and_who_acts_for_them(tmp_path: P
     assert not found.permits
 
 
-def test_what_a_folder_lacks_is_named_with_the_remedy(tmp_path: Path) -> None:
-    """No folder, no parent.yaml, no expect.yaml, a step's file that is not there or not in the folder."""
+def test_missing_file_is_named_with_the_remedy(tmp_path: Path) -> None:
     with pytest.raises(Invalid, match=r"no such folder: name a folder that contains parent\.yaml"):
         setup(tmp_path / "none")
     with pytest.raises(Invalid, match=r"parent\.yaml is missing"):
@@ -177,7 +171,6 @@ def test_what_a_folder_lacks_is_named_with_the_remedy(tmp_path: Path) -> None:
     ],
 )
 def test_every_field_of_the_format_is_documented(model: type[Model]) -> None:
-    """In docs/guides/examples.md, under its name in YAML."""
     text = (Path(__file__).parents[3] / "docs" / "guides/examples.md").read_text()
     for name, field in model.model_fields.items():
         assert f"`{field.alias or name}`" in text

@@ -7,7 +7,6 @@ from manager.examples.runner import ExampleResult, StepResult
 
 
 def test_an_example_is_a_suite_and_a_step_a_case() -> None:
-    """With counts and times where CI systems look for them; failures carry their first line and their whole text."""
     steps = (
         StepResult("set up", 1.5),
         StepResult("it is <there>", 0.25, "ConfigMap a/x is not as expected:\n- a & b\n+ \x1b[31mc"),

@@ -21,7 +21,6 @@ OBJECTS = """
 
 
 def test_objects_are_ordered_and_skipped_files_are_reported(tmp_path: Path) -> None:
-    """The last definition of an object wins, without the fields that another cluster has set."""
     (tmp_path / "a.yaml").write_text(OBJECTS)
     (tmp_path / "b.yml").write_text("{apiVersion: v1, kind: Namespace, metadata: {name: shop, uid: u, labels: {a: b}}}")
     (tmp_path / "c.yaml.txt").write_text(OBJECTS)
@@ -37,7 +36,6 @@ def test_objects_are_ordered_and_skipped_files_are_reported(tmp_path: Path) -> N
 
 
 def test_an_example_brings_its_api_groups_and_its_service_account() -> None:
-    """The file of a later step is left to the user."""
     loaded = load([str(catalog.root() / "template-migration")])
     assert ({Family.LEGACY, Family.V1} < loaded.families, loaded.accounts[Family.LEGACY]) == (
         True,
@@ -50,7 +48,6 @@ def test_an_example_brings_its_api_groups_and_its_service_account() -> None:
     ("text", "says"), [("# nothing", "contains no Kubernetes objects"), (OBJECTS.replace("v1alpha1", "v1"), "does not serve")]
 )
 def test_a_file_that_would_load_no_parent_by_mistake_is_refused(tmp_path: Path, text: str, says: str) -> None:
-    """Before the cluster starts."""
     (tmp_path / "a.yaml").write_text(text)
     with pytest.raises(Invalid, match=says):
         load([str(tmp_path / "a.yaml")])

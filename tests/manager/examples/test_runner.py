@@ -1,4 +1,4 @@
-"""`copyhold test`, as somebody runs it on a cluster of his own: what is told, what is left behind, and exit codes."""
+"""`copyhold test` on an existing cluster: output, cleanup and exit codes."""
 
 import json
 import signal
@@ -59,7 +59,7 @@ pytestmark = pytest.mark.usefixtures("crds", "policies")
 
 @pytest.fixture
 def name(unique: Callable[[str], str]) -> str:
-    """What everything in the folder of this test is called."""
+    """The name of every object in this test's folder."""
     return unique("example")
 
 
@@ -79,7 +79,7 @@ def folder(tmp_path: Path, name: str) -> Folder:
 
 @pytest.fixture
 def run(kubeconfig: str) -> Play:
-    """Plays folders on the run's real server."""
+    """Runs folders on the real server."""
 
     def run(*words: object) -> Result:
         return CliRunner().invoke(main, ["test", *map(str, words), "--kubeconfig", kubeconfig], prog_name="copyhold")
@@ -90,8 +90,7 @@ def run(kubeconfig: str) -> Play:
 EXPECTED = "- expect: {objects: {apiVersion: v1, kind: ConfigMap, metadata: {name: x, namespace: NAME}, data: {a: '1'}}}\n"
 
 
-def test_what_comes_true_is_told_and_nothing_is_left_behind(run: Play, folder: Folder, name: str, api: Api) -> None:
-    """Exit code 0, a line a step; the namespace and the parent are gone, kinds and policies that were there are not."""
+def test_passing_example_prints_each_step_and_is_cleaned_up(run: Play, folder: Folder, name: str, api: Api) -> None:
     result = run(folder(f"- title: it is there\n{EXPECTED.replace('- ', '  ', 1)}"))
     assert result.exit_code == 0, result.output
     lines = result.stdout.splitlines()
@@ -102,8 +101,7 @@ def test_what_comes_true_is_told_and_nothing_is_left_behind(run: Play, folder: F
     assert api.get(ref("copyhold.dev/v1alpha1", "GlobalTenantResource", name)).status == 404
 
 
-def test_what_fails_shows_a_diff_and_no_secret_and_the_rest_is_skipped(run: Play, folder: Folder, name: str, api: Api) -> None:
-    """Exit code 1. The value of a Secret appears neither in clear nor in Base64. What was made is removed all the same."""
+def test_failing_step_shows_a_diff_without_secrets_and_skips_the_rest(run: Play, folder: Folder, name: str, api: Api) -> None:
     steps = f"""
 - expect: {{ready: {{kind: GlobalTenantResource, name: {name}}}}}
 - title: hopes
@@ -119,7 +117,7 @@ def test_what_fails_shows_a_diff_and_no_secret_and_the_rest_is_skipped(run: Play
 """
     result = run(folder(steps))
     assert result.exit_code == 1, result.output
-    assert "-  a: '2'\n        +  a: '1'" not in result.stdout  # each line of a failure is indented by itself
+    assert "-  a: '2'\n        +  a: '1'" not in result.stdout  # each line of a failure is indented separately
     for line in ("-  a: '2'", "+  a: '1'", "- let 1h pass (skipped)", "-status: False", "+status: True", "-data.a: somebody"):
         assert line in result.stdout
     assert f"+data.a: GlobalTenantResource/{name}" in result.stdout
@@ -131,8 +129,7 @@ def test_what_fails_shows_a_diff_and_no_secret_and_the_rest_is_skipped(run: Play
     assert api.get(ref("v1", "Namespace", name)).status == 404
 
 
-def test_junit_is_all_that_goes_to_stdout(run: Play, folder: Folder) -> None:
-    """The lines for people go to stderr."""
+def test_stdout_has_only_the_junit_report(run: Play, folder: Folder) -> None:
     result = run(folder(EXPECTED), "-o", "junit")
     assert result.exit_code == 0, result.output
     (suite,) = ElementTree.fromstring(result.stdout)
@@ -141,8 +138,7 @@ def test_junit_is_all_that_goes_to_stdout(run: Play, folder: Folder) -> None:
     assert "1 example passed" in result.stderr
 
 
-def test_what_is_there_already_is_not_touched(run: Play, folder: Folder, name: str, namespace: str, api: Api) -> None:
-    """Neither overwritten nor removed: the example is refused, with the remedy, and nothing of it is made."""
+def test_example_is_refused_if_its_objects_already_exist(run: Play, folder: Folder, name: str, namespace: str, api: Api) -> None:
     there = ref("v1", "ConfigMap", "x", namespace) | {"data": {"mine": "1"}}
     api.create(there).expect(201)
     place = folder(EXPECTED)
@@ -157,8 +153,7 @@ def test_what_is_there_already_is_not_touched(run: Play, folder: Folder, name: s
     assert api.get(ref("v1", "Namespace", name)).status == 404
 
 
-def test_what_does_not_go_is_named(run: Play, folder: Folder, name: str, api: Api) -> None:
-    """Exit code 1 after `--timeout`: a finalizer of somebody else holds the namespace, and stays."""
+def test_object_that_cannot_be_cleaned_up_is_named(run: Play, folder: Folder, name: str, api: Api) -> None:
     held = ref("v1", "ConfigMap", "held", name)
     held["metadata"]["finalizers"] = ["example.com/held"]
     place = folder(EXPECTED)
@@ -173,8 +168,7 @@ def test_what_does_not_go_is_named(run: Play, folder: Folder, name: str, api: Ap
     eventually(lambda: api.get(ref("v1", "Namespace", name)).expect(404))
 
 
-def test_an_example_is_not_played_beside_a_manager(run: Play, folder: Folder, name: str, namespace: str, api: Api) -> None:
-    """Both would do the same work: its Lease says that one is running."""
+def test_example_is_refused_while_a_controller_runs(run: Play, folder: Folder, name: str, namespace: str, api: Api) -> None:
     spec = {"holderIdentity": "pod-1", "renewTime": f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%S.%fZ}", "leaseDurationSeconds": 30}
     api.create(ref("coordination.k8s.io/v1", "Lease", "copyhold-shard-0", namespace) | {"spec": spec}).expect(201)
     result = run(folder(EXPECTED), "--namespace", namespace)
@@ -184,8 +178,7 @@ def test_an_example_is_not_played_beside_a_manager(run: Play, folder: Folder, na
 
 
 @pytest.mark.e2e
-def test_an_interrupted_example_is_cleared_up(kubeconfig: str, folder: Folder, name: str, api: Api) -> None:
-    """Ctrl-C in the middle of a step: nothing is left behind."""
+def test_interrupted_example_is_cleaned_up(kubeconfig: str, folder: Folder, name: str, api: Api) -> None:
     place = folder(f"- expect: {{absent: {{apiVersion: v1, kind: Namespace, name: {name}}}, within: 1h}}\n")
     given = tethered(sys.executable, "-m", "manager.cli", "test", str(place), "--kubeconfig", kubeconfig)
     with subprocess.Popen(given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=ROOT) as process:
@@ -198,16 +191,14 @@ def test_an_interrupted_example_is_cleared_up(kubeconfig: str, folder: Folder, n
     assert api.get(ref("copyhold.dev/v1alpha1", "GlobalTenantResource", name)).status == 404
 
 
-def test_a_refusal_that_does_not_come_is_a_failure(run: Play, folder: Folder, name: str) -> None:
-    """A step with `refused` fails when the server does what it was asked."""
+def test_step_fails_if_an_expected_refusal_does_not_happen(run: Play, folder: Folder, name: str) -> None:
     step = f"- delete: {{apiVersion: v1, kind: ServiceAccount, namespace: {name}, name: runner}}\n  refused: held by\n"
     result = run(folder(step))
     assert result.exit_code == 1
     assert "the request succeeded, but should have been refused with: held by" in result.stdout
 
 
-def test_what_cannot_be_read_is_wrong_usage(run: Play, folder: Folder, tmp_path: Path) -> None:
-    """Exit code 2 before anything is played, with file, line, step, field and remedy."""
+def test_unreadable_example_is_a_usage_error(run: Play, folder: Folder, tmp_path: Path) -> None:
     result = run(folder(EXPECTED + "- advance: soon\n"))
     assert result.exit_code == 2
     assert "expect.yaml line 3: step 2: steps[1].advance: must be a Go duration" in " ".join(result.stderr.split())
@@ -236,7 +227,7 @@ ASK = """
 
 @pytest.fixture
 def permits(folder: Folder, name: str) -> Folder:
-    """The same for an example with a permit."""
+    """Like `folder`, for an example with a permit."""
 
     def make(steps: str) -> Path:
         place = folder((ASK + steps).replace("NAME", name))
@@ -247,7 +238,6 @@ def permits(folder: Folder, name: str) -> Folder:
 
 
 def test_an_example_with_permits_leaves_nothing_behind(run: Play, permits: Folder, name: str, api: Api) -> None:
-    """Neither the record that is kept for 30 days, nor webhooks, nor keys; and what is not as expected is said in one line."""
     steps = f"""
 - as: {{user: bob, groups: [system:masters]}}
   approve: {{namespace: {name}, name: mine, start: 1h}}
@@ -289,7 +279,6 @@ def _configurations(api: Api) -> list[Manifest]:
 
 
 def test_permits_need_a_namespace_of_the_example(run: Play, permits: Folder, name: str, api: Api) -> None:
-    """Admission is served for the namespaces that the example makes, and for no other."""
     place = permits("")
     account = f"apiVersion: v1\nkind: ServiceAccount\nmetadata: {{name: {name}, namespace: default}}\n"
     (place / "cluster" / "all.yaml").write_text(account)
@@ -299,8 +288,7 @@ def test_permits_need_a_namespace_of_the_example(run: Play, permits: Folder, nam
     assert api.get(ref("v1", "ServiceAccount", name, "default")).status == 404
 
 
-def test_an_address_of_admission_that_is_none_is_named(run: Play, permits: Folder) -> None:
-    """Exit code 1 with the flag."""
+def test_invalid_admission_address_is_reported(run: Play, permits: Folder) -> None:
     result = run(permits(""), "--admission-url", "http://here")
     assert result.exit_code == 1, result.output
     assert "--admission-url: 'http://here' must be https://HOST:PORT" in " ".join(result.stderr.split())

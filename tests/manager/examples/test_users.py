@@ -8,7 +8,6 @@ FOLDER = str(Path(__file__).parents[3] / "examples" / "permit-two-person")
 
 
 def test_users_come_from_steps_and_bindings() -> None:
-    """Without the steps, no member of the group `security` is known."""
     setup = load([FOLDER]).setup
     assert example_users([FOLDER], setup) == {"alice": (), "bob": ("security",), "carol": ("security",), "dave": ()}
     assert example_users([], setup) == {"alice": (), "dave": (), "security-member": ("security",)}

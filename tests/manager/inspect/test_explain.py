@@ -1,4 +1,4 @@
-"""`copyhold explain`: on files alone, and on a server beside a manager; what is told, and the exit codes."""
+"""`copyhold explain` on files and on a server: output and exit codes."""
 
 import json
 from collections.abc import Mapping
@@ -23,7 +23,7 @@ SPACE = ref("v1", "Namespace", "build")
 
 
 def call(*words: str) -> Result:
-    """The command."""
+    """Run the command."""
     return CliRunner().invoke(main, ["explain", *words], prog_name="copyhold")
 
 
@@ -47,13 +47,12 @@ def files(tmp_path: Path) -> str:
 
 
 def in_file(path: Path, *manifests: Manifest) -> str:
-    """Write manifests, and say where."""
+    """Write manifests to a file, and return its path."""
     path.write_text(yaml.safe_dump_all(manifests))
     return str(path)
 
 
 def test_a_field_is_explained_from_files(files: str) -> None:
-    """The instance, the place in the Template, and what each parameter does to the field."""
     result = call("-f", files, *ACCOUNTS, "ConfigMap/limits", "-n", "build", ".data.cpu")
     assert result.exit_code == 0, result.output
     assert result.stdout.splitlines() == [
@@ -67,8 +66,7 @@ def test_a_field_is_explained_from_files(files: str) -> None:
     ]
 
 
-def test_an_object_that_is_not_there_is_explained_by_who_would_make_it(files: str) -> None:
-    """Without a field, the fields that each parameter reaches."""
+def test_missing_object_is_explained_by_the_parent_that_would_create_it(files: str) -> None:
     result = call("-f", files, *ACCOUNTS, "configmaps/other/limits")
     assert result.exit_code == 0, result.output
     assert result.stdout.splitlines() == [
@@ -80,16 +78,14 @@ def test_an_object_that_is_not_there_is_explained_by_who_would_make_it(files: st
     ]
 
 
-def test_a_field_that_no_parameter_reaches_says_so(files: str) -> None:
-    """Also one that follows the namespace."""
+def test_field_without_a_parameter_is_reported_as_such(files: str) -> None:
     for field in (".data.fixed", ".data.space"):
         result = call("-f", files, *ACCOUNTS, "-o", "json", "ConfigMap/build/limits", field)
         found = json.loads(result.stdout)
         assert found["parents"][0]["parameters"][0] == {"name": "CPU", "origin": "set by the instance", "reach": "not"}
 
 
-def test_no_value_of_a_secret_is_told(files: str) -> None:
-    """A digest, which is enough to see whether it is the same."""
+def test_secret_value_is_shown_only_as_a_digest(files: str) -> None:
     result = call("-f", files, *ACCOUNTS, "Secret/build/given", ".data.word")
     assert result.exit_code == 0, result.output
     assert "sha256:" in result.stdout
@@ -114,16 +110,14 @@ def test_no_value_of_a_secret_is_told(files: str) -> None:
         (["TemplateInstance/limits", "-n", "build"], "is ambiguous: use"),
     ],
 )
-def test_what_cannot_be_explained_is_an_error_with_its_remedy(files: str, words: list[str], said: str) -> None:
-    """In one line."""
+def test_errors_are_one_line_with_a_remedy(files: str, words: list[str], said: str) -> None:
     result = call("-f", files, *ACCOUNTS, *words)
     assert result.exit_code == 1
     assert said in result.stderr
     assert len(result.stderr.splitlines()) == 1
 
 
-def test_a_parent_that_has_made_nothing_says_what_will_tell_more(tmp_path: Path) -> None:
-    """What it would make, or why nothing, is for another command."""
+def test_parent_without_targets_refers_to_another_command(tmp_path: Path) -> None:
     files = in_file(tmp_path / "x.yaml", SPACE, single(template="gone").object)
     result = call("-f", files, *ACCOUNTS, "templateinstances.templates.stakater.com/build/limits")
     assert result.exit_code == 0, result.output
@@ -185,8 +179,7 @@ stringData:
         pytest.param(("secret/secret-b", ".data.word"), "gotemplate, line 14", id="of a Secret the place alone"),
     ],
 )
-def test_a_field_is_shown_as_it_is_written(tmp_path: Path, words: tuple[str, str], written: str) -> None:
-    """With its place in the Template: whoever wants another value knows where to write it."""
+def test_field_is_shown_with_its_position_in_the_template(tmp_path: Path, words: tuple[str, str], written: str) -> None:
     values = {"NOTE": "hello", "IMAGE": "nginx", "STRATEGY": "{type: Recreate}"}
     parameters = [{"name": name, "value": value} for name, value in values.items()]
     made = template(parameters=parameters, manifests=[WEB], gotemplate=GO)
@@ -197,8 +190,7 @@ def test_a_field_is_shown_as_it_is_written(tmp_path: Path, words: tuple[str, str
     assert "hunter2" not in result.stdout
 
 
-def test_a_field_of_somebody_else_is_not_said_to_be_written(tmp_path: Path) -> None:
-    """The Template makes the object, and others set a field of it."""
+def test_field_of_another_field_manager_is_not_attributed_to_the_template(tmp_path: Path) -> None:
     live = config_map("settings", {"a": "1", "theirs": "2"}, "build")
     files = in_file(tmp_path / "x.yaml", SPACE, template(), single().object, live)
     result = call("-f", files, *ACCOUNTS, "-n", "build", "cm/settings", ".data.theirs")
@@ -211,15 +203,13 @@ def test_a_field_of_somebody_else_is_not_said_to_be_written(tmp_path: Path) -> N
     ]
 
 
-def test_the_three_forms_say_the_same(files: str) -> None:
-    """For people, and for programs."""
+def test_three_output_formats_agree(files: str) -> None:
     told = [call("-f", files, *ACCOUNTS, "-o", form, "cm/build/limits", ".data.cpu").stdout for form in ("json", "yaml")]
     assert json.loads(told[0]) == yaml.safe_load(told[1])
     assert json.loads(told[0])["parents"][0]["written"] == {"place": "manifests[0].data.cpu", "text": "${CPU}"}
 
 
-def test_a_target_of_the_native_family_is_explained_by_its_group(tmp_path: Path) -> None:
-    """It has no parameters."""
+def test_target_of_a_copyhold_parent_is_explained_by_its_group(tmp_path: Path) -> None:
     folder = Path(__file__).parents[3] / "examples" / "quota"
     result = call("-f", str(folder), "ResourceQuota/solar-dev/baseline")
     assert result.exit_code == 0, result.output
@@ -229,16 +219,15 @@ def test_a_target_of_the_native_family_is_explained_by_its_group(tmp_path: Path)
     ]
 
 
-# On a server. Others' parents are there too, and one whose memory cannot be read may have to do with everything.
+# On a server. It also has the parents of other tests, and one with an unreadable inventory may match any object.
 
 
 def holding(found: Manifest) -> list[Manifest]:
-    """What is said of the parents that hold the object."""
+    """The output about the parents that manage the object."""
     return [one for one in found.get("parents", ()) if "mark" in one]
 
 
-def test_what_is_held_is_explained_on_a_server(stage: Stage, kubeconfig: str) -> None:
-    """Who holds it since when, what renders it, and which manager owns the field; of the parent, all its targets."""
+def test_managed_object_is_explained_on_a_server(stage: Stage, kubeconfig: str) -> None:
     stage.manager()
     parent = stage.global_resource("settings", group(config_map("settings", {"a": "1"}, stage.home), name="words"), scope="None")
     stage.ready(parent)
@@ -258,10 +247,7 @@ def test_what_is_held_is_explained_on_a_server(stage: Stage, kubeconfig: str) ->
     assert f"ConfigMap {stage.home}/settings: created, Succeeded" in told.stdout
 
 
-def test_a_parent_that_went_since_it_was_listed_is_left_out(
-    stage: Stage, kubeconfig: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """What is explained has nothing to do with it."""
+def test_parent_deleted_after_the_list_is_omitted(stage: Stage, kubeconfig: str, monkeypatch: pytest.MonkeyPatch) -> None:
     stage.manager()
     parents = [
         stage.global_resource(word, group(config_map(word, {"a": "1"}, stage.home)), scope="None") for word in ("stays", "goes")
@@ -282,8 +268,7 @@ def test_a_parent_that_went_since_it_was_listed_is_left_out(
     assert mine == [f"GlobalTenantResource {parents[0]['metadata']['name']}"]
 
 
-def test_what_is_nobodys_is_said_to_be_so(stage: Stage, kubeconfig: str) -> None:
-    """With the managers that own it."""
+def test_unmanaged_object_is_reported_with_its_field_managers(stage: Stage, kubeconfig: str) -> None:
     stage.api.apply(config_map("theirs", {"a": "1"}, stage.home), manager="kubectl").expect(201)
     result = call("--kubeconfig", kubeconfig, "ConfigMap/theirs", "-n", stage.home)
     assert result.exit_code == 0, result.output
@@ -291,8 +276,7 @@ def test_what_is_nobodys_is_said_to_be_so(stage: Stage, kubeconfig: str) -> None
     assert holding(json.loads(call("--kubeconfig", kubeconfig, "-o", "json", "ConfigMap/theirs", "-n", stage.home).stdout)) == []
 
 
-def test_a_default_of_the_server_is_said_to_be_one(stage: Stage, kubeconfig: str) -> None:
-    """No field manager owns it, and no Template sets it."""
+def test_server_default_is_reported_as_such(stage: Stage, kubeconfig: str) -> None:
     service = ref("v1", "Service", "web", stage.home) | {"spec": {"ports": [{"port": 80}], "selector": {"app": "web"}}}
     stage.manager()
     stage.ready(stage.global_resource("web", group(service), scope="None"))

@@ -1,4 +1,4 @@
-"""Which parameters reach a field: other values that are tried, and Templates that take them."""
+"""Finding the parameters that affect a field, by rendering the Template with other values."""
 
 import json
 from typing import Any
@@ -20,8 +20,7 @@ VALUES = st.recursive(
 
 
 @given(VALUES)
-def test_another_value_is_not_the_same(value: Any) -> None:
-    """And there always is one, of the same shape."""
+def test_probe_value_differs_and_has_the_same_shape(value: Any) -> None:
     found = list(others(value))
     assert found
     assert type(found[0]) is type(value)
@@ -37,25 +36,21 @@ def test_another_value_is_not_the_same(value: Any) -> None:
         ({}, [{"other": "other"}]),
     ],
 )
-def test_items_are_changed_and_added(value: Any, tried: list[Any]) -> None:
-    """What is made for each item goes when that changes, and not when one is added."""
+def test_probe_values_change_and_add_items(value: Any, tried: list[Any]) -> None:
     assert list(others(value)) == tried
 
 
 @pytest.mark.parametrize("number", ["0", "8080", "1.5", "-3", "1e3"])
 def test_a_number_stays_a_number(number: str) -> None:
-    """So that the Template renders, first of all."""
     assert is_float(next(others(number)))
 
 
 @pytest.mark.parametrize("word", ["true", "false", "True", "f"])
-def test_yes_stays_yes_or_no(word: str) -> None:
-    """The other one."""
+def test_boolean_is_inverted(word: str) -> None:
     assert is_bool(next(others(word)))
 
 
-def test_a_template_takes_whatever_it_is_given() -> None:
-    """What it demands of a value is left out; its other parameters and its sources stay."""
+def test_probe_ignores_the_validation_of_the_parameter() -> None:
     asking = [{"name": "CPU", "value": "1", "validation": "^1$", "required": True}, {"name": "OTHER", "value": "x"}]
     found = with_parameter(template(parameters=asking), Family.V1, "CPU", "2")
     assert found["parameters"] == [{"name": "CPU", "value": "2"}, {"name": "OTHER", "value": "x"}]
@@ -63,8 +58,7 @@ def test_a_template_takes_whatever_it_is_given() -> None:
 
 
 @pytest.mark.parametrize(("value", "type_"), [(["a"], "array"), ({"a": 1}, "object")])
-def test_a_template_of_v2_takes_lists_and_maps(value: Any, type_: str) -> None:
-    """As text of that type."""
+def test_v2_template_accepts_lists_and_maps_as_probe_values(value: Any, type_: str) -> None:
     spec = {"parameters": [{"name": "a", "disableOverride": True, "type": "string"}], "gotemplate": "x"}
     found = with_parameter({"spec": spec}, Family.V2, "a", value)
     assert found["spec"]["parameters"] == [{"name": "a", "type": type_, "value": json.dumps(value)}]

@@ -35,7 +35,6 @@ def found(api_version: str, kind: str, **fields: object) -> Found:
     ],
 )
 def test_a_near_miss_is_an_error(api_version: str, kind: str, says: str) -> None:
-    """The message names the file, the document and the correction."""
     with pytest.raises(InputErrors) as raised:
         check_served([found(api_version, kind)])
     assert str(raised.value).startswith(f"a.yaml line 7 (document 3): {kind} a: ")
@@ -43,7 +42,7 @@ def test_a_near_miss_is_an_error(api_version: str, kind: str, says: str) -> None
 
 
 def test_the_kinds_of_other_projects_are_no_mistake() -> None:
-    """A GitOps repository contains them next to the parents, and only the real mistakes are reported."""
+    """A GitOps repository contains such kinds next to the parents."""
     others = [
         found("capsule.clastix.io/v1beta2", "Tenant"),
         found("capsule.clastix.io/v1beta2", "ResourcePool"),
@@ -68,7 +67,6 @@ def test_a_tenant_with_an_unknown_field_is_an_error() -> None:
 
 
 def test_an_api_group_that_is_not_enabled_is_an_error() -> None:
-    """A plan for a cluster without Copyhold assumes that all API groups will be installed."""
     instance = [found("templates.v2.stakater.com/v2alpha1", "TemplateInstance")]
     check_enabled(instance, {("", "Namespace")})
     with pytest.raises(InputErrors, match="install Copyhold with stakater-v2"):

@@ -1,4 +1,4 @@
-"""What would happen: offline, from files alone; on the real server, by dry runs; and the exit code of every outcome."""
+"""`copyhold plan` from files and with server-side dry runs, and the exit code of each outcome."""
 
 import json
 from copy import deepcopy
@@ -36,7 +36,7 @@ CONFIG = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "setting
 
 
 def gtr(*groups: Manifest, name: str = "baseline", **spec: Any) -> Manifest:
-    """A GlobalTenantResource over all tenants, with an account; `groups` are its resources."""
+    """A GlobalTenantResource for all Tenants, with a ServiceAccount and these groups."""
     account = {"name": "distributor", "namespace": "platform"}
     whole = {"serviceAccount": account, "resources": list(groups or [{"targets": [CONFIG]}]), **spec}
     return {"apiVersion": API, "kind": "GlobalTenantResource", "metadata": {"name": name}, "spec": whole}
@@ -66,7 +66,7 @@ def verbs(sheets: tuple[PlanReport, ...]) -> list[tuple[str, str, str]]:
 
 
 def text(sheets: tuple[PlanReport, ...]) -> str:
-    """What people read."""
+    """The plan as text."""
     return "\n".join(line.text for line in lines(sheets))
 
 
@@ -74,7 +74,6 @@ def text(sheets: tuple[PlanReport, ...]) -> str:
 
 
 async def test_the_waves_show_their_stages_and_promotions(renderer: Renderer) -> None:
-    """Only the first wave of a manual stage needs a promotion. A pause changes no wave."""
     spaces = [space(name, stage=name[:-1]) for name in ("dev1", "prod1", "prod2", "rest1")]
     production = {"name": "production", "selector": {"matchLabels": {"stage": "prod"}}, "promotion": "Manual"}
     staged = gtr(rollout={"canary": {"matchLabels": {"stage": "dev"}}, "stages": [production], "batchSize": 1})
@@ -99,7 +98,6 @@ async def test_the_waves_show_their_stages_and_promotions(renderer: Renderer) ->
 
 
 async def test_case_110_files_alone_are_enough(renderer: Renderer) -> None:
-    """Nothing live means Create; the account is shown."""
     sheets = await planned(renderer, *CLUSTER, gtr())
     assert verbs(sheets) == [("Create", "Missing", "ConfigMap solar-dev/settings")]
     assert exit_code(sheets) == 2
@@ -109,7 +107,6 @@ async def test_case_110_files_alone_are_enough(renderer: Renderer) -> None:
 
 
 async def test_case_110_an_unknown_kind_is_an_error_with_its_remedy(renderer: Renderer) -> None:
-    """It is not guessed to be namespaced; the rest of the plan is shown."""
     widget = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "w"}}
     sheets = await planned(renderer, *CLUSTER, gtr({"targets": [widget, CONFIG]}))
     assert exit_code(sheets) == 1
@@ -120,8 +117,7 @@ async def test_case_110_an_unknown_kind_is_an_error_with_its_remedy(renderer: Re
     )
 
 
-async def test_case_110_a_custom_kind_is_planned_by_its_definition(renderer: Renderer) -> None:
-    """From the files."""
+async def test_case_110_custom_kind_is_planned_with_its_crd(renderer: Renderer) -> None:
     definition = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
@@ -156,23 +152,20 @@ THEIRS: Manifest = {**CONFIG, "metadata": {"name": "settings", "namespace": "sol
         pytest.param({"condition": "object != null"}, None, ("Skip", "ConditionNotMet"), 0, id="a condition that is false"),
     ],
 )
-async def test_a_target_is_judged_by_what_is_in_the_files(
+async def test_decision_depends_on_the_live_object_in_the_files(
     renderer: Renderer, policy: Manifest, live: Manifest | None, expected: tuple[str, str], code: int
 ) -> None:
-    """The planner's own table, and the exit code that follows."""
     sheets = await planned(renderer, *CLUSTER, *([live] if live else []), gtr({"policy": policy, "targets": [CONFIG]}))
     assert verbs(sheets) == [(*expected, "ConfigMap solar-dev/settings")]
     assert exit_code(sheets) == code
 
 
 async def test_an_adoption_shows_paths_and_values(renderer: Renderer) -> None:
-    """What it is and what it becomes."""
     sheets = await planned(renderer, *CLUSTER, THEIRS, gtr({"policy": {"creation": "Merge"}, "targets": [CONFIG]}))
     assert '            .data.a: "2" -> "1"' in text(sheets)
 
 
 async def test_a_secret_shows_paths_only(renderer: Renderer) -> None:
-    """Neither in text nor in the document is there a value."""
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "pull"}, "stringData": {"key": "tobesecret"}}
     live = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "pull", "namespace": "solar-dev"}, "data": {"key": "b2xk"}}
     sheets = await planned(renderer, *CLUSTER, live, gtr({"policy": {"creation": "Merge"}, "targets": [secret]}))
@@ -183,7 +176,7 @@ async def test_a_secret_shows_paths_only(renderer: Renderer) -> None:
 
 
 async def test_a_parent_that_reads_secrets_shows_no_values(renderer: Renderer) -> None:
-    """They may have gone anywhere."""
+    """A value from a Secret could be in any field."""
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s", "namespace": "platform"}, "data": {"key": "b2xk"}}
     context = {"resources": [{"index": "s", "apiVersion": "v1", "kind": "Secret", "namespace": "platform", "name": "s"}]}
     leak = {**CONFIG, "data": {"a": "{{ context.s[0].data.key }}"}}
@@ -205,8 +198,7 @@ def held(name: str, mark: str = "created") -> Manifest:
     return stored(applied(f_data={"f:a": {}}), labels=labels, name=name, uid=f"live-{name}")
 
 
-async def test_what_is_recorded_and_not_rendered_is_removed(renderer: Renderer) -> None:
-    """From the status that the exported parent carries."""
+async def test_recorded_target_that_is_not_rendered_is_removed(renderer: Renderer) -> None:
     exported = gtr() | {"status": recorded(ME, "settings", "old")}
     exported["metadata"] = {"name": "baseline", "uid": ME, "generation": 1}
     sheets = await planned(renderer, *CLUSTER, held("settings"), held("old"), exported)
@@ -214,8 +206,7 @@ async def test_what_is_recorded_and_not_rendered_is_removed(renderer: Renderer) 
     assert exit_code(sheets) == 2
 
 
-async def test_a_parent_that_is_being_deleted_takes_everything_back(renderer: Renderer) -> None:
-    """From memory alone."""
+async def test_terminating_parent_removes_all_targets(renderer: Renderer) -> None:
     exported = gtr({"template": "{{ broken"}) | {"status": recorded(ME, "settings")}
     exported["metadata"] = {"name": "baseline", "uid": ME, "deletionTimestamp": "2026-01-01T00:00:00Z"}
     sheets = await planned(renderer, *CLUSTER, held("settings"), exported)
@@ -223,8 +214,7 @@ async def test_a_parent_that_is_being_deleted_takes_everything_back(renderer: Re
     assert verbs(sheets) == [("Remove", "NotWanted", "ConfigMap solar-dev/settings")]
 
 
-async def test_the_delete_budget_is_told_and_is_an_error(renderer: Renderer) -> None:
-    """With the annotation that confirms exactly these removals."""
+async def test_exceeded_delete_budget_is_reported_as_an_error(renderer: Renderer) -> None:
     names = [f"old-{number}" for number in range(12)]
     exported = gtr({"policy": {"condition": "false"}, "targets": [CONFIG]}) | {"status": recorded(ME, *names)}
     exported["metadata"] = {"name": "baseline", "uid": ME, "generation": 1}
@@ -254,8 +244,7 @@ async def test_the_delete_budget_is_told_and_is_an_error(renderer: Renderer) -> 
         ),
     ],
 )
-async def test_a_parent_that_is_held_is_an_error(renderer: Renderer, manifest: Manifest, reason: Reason) -> None:
-    """By what holds it; other parents are planned all the same."""
+async def test_blocked_parent_is_an_error(renderer: Renderer, manifest: Manifest, reason: Reason) -> None:
     manifest = {**manifest, "spec": {key: value for key, value in manifest["spec"].items() if value is not None}}
     sheets = await planned(renderer, *CLUSTER, manifest, gtr(name="other"))
     by_name = {sheet.parent.name: sheet for sheet in sheets}
@@ -265,35 +254,30 @@ async def test_a_parent_that_is_held_is_an_error(renderer: Renderer, manifest: M
     assert exit_code(sheets) == 1
 
 
-async def test_a_spec_that_is_no_map_is_an_error_of_its_parent(renderer: Renderer) -> None:
-    """Files hold anything; a server would not have taken it."""
+async def test_spec_that_is_not_a_map_is_an_error_of_its_parent(renderer: Renderer) -> None:
     (sheet,) = await planned(renderer, *CLUSTER, {**gtr(), "spec": "text"})
     assert (sheet.standing, sheet.problem and sheet.problem.reason) == (PlanState.HELD, Reason.INVALID)
 
 
 async def test_a_dependency_that_is_not_ready_yet_is_a_note(renderer: Renderer) -> None:
-    """It may be Ready by then: the plan shows both."""
     sheets = await planned(renderer, *CLUSTER, gtr(name="first"), gtr(name="second", dependsOn=[{"name": "first"}]))
     assert sheets[1].notes == ("waits until first is Ready",)
     assert exit_code(sheets) == 2
 
 
 async def test_a_cordoned_parent_does_nothing(renderer: Renderer) -> None:
-    """And that is no error."""
     sheets = await planned(renderer, *CLUSTER, gtr(cordoned=True))
     assert sheets[0].standing == PlanState.CORDONED
     assert exit_code(sheets) == 0
 
 
 async def test_a_missing_optional_source_is_a_note(renderer: Renderer) -> None:
-    """As the Event of the running manager says it."""
     context = {"resources": [{"index": "c", "apiVersion": "v1", "kind": "ConfigMap", "namespace": "platform", "name": "c"}]}
     sheets = await planned(renderer, *CLUSTER, gtr({"context": context, "targets": [CONFIG]}))
     assert sheets[0].notes == ("ConfigMap platform/c does not exist and is optional: skipped",)
 
 
-async def test_a_default_account_acts_for_who_names_none(renderer: Renderer) -> None:
-    """As `copyhold run` would be told."""
+async def test_default_service_account_is_used_if_the_parent_names_none(renderer: Renderer) -> None:
     bare = gtr()
     del bare["spec"]["serviceAccount"]
     (sheet,) = await planned(renderer, *CLUSTER, bare, default=Identity("platform", "fallback"))
@@ -318,7 +302,6 @@ async def test_a_default_account_acts_for_who_names_none(renderer: Renderer) -> 
     ],
 )
 def test_parents_are_chosen_by_kind_and_name(names: tuple[str, ...], found: list[str]) -> None:
-    """As kubectl names them; the order is always the same."""
     everyone = [
         parent("a", kind="TenantResource", namespace="y", uid="1"),
         parent("a", kind="TenantResource", namespace="x", uid="2"),
@@ -328,8 +311,8 @@ def test_parents_are_chosen_by_kind_and_name(names: tuple[str, ...], found: list
 
 
 @pytest.mark.parametrize("name", ["gtr/absent", "configmap/b", "b"])
-def test_a_name_that_fits_nothing_is_refused(name: str) -> None:
-    """An empty plan would look like nothing to do."""
+def test_name_that_matches_no_parent_is_refused(name: str) -> None:
+    """An empty plan would look like a plan without changes."""
     with pytest.raises(Invalid, match="no such parent: write KIND/NAME, as in GlobalTenantResource/b"):
         select_parents([parent("b")], [name])
 
@@ -338,7 +321,7 @@ def test_a_name_that_fits_nothing_is_refused(name: str) -> None:
 
 
 def sheet(*targets: PlannedTarget, problem: Problem | None = None, problems: tuple[UnitProblem, ...] = ()) -> PlanReport:
-    """The sheet of a parent with these targets."""
+    """The plan report of a parent with these targets."""
     return PlanReport(parent(), PlanState.PLANNED, OWNER.account, problem, (), problems, targets)
 
 
@@ -382,28 +365,24 @@ OUTCOMES = [
 
 @pytest.mark.parametrize(("outcome", "word", "code"), OUTCOMES)
 def test_case_109_the_exit_code_follows_from_the_outcome_alone(outcome: PlanReport, word: str, code: int) -> None:
-    """And the document says the same."""
     assert exit_code([outcome]) == code
     assert document([outcome])["exitCode"] == code
     assert {name: number for name, number in summary([outcome]).items() if number} == ({word: 1} if word else {})
 
 
 def test_an_error_outweighs_changes() -> None:
-    """Whatever their order."""
     good, bad = sheet(target(Verb.CREATE, Reason.MISSING)), sheet(target(Verb.CONFLICT, Reason.FOREIGN))
     assert exit_code([good, bad]) == exit_code([bad, good]) == 1
 
 
 def test_every_verb_has_a_word_in_the_summary() -> None:
-    """But Skip, which has several."""
     assert {verb.lower() for verb in Verb} - {"skip"} <= set(COUNTS)
 
 
-# Writing it down.
+# Output.
 
 
-def test_the_text_says_what_somebody_has_to_know() -> None:
-    """One line per target, its fields below, and a summary."""
+def test_text_has_one_line_per_target_its_fields_and_a_summary() -> None:
     shown = sheet(
         target(
             Verb.APPLY, Reason.CHANGED, Preview((FieldChange(".data.a", "1", None),), taken={".data.a": "kubectl"}), force=True
@@ -433,13 +412,11 @@ def test_the_text_says_what_somebody_has_to_know() -> None:
     ]
 
 
-def test_nothing_to_do_is_said() -> None:
-    """For a parent and for all."""
+def test_plan_without_changes_says_so() -> None:
     assert text((sheet(),)).splitlines()[1:] == ["  nothing to do", "nothing to do"]
 
 
-def test_the_document_holds_everything_under_stable_names() -> None:
-    """Empty fields are left out; values that were withheld too."""
+def test_document_has_stable_field_names() -> None:
     preview = Preview((FieldChange(".data.a", "1", "2"), FieldChange(".data.b")), marks=True)
     (shown,) = document([sheet(target(Verb.APPLY, Reason.CHANGED, preview))])["parents"]
     assert shown == {
@@ -482,20 +459,19 @@ def live_plan(kubeconfig: str, *words: str) -> tuple[int, dict[str, Manifest]]:
 
 
 def in_file(path: Path, *manifests: Manifest) -> str:
-    """A file that holds these objects."""
+    """Write these objects to a file, and return its path."""
     path.write_text(yaml.safe_dump_all(manifests))
     return str(path)
 
 
 def a_parent(stage: Stage, *groups: Manifest, **spec: Any) -> Manifest:
-    """A parent of this stage that nobody has created yet."""
+    """A parent of this stage that is not created yet."""
     account = {"name": stage.account.name, "namespace": stage.account.namespace}
     body = {"scope": "None", "serviceAccount": account, "resources": list(groups), **spec}
     return ref(API, "GlobalTenantResource", stage.name("planned")) | {"spec": body}
 
 
-def test_a_change_is_tried_on_the_server_and_writes_nothing(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
-    """A file on top of a server: what is made, what changes by paths, who holds a field, what is forced."""
+def test_change_is_planned_with_a_dry_run_and_writes_nothing(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
     home = stage.home
     for name in ("adopted", "taken", "forced"):
         stage.api.apply(config_map(name, {"a": "old", "mine": "x"}, home), manager="kubectl").expect(201)
@@ -524,8 +500,7 @@ def test_a_change_is_tried_on_the_server_and_writes_nothing(stage: Stage, kubeco
     assert stage.read(wanted["forced"])["data"] == {"a": "old", "mine": "x"}
 
 
-def test_what_the_account_may_not_do_is_shown(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
-    """Asked of the server in the name of the account; so is what the server finds wrong with a manifest."""
+def test_missing_permission_of_the_service_account_is_shown(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
     account = stage.service_account("limited")
     stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps", "services"], "verbs": ["*"]}], stage.home)
     secret = ref("v1", "Secret", "pull", stage.home) | {"stringData": {"key": "tobesecret"}}
@@ -547,8 +522,7 @@ def test_what_the_account_may_not_do_is_shown(stage: Stage, kubeconfig: str, tmp
     assert "tobesecret" not in json.dumps(targets)
 
 
-def test_case_019_a_secret_is_compared_by_what_it_is_and_shown_by_paths(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
-    """The real data goes to the dry run; no value comes out."""
+def test_case_019_secret_is_compared_by_value_and_shown_only_by_paths(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
     secret = ref("v1", "Secret", "pull", stage.home) | {"stringData": {"key": "tobesecret"}}
     stage.api.create(secret | {"data": {"other": "b2xk"}}).expect(201)
     changed = secret | {"stringData": {"other": "changed"}}
@@ -559,7 +533,6 @@ def test_case_019_a_secret_is_compared_by_what_it_is_and_shown_by_paths(stage: S
 
 
 def test_a_running_parent_has_nothing_to_do_until_it_is_changed(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
-    """The same decisions as the manager's: after its pass all is unchanged; with an edit in a file, what the edit would do."""
     stage.manager()
     parent = stage.global_resource(
         "running", group(config_map("one", {"a": "1"}, stage.home), config_map("two", {"a": "1"}, stage.home)), scope="None"
@@ -578,8 +551,7 @@ def test_a_running_parent_has_nothing_to_do_until_it_is_changed(stage: Stage, ku
     }
 
 
-def test_a_namespace_of_the_files_counts_before_it_is_there(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
-    """A change that brings both is planned as a whole."""
+def test_namespace_in_the_files_is_planned_before_it_exists(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
     tenant = stage.tenant("solar", plan=stage.mark)
     new = ref("v1", "Namespace", stage.name("new"))
     new["metadata"]["labels"] = {f"{GROUP}/tenant": tenant}
@@ -591,8 +563,7 @@ def test_a_namespace_of_the_files_counts_before_it_is_there(stage: Stage, kubeco
     assert [(one["verb"], one["namespace"]) for one in targets.values()] == [("Create", new["metadata"]["name"])]
 
 
-def test_the_fields_of_a_release_are_told(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
-    """Before they fall to their defaults."""
+def test_fields_of_a_release_are_listed(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
     stage.manager()
     stage.api.apply(config_map("theirs", {"a": "1"}, stage.home), manager="kubectl").expect(201)
     merge = {"creation": "Merge"}

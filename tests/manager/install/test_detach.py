@@ -24,7 +24,6 @@ ITEM = {"version": "v1", "kind": "ConfigMap", "namespace": "default", "name": "g
 
 @pytest.mark.soak
 def test_a_new_installation_continues_with_the_parents_and_their_generated_values(server: Access, tmp_path: Path) -> None:
-    """In between, no policy and no finalizer blocks anything. A parent that was terminating does not stay."""
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         for kind in kinds(EVERY):
             api.create(crd(kind)).expect(201)
@@ -63,7 +62,7 @@ def test_a_new_installation_continues_with_the_parents_and_their_generated_value
 
 @pytest.mark.soak
 def test_a_kept_permit_is_reported_and_keeps_its_finalizer(server: Access, tmp_path: Path) -> None:
-    """Only the next installation can revoke the access. A permit without targets needs neither."""
+    """Only the next installation can revoke the access."""
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         install_crds(api, kinds())
         eventually(lambda: api.get(ref("v1", "Namespace", "default")).expect(200))

@@ -1,4 +1,4 @@
-"""Kinds and policies are put into a cluster, and taken away only by whoever brought them; on an embedded cluster."""
+"""The installer creates CRDs and policies on an embedded cluster, and deletes only those that it created."""
 
 from collections.abc import AsyncIterator
 from contextlib import nullcontext
@@ -24,15 +24,14 @@ PLACE = Ref("", "v1", "ConfigMap", "default", "x")
 
 @pytest.fixture
 async def cluster() -> AsyncIterator[ApiCluster]:
-    """Our client of an embedded cluster of the test's own."""
+    """A client for a new embedded cluster."""
     async with Embedded() as running:
         client = Client(endpoint(running.url, running.ca, running.token))
         yield ApiCluster(client)
         await client.close(1.0)
 
 
-async def test_what_is_there_stays_and_what_was_brought_goes(cluster: ApiCluster) -> None:
-    """The first brings everything, a second nothing; kinds can be used at once, and policies are obeyed."""
+async def test_installer_deletes_only_what_it_created(cluster: ApiCluster) -> None:
     first = await install(cluster, namespace="copyhold-system")
     assert first == Installed(tuple(kind.crd_name for kind in kinds()), True)
     second = await install(cluster, namespace="copyhold-system")
@@ -44,8 +43,7 @@ async def test_what_is_there_stays_and_what_was_brought_goes(cluster: ApiCluster
     assert (await cluster.list(CRDS)).items == []
 
 
-async def test_families_are_brought_when_they_are_asked_for(cluster: ApiCluster) -> None:
-    """Beside the native kinds, without which nothing works; what was there stays."""
+async def test_other_api_groups_are_installed_on_request(cluster: ApiCluster) -> None:
     await install(cluster, namespace="copyhold-system")
     assert await cluster.get(CRDS, "", "templates.templates.v2.stakater.com") is None
     second = await install(cluster, namespace="copyhold-system", families=frozenset({Family.V2}))
@@ -58,8 +56,7 @@ async def test_families_are_brought_when_they_are_asked_for(cluster: ApiCluster)
     assert left == {kind.crd_name for kind in kinds(NATIVE)}
 
 
-async def test_an_older_definition_is_brought_up_to_date_only_when_asked(cluster: ApiCluster) -> None:
-    """`copyhold up` does that, a test on somebody's cluster does not."""
+async def test_older_crd_is_updated_only_on_request(cluster: ApiCluster) -> None:
     await install(cluster, namespace="copyhold-system")
     edit = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
     names = {"names": {"plural": "tenants", "kind": "Tenant", "singular": "tenant", "shortNames": ["older"]}}
@@ -73,8 +70,7 @@ async def test_an_older_definition_is_brought_up_to_date_only_when_asked(cluster
         assert (found == ["older"]) is (expected is not None)
 
 
-async def test_hands_are_somebodys(cluster: ApiCluster) -> None:
-    """Another person is impersonated, with his groups; a namespaced object has to say where it is."""
+async def test_client_impersonates_a_user_with_groups(cluster: ApiCluster) -> None:
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "default"}, "data": {"a": "1"}}
     editor = DynamicClient(cluster)
     with pytest.raises(Forbidden, match="alice"):

@@ -1,4 +1,4 @@
-"""Freeing one object: whose marks they are, who sends the request, and what is left on a real server."""
+"""`copyhold release` for one object: finding its parents, impersonation, and the result on a real server."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,11 +22,11 @@ from tests.support.policies import refused
 from tests.support.real import connect
 from tests.support.stage import Stage, config_map, group
 
-# Whose marks.
+# The parents of an object.
 
 
-def test_marks_and_entries_name_the_parents() -> None:
-    """Proven or not: what a backup restored has marks and no entry."""
+def test_labels_and_managed_fields_entries_name_the_parents() -> None:
+    """An object that was restored from a backup has the labels but no entry."""
     live = stored(
         applied("u1"),
         entry("copyhold.dev/admission", {}),
@@ -41,18 +41,16 @@ def test_marks_and_entries_name_the_parents() -> None:
     }
 
 
-def test_the_dead_are_told_from_the_living() -> None:
-    """And who holds the object by proof."""
+def test_deleted_parents_are_distinguished_from_existing_ones() -> None:
     live = stored(applied("u1"), labels={f"{PARENT_PREFIX}u1": "created", f"{PARENT_PREFIX}u2": "created"})
     held = check_parents(live, {"u1": "GlobalTenantResource baseline", "u9": "TenantResource a/b"})
     assert (held.living, held.dead, held.proven) == ({"u1": "GlobalTenantResource baseline"}, ("u2",), frozenset({"u1"}))
 
 
-# Who sends.
+# Impersonation.
 
 
 def test_an_administrator_impersonates_themselves() -> None:
-    """With all groups, and the parent beside them."""
     assert Administrator("jane@example.com", ("ops", "system:authenticated")).headers("u1") == (
         "Impersonate-User: jane@example.com\r\n"
         "Impersonate-Group: ops\r\n"
@@ -62,8 +60,7 @@ def test_an_administrator_impersonates_themselves() -> None:
 
 
 @pytest.mark.parametrize("name", ["jane\r\nX-Evil: 1", "jané"])
-def test_a_name_that_is_no_header_is_refused(name: str) -> None:
-    """Nothing is spliced into a request."""
+def test_name_that_is_invalid_in_a_header_is_refused(name: str) -> None:
     with pytest.raises(Invalid, match="cannot be written into a header"):
         Administrator(name, ()).headers("u1")
 
@@ -73,7 +70,7 @@ def test_a_name_that_is_no_header_is_refused(name: str) -> None:
 
 @pytest.fixture
 def bench(api: Api, policies: tuple[Manifest, ...]) -> Iterator[Bench]:
-    """A namespace with people in it, under our policies."""
+    """A namespace with users, under Copyhold's policies."""
     made = Bench.build(api)
     yield made
     made.clear()
@@ -90,7 +87,7 @@ def thing(bench: Bench) -> Manifest:
 
 
 def ours(manifest: Manifest) -> list[str]:
-    """The marks and entries of ours that an object bears."""
+    """Copyhold's labels, annotations and managedFields entries on an object."""
     metadata = manifest["metadata"]
     keys = [*metadata.get("labels", {}), *metadata.get("annotations", {})]
     managers = [one["manager"] for one in metadata.get("managedFields", [])]
@@ -98,8 +95,7 @@ def ours(manifest: Manifest) -> list[str]:
 
 
 @pytest.mark.essential
-def test_an_object_of_a_dead_parent_is_freed(bench: Bench, api: Api, kubeconfig: str) -> None:
-    """Protection lets nobody else in; afterwards everybody may write, and the content is what it was."""
+def test_object_of_a_deleted_parent_is_unlocked(bench: Bench, api: Api, kubeconfig: str) -> None:
     held = bench.held(thing(bench), parent="dead-1")
     name = held["metadata"]["name"]
     refused(api.merge_patch(held, {"data": {"a": "2"}}), "copyhold-protection")
@@ -115,8 +111,7 @@ def test_an_object_of_a_dead_parent_is_freed(bench: Bench, api: Api, kubeconfig:
     api.merge_patch(held, {"data": {"a": "2"}}).expect(200)
 
 
-def test_several_dead_parents_let_go_at_once(bench: Bench, api: Api, kubeconfig: str) -> None:
-    """Each mark and each entry."""
+def test_several_deleted_parents_are_released_at_once(bench: Bench, api: Api, kubeconfig: str) -> None:
     body = thing(bench)
     held = bench.held(body, parent="dead-1")
     bench.held(body, parent="dead-2")
@@ -129,8 +124,7 @@ def test_several_dead_parents_let_go_at_once(bench: Bench, api: Api, kubeconfig:
     assert ours(api.get(held).expect(200).body) == []
 
 
-def test_releasing_twice_is_done(bench: Bench, kubeconfig: str) -> None:
-    """There is nothing to drop, and that is no error."""
+def test_releasing_twice_succeeds(bench: Bench, kubeconfig: str) -> None:
     body = bench.admin.create(thing(bench)).expect(201).body
     result = call("release", "configmaps", body["metadata"]["name"], "-n", bench.namespace, "--kubeconfig", kubeconfig)
     assert (result.exit_code, result.stdout) == (
@@ -139,8 +133,7 @@ def test_releasing_twice_is_done(bench: Bench, kubeconfig: str) -> None:
     )
 
 
-def test_without_a_terminal_a_yes_is_needed(bench: Bench, api: Api, kubeconfig: str) -> None:
-    """Nothing is changed, and the exit code says so."""
+def test_yes_flag_is_required_without_a_terminal(bench: Bench, api: Api, kubeconfig: str) -> None:
     held = bench.held(thing(bench), parent="dead-1")
     result = call("release", "cm", held["metadata"]["name"], "-n", bench.namespace, "--kubeconfig", kubeconfig, stdin="y\n")
     assert result.exit_code == 2
@@ -148,8 +141,7 @@ def test_without_a_terminal_a_yes_is_needed(bench: Bench, api: Api, kubeconfig: 
     assert ours(api.get(held).expect(200).body) == ours(held)
 
 
-def test_living_parents_keep_their_marks_unless_forced(bench: Bench, api: Api, kubeconfig: str, stage: Stage) -> None:
-    """The marks that both share stay for the living one."""
+def test_existing_parents_keep_their_metadata_unless_forced(bench: Bench, api: Api, kubeconfig: str, stage: Stage) -> None:
     parent = stage.global_resource("alive", group(config_map("x")), scope="None")
     uid = parent["metadata"]["uid"]
     body = thing(bench)
@@ -168,8 +160,7 @@ def test_living_parents_keep_their_marks_unless_forced(bench: Bench, api: Api, k
     assert ours(api.get(held).expect(200).body) == []
 
 
-def test_an_object_that_is_not_there_is_an_error(bench: Bench, kubeconfig: str) -> None:
-    """By its name."""
+def test_missing_object_is_an_error(bench: Bench, kubeconfig: str) -> None:
     result = call("release", "cm", "absent", "-n", bench.namespace, "--kubeconfig", kubeconfig, "--yes")
     assert result.exit_code == 1
     assert result.stderr == f"copyhold: ConfigMap {bench.namespace}/absent does not exist: correct the name or the namespace\n"
@@ -182,18 +173,18 @@ def test_an_object_that_is_not_there_is_an_error(bench: Bench, kubeconfig: str) 
         pytest.param(("configmap", "x"), 2, "ConfigMap is namespaced: add -n NAMESPACE", id="no namespace"),
     ],
 )
-def test_what_is_meant_must_be_clear(server: Access, kubeconfig: str, words: tuple[str, str], code: int, says: str) -> None:
-    """Nothing is guessed."""
+def test_unknown_kind_and_missing_namespace_are_refused(
+    server: Access, kubeconfig: str, words: tuple[str, str], code: int, says: str
+) -> None:
     result = call("release", *words, "--kubeconfig", kubeconfig, "--yes")
     assert result.exit_code == code
     assert says in result.stderr
 
 
-def test_who_may_not_impersonate_is_told_what_it_needs(bench: Bench, server: Access, tmp_path: Path, stage: Stage) -> None:
-    """Whatever else it may do."""
+def test_error_names_the_missing_impersonation_permission(bench: Bench, server: Access, tmp_path: Path, stage: Stage) -> None:
     held = bench.held(thing(bench), parent="dead-1")
     account = stage.service_account("deployer")
-    groups = sorted({kind.group for kind in parents(EVERY)})  # those of every family that the server happens to serve
+    groups = sorted({kind.group for kind in parents(EVERY)})  # those of all API groups that the server serves
     stage.grant(account, [{"apiGroups": groups, "resources": ["*"], "verbs": ["list"]}])
     stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}])
     token = server.account_token(account.namespace, account.name)
@@ -204,8 +195,7 @@ def test_who_may_not_impersonate_is_told_what_it_needs(bench: Bench, server: Acc
     assert ours(bench.admin.get(held).expect(200).body) == ours(held)
 
 
-async def test_a_secret_is_freed_without_being_read(bench: Bench, server: Access, api: Api) -> None:
-    """Marks are metadata."""
+async def test_secret_is_released_without_reading_its_data(bench: Bench, server: Access, api: Api) -> None:
     secret = bench.object(kind="Secret", data={"a": "eA=="})
     held = bench.held(secret, parent="dead-1")
     cluster = connect(server)
@@ -222,8 +212,7 @@ async def test_a_secret_is_freed_without_being_read(bench: Bench, server: Access
     assert ours(api.get(held).expect(200).body) == []
 
 
-async def test_what_protection_forbids_names_the_rights(bench: Bench, server: Access) -> None:
-    """When impersonation is refused."""
+async def test_refusal_by_protection_names_the_required_permissions(bench: Bench, server: Access) -> None:
     held = bench.held(thing(bench), parent="dead-1")
     cluster = connect(server)
     try:
@@ -235,6 +224,5 @@ async def test_what_protection_forbids_names_the_rights(bench: Bench, server: Ac
         await cluster.client.close()
 
 
-def test_the_field_manager_of_the_bench_is_one_of_ours() -> None:
-    """What these tests stand on."""
+def test_field_manager_of_the_bench_belongs_to_copyhold() -> None:
     assert parents_of(stored(entry(field_manager(fresh()), {}))) != {}

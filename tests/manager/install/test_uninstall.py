@@ -1,4 +1,4 @@
-"""Leaving a cluster: nothing that only Copyhold could take away is left, and whoever was interrupted runs it again."""
+"""`copyhold uninstall` leaves nothing that only Copyhold could remove, and can be repeated after an interruption."""
 
 import asyncio
 from collections.abc import Callable, Coroutine
@@ -32,7 +32,7 @@ T = TypeVar("T")
 NOW = datetime(2026, 1, 1, 12, 0, 0, tzinfo=UTC)
 
 
-# Is a manager running?
+# Detecting a running controller.
 
 
 def lease(name: str, holder: str = "pod-1", renewed: str = "2026-01-01T11:59:58.000000Z") -> Manifest:
@@ -54,13 +54,11 @@ def lease(name: str, holder: str = "pod-1", renewed: str = "2026-01-01T11:59:58.
         pytest.param([{"metadata": {"name": "copyhold-shard-0"}}], [], id="never held"),
     ],
 )
-def test_leases_say_whether_a_manager_runs(leases: list[Manifest], found: list[str]) -> None:
-    """Holders whose Lease was renewed in time."""
+def test_leases_show_whether_a_controller_runs(leases: list[Manifest], found: list[str]) -> None:
     assert alive(leases, NOW) == found
 
 
-def test_a_manager_that_does_not_serve_a_family_is_not_in_its_way(server: Access, stage: Stage) -> None:
-    """Its Leases say which families it serves; whoever asks for none is told of all."""
+def test_controller_of_another_api_group_does_not_block_the_uninstall(server: Access, stage: Stage) -> None:
     lease = held(stage, "pod-1")
     labels = {"metadata": {"labels": {"copyhold.dev/families": "stakater-legacy.stakater-v1"}}}
     stage.api.merge_patch(lease, labels).expect(200)
@@ -73,13 +71,12 @@ def test_a_manager_that_does_not_serve_a_family_is_not_in_its_way(server: Access
     assert running(Family.V2) == []
 
 
-def test_what_is_left_can_be_deleted_by_hand() -> None:
-    """The definitions are not named when they are gone."""
+def test_remaining_objects_can_be_deleted_by_hand() -> None:
     assert len(farewell("tools", crds=True)) == 2
     assert farewell("tools", crds=False) == ("kubectl delete namespace tools",)
 
 
-# Ending the manager.
+# Stopping the controller.
 
 
 def deployment(stage: Stage, name: str) -> Manifest:
@@ -98,8 +95,7 @@ def held(stage: Stage, holder: str) -> Manifest:
     return stage.create(manifest)
 
 
-def test_a_manager_is_scaled_to_zero_and_waited_for(server: Access, stage: Stage) -> None:
-    """Until its Leases are given back."""
+def test_controller_is_scaled_to_zero_and_waited_for(server: Access, stage: Stage) -> None:
     manager, shard = deployment(stage, "manager"), held(stage, "pod-1")
     told: list[str] = []
 
@@ -112,8 +108,8 @@ def test_a_manager_is_scaled_to_zero_and_waited_for(server: Access, stage: Stage
     assert told == ["waiting for the controller to stop: 0 replicas, Leases of pod-1"]
 
 
-def test_replicas_that_are_still_there_are_waited_for(server: Access, stage: Stage) -> None:
-    """One that has no Lease yet may be about to take one."""
+def test_remaining_replicas_are_waited_for(server: Access, stage: Stage) -> None:
+    """A replica without a Lease may be about to acquire one."""
     manager = deployment(stage, "manager")
     status = {"replicas": 1, "observedGeneration": 1}
     stage.api.merge_patch(manager, {"status": status}, subresource="status").expect(200)
@@ -127,20 +123,18 @@ def test_replicas_that_are_still_there_are_waited_for(server: Access, stage: Sta
     assert told == ["waiting for the controller to stop: 1 replicas, Leases of none"]
 
 
-def test_a_manager_that_does_not_end_is_not_waited_for_for_ever(server: Access, stage: Stage) -> None:
-    """The check that follows finds it running, and refuses."""
+def test_wait_for_a_controller_that_does_not_stop_times_out(server: Access, stage: Stage) -> None:
     deployment(stage, "manager")
     held(stage, "pod-1")
     within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", lambda _text: None, 0.5))
     assert within(server, lambda cluster: uninstall.managers(cluster, stage.home, datetime.now(UTC))) == ["pod-1"]
 
 
-def test_a_deployment_that_is_gone_runs_nothing(server: Access, stage: Stage) -> None:
-    """An uninstall is run again after everything but the marks has been deleted."""
+def test_missing_deployment_counts_as_stopped(server: Access, stage: Stage) -> None:
     within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", lambda _text: None, 30))
 
 
-# On a real server that others use too: only the parents of the stage.
+# On a real server that other tests share, so only the parents of the stage are affected.
 
 
 def of(stage: Stage) -> Only:
@@ -149,7 +143,7 @@ def of(stage: Stage) -> Only:
 
 
 def within(server: Access, work: Callable[[ApiCluster], Coroutine[Any, Any, T]]) -> T:
-    """Do something with a cluster, as the administrator."""
+    """Run `work` with an administrator's client."""
 
     async def all_of_it() -> T:
         cluster = connect(server)
@@ -171,7 +165,7 @@ def keep(server: Access, stage: Stage, tell: Callable[[str], None] = lambda _tex
 
 
 def distributed(stage: Stage, *words: str) -> list[Manifest]:
-    """Parents that have made a protected ConfigMap each and adopted one, and a manager that is stopped now."""
+    """Parents that each created one protected ConfigMap and adopted another. The controller is stopped afterwards."""
     stage.api.apply(config_map("theirs", {"a": "1"}, stage.home), manager="kubectl").expect(201)
     manager = stage.manager()
     parents = [
@@ -190,13 +184,12 @@ def distributed(stage: Stage, *words: str) -> list[Manifest]:
 
 
 def free(stage: Stage, name: str) -> bool:
-    """Does this ConfigMap bear nothing of ours?"""
+    """Whether this ConfigMap has no metadata of Copyhold."""
     live = stage.read(config_map(name, namespace=stage.home))
     return not marks(live) and not holders(live)
 
 
-def test_keep_leaves_the_content_and_nothing_of_ours(server: Access, stage: Stage) -> None:
-    """Protected or not, made or adopted; the parents are gone."""
+def test_keep_leaves_the_content_and_removes_copyhold_metadata(server: Access, stage: Stage) -> None:
     parents = distributed(stage, "one", "two")
     assert keep(server, stage) == []
     for parent in parents:
@@ -208,8 +201,7 @@ def test_keep_leaves_the_content_and_nothing_of_ours(server: Access, stage: Stag
     assert keep(server, stage) == []
 
 
-def test_an_interrupted_keep_is_run_again(server: Access, stage: Stage) -> None:
-    """Whatever was done stays done."""
+def test_interrupted_keep_can_be_repeated(server: Access, stage: Stage) -> None:
     parents = distributed(stage, "one", "two")
 
     def interrupt(text: str) -> None:
@@ -224,8 +216,7 @@ def test_an_interrupted_keep_is_run_again(server: Access, stage: Stage) -> None:
     assert free(stage, "theirs")
 
 
-def test_what_others_hold_stays_theirs(server: Access, stage: Stage) -> None:
-    """The marks that a parent shares with a living one go with the last of them."""
+def test_metadata_shared_with_a_remaining_parent_stays(server: Access, stage: Stage) -> None:
     one, two = distributed(stage, "one", "two")
 
     async def work(cluster: ApiCluster) -> list[UninstallFailure]:
@@ -238,8 +229,7 @@ def test_what_others_hold_stays_theirs(server: Access, stage: Stage) -> None:
     assert not any(one["metadata"]["uid"] in key for key in left)
 
 
-def test_a_parent_whose_memory_is_damaged_is_drained_by_its_label(server: Access, stage: Stage) -> None:
-    """What bears its proof is found without records."""
+def test_parent_with_a_damaged_inventory_is_drained_by_its_label(server: Access, stage: Stage) -> None:
     (parent,) = distributed(stage, "one")
     shard = {"name": f"lost-{stage.mark}", "digest": "x", "count": 1}
     status = {"processedItems": None, "records": {"count": 1, "shards": [shard]}}
@@ -248,8 +238,7 @@ def test_a_parent_whose_memory_is_damaged_is_drained_by_its_label(server: Access
     assert free(stage, "made-one")
 
 
-def test_remove_waits_until_the_manager_has_taken_everything_back(server: Access, stage: Stage) -> None:
-    """What was made is gone; what was adopted is given back."""
+def test_remove_waits_until_the_controller_has_cleaned_up(server: Access, stage: Stage) -> None:
     parents = distributed(stage, "one")
     with stage.stopped_manager():
         told: list[str] = []
@@ -261,8 +250,7 @@ def test_remove_waits_until_the_manager_has_taken_everything_back(server: Access
     assert stage.read(config_map("theirs", namespace=stage.home))["data"] == {"a": "1"}
 
 
-def test_remove_without_a_manager_says_so_and_gives_up(server: Access, stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
-    """After a while without progress, and at the end of its time."""
+def test_remove_without_a_controller_warns_and_gives_up(server: Access, stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(uninstall, "STALL_TIMEOUT", 0.5)
     distributed(stage, "one")
     warned: list[str] = []
@@ -274,7 +262,7 @@ def test_remove_without_a_manager_says_so_and_gives_up(server: Access, stage: St
     assert keep(server, stage) == []
 
 
-# The command. Nothing here may get as far as doing something, since others use this server.
+# The command. Other tests share this server, so each test must stop before the first change.
 
 
 def call(*words: str) -> Result:
@@ -282,8 +270,8 @@ def call(*words: str) -> Result:
     return CliRunner().invoke(main, list(words), prog_name="copyhold")
 
 
-def test_keep_refuses_while_a_manager_runs(stage: Stage, kubeconfig: str) -> None:
-    """It would apply the targets again. The advice must not stop the other Deployments of the namespace."""
+def test_keep_is_refused_while_a_controller_runs(stage: Stage, kubeconfig: str) -> None:
+    """The controller would apply the targets again. The advice must not stop other Deployments in the namespace."""
     held(stage, "pod-1")
     result = call("uninstall", "--keep", "--namespace", stage.home, "--kubeconfig", kubeconfig)
     assert result.exit_code == 1
@@ -295,14 +283,12 @@ def test_keep_refuses_while_a_manager_runs(stage: Stage, kubeconfig: str) -> Non
 
 
 def test_permits_cannot_be_both_removed_and_kept(kubeconfig: str) -> None:
-    """`--keep-permits` with `--remove` is a contradiction."""
     result = call("uninstall", "--remove", "--keep-permits", "--kubeconfig", kubeconfig)
     assert result.exit_code == 2
     assert "leave out --keep-permits" in result.stderr
 
 
-def test_nothing_is_done_unasked(stage: Stage, kubeconfig: str) -> None:
-    """Without a terminal a yes is needed."""
+def test_yes_flag_is_required_without_a_terminal(stage: Stage, kubeconfig: str) -> None:
     parent = stage.global_resource("one", group(config_map("x", namespace=stage.home)), scope="None")
     for mode in ("--keep", "--remove"):
         result = call("uninstall", mode, "--namespace", stage.home, "--kubeconfig", kubeconfig)
@@ -315,8 +301,7 @@ def test_nothing_is_done_unasked(stage: Stage, kubeconfig: str) -> None:
 
 
 @pytest.mark.e2e
-def test_case_062_an_uninstall_leaves_nothing_that_hangs(server: Access, tmp_path: Path) -> None:
-    """Definitions, policies, records, marks and finalizers are gone; so a namespace and the definitions can be deleted."""
+def test_case_062_uninstall_leaves_nothing_that_blocks_a_deletion(server: Access, tmp_path: Path) -> None:
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         config = str(own.access.kubeconfig(tmp_path / "own"))
         for kind in kinds():
@@ -335,7 +320,7 @@ def test_case_062_an_uninstall_leaves_nothing_that_hangs(server: Access, tmp_pat
         eventually(lambda: [api.get(crd(kind)).expect(404) for kind in kinds()])
         admission = "admissionregistration.k8s.io/v1"
         assert api.list(admission, "ValidatingAdmissionPolicy").expect(200).body["items"] == []
-        # A TenantResource's finalizer would hold its namespace for ever.
+        # A TenantResource's finalizer would block the deletion of its namespace forever.
         api.delete(ref("v1", "Namespace", stage.home)).expect(200, 202)
         eventually(lambda: api.get(ref("v1", "Namespace", stage.home)).expect(404), timeout=40)
         again = call("uninstall", "--keep", "--crds", "--yes", "--kubeconfig", config)

@@ -27,7 +27,6 @@ OWNER = {"apiVersion": "shop.example.com/v1", "kind": "Database", "metadata": {"
 
 @pytest.mark.parametrize("name", api.__all__)
 def test_each_public_name_is_exported_and_documented(name: str) -> None:
-    """So is each field of a value."""
     found = getattr(copyhold, name)
     assert copyhold.__all__ == api.__all__
     assert name in dir(copyhold)
@@ -39,7 +38,6 @@ def test_each_public_name_is_exported_and_documented(name: str) -> None:
 
 
 def test_the_manual_the_example_and_the_error_have_the_same_schema() -> None:
-    """A user copies it from any of them."""
     [page] = [yaml.safe_load(block.text) for block in blocks(PAGE) if block.text.startswith("# crd.yaml")]
     for version in (page, yaml.safe_load((EXAMPLE / "crd.yaml").read_text())["spec"]["versions"][0]):
         assert (
@@ -49,7 +47,7 @@ def test_the_manual_the_example_and_the_error_have_the_same_schema() -> None:
 
 @pytest.mark.e2e
 def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
-    """And `import copyhold.testing`, which pytest runs at every start, loads nothing of the product."""
+    """pytest imports `copyhold.testing` at every start, so that module must load nothing of the product."""
     code = "import sys, copyhold.testing; print('manager' in sys.modules); from copyhold import *; print(*sys.modules)"
     early, *modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
     unwanted = ("click", "aiohttp", "jinja2", "manager.cli", "manager.embedded", "manager.transport.server", "manager.app")
@@ -58,7 +56,7 @@ def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
 
 
 def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
-    """A new field of the CRD must be added to the library. The library has no waves."""
+    """A new field of the CRD must be added to the library, except for rollouts."""
     assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"rollout"})
 
 
@@ -100,7 +98,7 @@ def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
     ],
 )
 def test_a_wrong_argument_is_named_without_its_value(make: object, says: str) -> None:
-    """The value may be a Secret's."""
+    """The value may come from a Secret."""
     with pytest.raises(copyhold.InvalidInput) as raised:
         make()
     assert says in str(raised.value)
@@ -109,13 +107,13 @@ def test_a_wrong_argument_is_named_without_its_value(make: object, says: str) ->
 
 @pytest.mark.parametrize(("api_version", "kind"), [("apps/v1", "Deployment"), ("copyhold.dev/v1alpha1", "TenantResource")])
 def test_only_the_custom_resource_of_another_project_is_an_owner(api_version: str, kind: str) -> None:
-    """The controller would fight for the status of its own kinds."""
+    """The controller would conflict with the library over the status of its own kinds."""
     with pytest.raises(copyhold.InvalidOwner, match="use a custom resource"):
         given_owner(OWNER | {"apiVersion": api_version, "kind": kind})
 
 
 def test_a_target_is_copied_as_plain_json() -> None:
-    """kopf passes read-only mappings, and PyYAML reads timestamps. The repr of a group shows no target."""
+    """kopf passes read-only mappings, and PyYAML parses timestamps."""
     mode = StrEnum("Mode", {"FAST": "fast"}).FAST
     given = {"metadata": MappingProxyType({"name": "a"}), "spec": (mode, datetime(2026, 1, 2, tzinfo=UTC), 1.5, None)}
     expected = {"metadata": {"name": "a", "namespace": "shop"}, "spec": ["fast", "2026-01-02T00:00:00Z", 1.5, None]}
@@ -125,8 +123,7 @@ def test_a_target_is_copied_as_plain_json() -> None:
     assert (identity_of(None), identity_of("shop/deployer")) == (CALLER, Identity("shop", "deployer"))
 
 
-async def test_connection_errors_are_the_librarys_own(tmp_path: Path) -> None:
-    """A manager that is used after its block says so."""
+async def test_connection_errors_are_exceptions_of_the_library(tmp_path: Path) -> None:
     with pytest.raises(copyhold.ConfigError, match="absent"):
         async with copyhold.connect(tmp_path / "absent"):
             pass

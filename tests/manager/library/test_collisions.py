@@ -31,7 +31,6 @@ def advice(path: object, name: str) -> str:
 
 @pytest.mark.parametrize("code", [USE, "import copyhold.testing; copyhold.testing.cluster()"])
 def test_one_error_names_each_colliding_module_and_executes_none(tmp_path: Path, code: str) -> None:
-    """It names the file of a module, and the folder of a package."""
     output = run(tmp_path, dict.fromkeys(["apis/__init__.py", "policy.py", "manager.py"], FATAL), "-c", code).stdout
     sentences = [advice(tmp_path / name, name.removesuffix(".py")) for name in ("apis", "policy.py", "manager.py")]
     assert output.splitlines()[-1] == f"ImportError: Copyhold cannot be imported. {' '.join(sentences)}"
@@ -47,7 +46,6 @@ def test_one_error_names_each_colliding_module_and_executes_none(tmp_path: Path,
     ],
 )
 def test_a_module_outside_the_current_folder_is_named(tmp_path: Path, text: str, words: list[str]) -> None:
-    """The check follows Python's own search."""
     assert advice(tmp_path / "app/manager.py", "manager") in run(tmp_path, {"app/manager.py": text}, *words).stdout
 
 

@@ -82,7 +82,6 @@ async def refusal(source: Any, error: type[copyhold.Error] = copyhold.ConfigErro
 
 @pytest.mark.essential
 async def test_an_api_client_is_a_connection(server: Access, api: Api, namespace: str, tmp_path: Path) -> None:
-    """The ApiClient still works afterwards. The API server applies its impersonation, also through a DynamicClient."""
     define(api, definition())
     owner = api.create(ref(f"{GROUP}/v1", "Database", "orders", namespace) | {"spec": {}}).expect(201).body
     with config.new_client_from_config(str(server.kubeconfig(tmp_path / "config"))) as official:
@@ -101,7 +100,6 @@ async def test_an_api_client_is_a_connection(server: Access, api: Api, namespace
 
 
 async def test_the_default_configuration_is_used(setting: Setting, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Before a kubeconfig is loaded, the error names the missing call."""
     monkeypatch.setattr(client.Configuration, "_default", None)
     assert "load_kube_config()" in await refusal(client.ApiClient())
     config.load_kube_config(setting.config())
@@ -137,14 +135,11 @@ async def test_the_fields_of_a_configuration_are_used(setting: Setting, fields: 
     ],
 )
 async def test_the_server_is_verified(setting: Setting, fields: dict[str, Any]) -> None:
-    """Both its CA and its name are."""
     with pytest.raises(Unavailable, match="is not trusted"):
         await seen(configured(setting, **fields))
 
 
 async def test_the_path_and_the_headers_reach_a_gateway(setting: Setting) -> None:
-    """The gateway has no TLS, like `kubectl proxy`. Headers that describe the content are Copyhold's own."""
-
     def gateway(request: Request) -> Answer:
         return Answer(body=json.dumps([request.path, *map(request.headers.get, ("X-Key", "Cookie", "Accept"))]).encode())
 
@@ -155,7 +150,6 @@ async def test_the_path_and_the_headers_reach_a_gateway(setting: Setting) -> Non
 
 
 async def test_default_headers_select_the_user(setting: Setting) -> None:
-    """The case of their names does not matter."""
     headers = TOKEN | {"Impersonate-User": "u", "impersonate-group": "g", "Impersonate-Uid": "1", "Impersonate-Extra-a%2Fb": "c"}
     official = with_headers(configured(setting, api_key={}), headers)
     assert await seen(official) == {name.lower(): value for name, value in headers.items()}
@@ -163,7 +157,6 @@ async def test_default_headers_select_the_user(setting: Setting) -> None:
 
 @pytest.mark.parametrize(("no_proxy", "asked"), [("example.test", ["CONNECT 127.0.0.1"]), ("a, 127.0.0.0/8", [])])
 async def test_the_proxy_is_used_unless_it_is_excluded(setting: Setting, no_proxy: str, asked: list[str]) -> None:
-    """The proxy receives `proxy_headers`."""
     login = {"proxy-authorization": basic(b"me", b"secret")}
     async with forward_proxy(b"me:secret") as proxy:
         fields = {"proxy": f"http://127.0.0.1:{proxy.port}", "no_proxy": no_proxy, "proxy_headers": login}
@@ -190,7 +183,6 @@ async def test_the_proxy_is_used_unless_it_is_excluded(setting: Setting, no_prox
     ],
 )
 async def test_an_unusable_setting_is_refused(setting: Setting, fields: Any, headers: Any, says: str) -> None:
-    """The message names the setting, and not its value."""
     configuration = configured(setting, **fields)
     assert says in await refusal(with_headers(configuration, headers) if headers else configuration)
 
@@ -204,7 +196,6 @@ async def test_other_arguments_are_invalid_input(setting: Setting) -> None:
 
 
 async def test_a_token_that_is_set_later_is_used(setting: Setting) -> None:
-    """The next request has it."""
     configuration = configured(setting)
     async with connected(configuration) as ask:
         configuration.api_key["authorization"] = "Bearer new"
@@ -212,7 +203,6 @@ async def test_a_token_that_is_set_later_is_used(setting: Setting) -> None:
 
 
 async def test_an_exec_plugin_renews_its_token(setting: Setting) -> None:
-    """The official client runs it again because the token has expired."""
     expired = {"expirationTimestamp": "2020-01-01T00:00:00Z"}
     user = setting.plugin({"token": "t"} | expired, command=str(setting.folder / "plugin"))
     async with connected(config.new_client_from_config(setting.config(user))) as ask:
@@ -222,7 +212,6 @@ async def test_an_exec_plugin_renews_its_token(setting: Setting) -> None:
 
 
 async def test_the_rotated_token_of_a_pod_is_used(setting: Setting) -> None:
-    """The official client reads the file again."""
     environment = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": str(setting.port)}
     loader = InClusterConfigLoader(setting.file("token", "t"), setting.file("ca", ROOT.certificate), environ=environment)
     loader.load_and_set(configuration := client.Configuration())
@@ -234,7 +223,6 @@ async def test_the_rotated_token_of_a_pod_is_used(setting: Setting) -> None:
 
 
 async def test_a_renewed_client_certificate_is_used(setting: Setting) -> None:
-    """The previous certificate stays in use while only one of the two files is replaced."""
     configuration = config.new_client_from_config(setting.certified(ALICE, "files")).configuration
     async with connected(configuration) as ask:
         setting.file("tls.crt", BOB.certificate)
@@ -258,8 +246,6 @@ async def test_the_hook_does_not_reset_the_tls_settings(setting: Setting, as_cli
 
 
 async def test_a_refused_request_is_repeated_with_a_new_token(setting: Setting) -> None:
-    """The token was replaced while the request was sent."""
-
     def rotating(request: Request) -> Answer:
         configuration.api_key["authorization"] = "Bearer new"
         return echo(request) if request.headers["Authorization"] == "Bearer new" else Answer(401)
@@ -270,7 +256,6 @@ async def test_a_refused_request_is_repeated_with_a_new_token(setting: Setting) 
 
 
 async def test_the_hook_runs_alone_and_outside_the_event_loop(setting: Setting) -> None:
-    """Concurrent requests of one connection share a call, and other connections wait for it."""
     loop, running, calls = asyncio.get_running_loop(), threading.Lock(), []
 
     def hook(_: object) -> None:
@@ -285,8 +270,8 @@ async def test_the_hook_runs_alone_and_outside_the_event_loop(setting: Setting) 
     assert len(calls) == 2
 
 
-async def test_a_failed_hook_is_unavailable(setting: Setting) -> None:
-    """Its message may contain a credential. The connection works again when the hook does."""
+async def test_failed_hook_raises_unavailable(setting: Setting) -> None:
+    """The message of the hook's error may contain a credential."""
 
     def hook(_: object) -> None:
         raise KeyError(CANARY)

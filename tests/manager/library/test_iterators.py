@@ -1,4 +1,4 @@
-"""An iterator that has been used never counts as an empty or a shorter list."""
+"""A consumed iterator is never treated as an empty or shorter list."""
 
 from itertools import chain
 
@@ -19,7 +19,6 @@ OPAQUE = {"chain": chain, "values of a dict": lambda values: iter(dict(enumerate
 
 @pytest.mark.parametrize("make", TRANSPARENT.values(), ids=TRANSPARENT)
 def test_a_fresh_iterator_works_and_a_started_one_is_refused(make):
-    """A fresh one may be empty."""
     assert (listed(make([]), "groups"), listed(make(["a", "b"]), "groups")) == ((), ("a", "b"))
     next(started := make(["a", "b"]))
     with pytest.raises(InvalidInput, match="groups: this iterator has been used before"):
@@ -33,7 +32,6 @@ def test_a_fresh_iterator_works_and_a_started_one_is_refused(make):
     ids=["targets", "lists"],
 )
 def test_an_argument_that_was_consumed_is_refused(make, use):
-    """The remedy is a list."""
     values = make([".a"])
     assert use(values) == (".a",)
     with pytest.raises(InvalidInput, match="convert it to a list"):
@@ -41,6 +39,5 @@ def test_an_argument_that_was_consumed_is_refused(make, use):
 
 
 @pytest.mark.parametrize("empty", [[], (), set(), {}.values(), range(0)])
-def test_an_empty_collection_is_no_iterator(empty):
-    """It can be read again."""
+def test_empty_collection_can_be_passed_repeatedly(empty):
     assert listed(empty, "groups") == ()

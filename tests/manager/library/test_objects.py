@@ -79,7 +79,6 @@ class Broken:
     """Its conversion fails with a value in the message."""
 
     def to_dict(self) -> Manifest:
-        """Fail."""
         raise KeyError("hunter" + str(2))
 
 
@@ -121,7 +120,6 @@ CONFIGMAPS = {
 
 @pytest.mark.parametrize("make", CONFIGMAPS.values(), ids=CONFIGMAPS)
 def test_each_client_gives_the_same_manifest(make: Callable[[], Any]) -> None:
-    """The keys of `data` are not renamed, and only the copy gets the namespace."""
     target = make()
     assert is_object(target)
     assert manifest_of(target, PLACE, "shop") == CONFIGMAP | {"metadata": {"name": "a", "namespace": "shop"}}
@@ -130,7 +128,6 @@ def test_each_client_gives_the_same_manifest(make: Callable[[], Any]) -> None:
 
 @pytest.mark.parametrize("value", [[CONFIGMAP], (), iter(()), "a", 1, None, Custom, SecretStr("a")])
 def test_a_list_a_scalar_or_a_class_is_not_an_object(value: object) -> None:
-    """A group uses this to tell one target from a list of targets."""
     assert not is_object(value)
 
 
@@ -159,7 +156,6 @@ def test_a_list_a_scalar_or_a_class_is_not_an_object(value: object) -> None:
     ],
 )
 def test_a_nested_model_has_its_json_names_and_values(make: Callable[[], Any], expected: object) -> None:
-    """In a mapping and in a pydantic model. Only fields that are None are dropped, and a nested model gets no kind."""
     outer = {"apiVersion": "shop.example.com/v1", "kind": "Database", "metadata": {"name": "a"}}
     assert manifest_of(outer | {"spec": make()}, PLACE, "") == outer | {"spec": expected}
     assert manifest_of(Custom(spec=make()), PLACE, "") == outer | {"spec": expected}
@@ -182,7 +178,6 @@ def test_a_nested_model_has_its_json_names_and_values(make: Callable[[], Any], e
     ],
 )
 def test_the_class_gives_the_kind_unless_the_object_states_it(make: Callable[[], Any], expected: str) -> None:
-    """The object is not modified."""
     target = make()
     before = deepcopy(target)
     assert "{apiVersion} {kind}".format_map(manifest_of(target, PLACE, "shop")) == expected
@@ -223,13 +218,11 @@ def test_each_model_of_a_stored_kind_gets_its_group_version_and_kind() -> None:
 
 
 def test_a_field_that_a_subclass_adds_is_kept() -> None:
-    """The official client sends it too."""
     model = create_model("Sealed", __base__=client.V1ConfigMap, key_id=(str, Field("a", serialization_alias="keyID")))
     assert manifest_of(model(**BODY), PLACE, "") == CONFIGMAP | {"keyID": "a"}
 
 
 def test_a_model_keeps_what_kopf_adopt_adds() -> None:
-    """kopf adds further models to it."""
     model, manifest = CONFIGMAPS["model"](), deepcopy(CONFIGMAP)
     kopf.adopt([model, manifest], owner=kopf.Body(OWNER | {"metadata": METADATA | {"labels": {"a_b": "c"}}}))
     assert manifest_of(model, PLACE, "") == manifest
@@ -256,8 +249,7 @@ def test_a_model_keeps_what_kopf_adopt_adds() -> None:
         (lambda: {"spec": Wrapper()}, ".spec: this value of type Wrapper cannot be sent"),
     ],
 )
-def test_a_wrong_target_is_named_by_its_place_and_without_its_values(make: Callable[[], Any], says: str) -> None:
-    """A logged traceback has no value either."""
+def test_invalid_target_is_named_by_its_position_and_without_its_values(make: Callable[[], Any], says: str) -> None:
     target = make()
     with pytest.raises(copyhold.InvalidInput, match=r"^groups\[0\]\.targets\[1\]") as raised:
         manifest_of(target, PLACE, "")
@@ -278,7 +270,6 @@ OWNERS = {
 
 @pytest.mark.parametrize("make", OWNERS.values(), ids=OWNERS)
 def test_each_client_gives_the_same_owner(make: Callable[[], Any]) -> None:
-    """With its UID, its generation, and its deletion."""
     assert given_owner(make()) == GivenOwner(Ref.of(OWNER), "u", 2, deleting=True, orphaning=False)
 
 
@@ -290,15 +281,14 @@ def test_each_client_gives_the_same_owner(make: Callable[[], Any]) -> None:
         (Broken, copyhold.InvalidInput, "^owner: the conversion of this Broken raised KeyError"),
     ],
 )
-def test_a_wrong_model_is_no_owner(make: Callable[[], Any], error: type[Exception], says: str) -> None:
-    """As for a mapping."""
+def test_invalid_model_is_refused_as_an_owner(make: Callable[[], Any], error: type[Exception], says: str) -> None:
     with pytest.raises(error, match=says):
         given_owner(make())
 
 
 @pytest.mark.e2e
 def test_a_conversion_imports_no_client() -> None:
-    """Not even the API classes of the official client, which take seconds to import."""
+    """The API classes of the official client take seconds to import."""
     code = """
 import sys
 from manager.library.objects import manifest_of

@@ -1,4 +1,4 @@
-"""Turns of the calls for one owner, and the event loop of the blocking form."""
+"""The order of concurrent calls for one owner, and the event loop of the blocking API."""
 
 import asyncio
 import threading
@@ -11,8 +11,7 @@ from manager.library import threads
 from manager.library.threads import LoopThread, check_may_block, turn
 
 
-async def test_calls_take_turns_in_their_order_and_a_cancelled_one_passes_nobody_on():
-    """Another owner does not wait."""
+async def test_calls_run_in_order_and_cancelling_one_lets_no_call_overtake():
     entered = []
 
     async def call(name, owner="a"):
@@ -56,7 +55,6 @@ def test_closing_waits_for_the_call_of_another_thread_and_refuses_a_later_one():
 
 
 def test_a_connection_that_fails_to_open_leaves_no_thread(tmp_path):
-    """It cannot be entered again."""
     before, connection = set(threading.enumerate()), copyhold.connect(tmp_path / "absent")
     with pytest.raises(copyhold.ConfigError, match="absent"), connection:
         pass

@@ -1,4 +1,4 @@
-"""A permit that lives as one does in a cluster, and the key that its trail is signed with."""
+"""Simulates the life cycle of a permit, with a key that signs its audit trail."""
 
 import json
 from dataclasses import dataclass, field
@@ -27,7 +27,7 @@ GRANT: Manifest = {"subject": "User/alice", "namespace": "solar", "verbs": ["get
 
 
 def snapshot(*, name: str = "readers", required: int = 2, auto: bool = False, duration: str | None = "30m") -> Snapshot:
-    """What a template rendered."""
+    """A rendered snapshot."""
     binding = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": name}}
     request: Manifest = {
         "template": {"kind": "ResourcePermitTemplate", "name": "pods", "uid": "t-1", "generation": 1},
@@ -41,7 +41,7 @@ def snapshot(*, name: str = "readers", required: int = 2, auto: bool = False, du
 
 @dataclass
 class Life:
-    """A permit that lives as one does in a cluster: each step is signed when it is taken, and a second passes."""
+    """A permit whose transitions are signed as in a cluster. Each transition advances the clock by one second."""
 
     now: datetime = START
     key: Ed25519PrivateKey = field(default_factory=Ed25519PrivateKey.generate)
@@ -60,7 +60,7 @@ class Life:
         return ed25519.key_id(ed25519.raw(self.key)), ed25519.sign(self.key, data)
 
     def seal(self) -> None:
-        """Seal the request, as admission does."""
+        """Sign the request, as admission does."""
         key, signature = self.sign(seal_text(self.permit))
         self.permit["spec"]["requester"]["seal"] = {"key": key, "signature": signature}
 
@@ -70,7 +70,7 @@ class Life:
         self.public[ed25519.key_id(ed25519.raw(self.key))] = ed25519.raw(self.key)
 
     def take(self, changed: tuple[Manifest, Transition | None]) -> "Life":
-        """Take a step."""
+        """Record a transition."""
         status, step = changed
         assert step is not None
         stored = append(status, self.permit["metadata"]["uid"], step, self.now, self.sign)
@@ -85,38 +85,38 @@ class Life:
         return found
 
     def ask(self, phase: str, actor: Manifest, **wanted: Any) -> "Life":
-        """Ask for a transition, as a user does."""
+        """Request a transition, as a user does."""
         change = apply_request(self.permit, self.status | {"phase": phase} | wanted, actor, self.now)
         return self.take((change.status, change.step))
 
     def created(self) -> "Life":
-        """The first step."""
+        """Advance to Created."""
         return self.take(manager_steps.create(self.permit, self.now))
 
     def requested(self, **kind: Any) -> "Life":
-        """Ready for review."""
+        """Advance to Requested."""
         return self.created().take(manager_steps.await_review(self.status, snapshot(**kind), self.now))
 
     def approved(self, **kind: Any) -> "Life":
-        """Approved by two."""
+        """Advance to Approved, with two approvals."""
         return self.requested(**kind).ask("Approved", BOB).ask("Approved", CAROL)
 
     def begun(self, **kind: Any) -> "Life":
-        """Before the first write."""
+        """Advance to just before the first write."""
         return self.approved(**kind).take(manager_steps.begin(self.status, self.now))
 
     def active(self, **kind: Any) -> "Life":
-        """With access."""
+        """Advance to Active."""
         return self.begun(**kind).take(manager_steps.activate(self.status, self.now))
 
     def failed(self) -> "Life":
-        """Not activated, and all taken back."""
+        """Advance to Failed, after the activation was rolled back."""
         return self.begun().take(manager_steps.fail(self.status, "ResourceApplyFailed", "Role solar/reader: no", self.now))
 
     def auto(self) -> "Life":
-        """Approved by the template."""
+        """Approve automatically."""
         return self.created().take(manager_steps.auto_approve(self.status, snapshot(auto=True, required=1), self.now))
 
     def found(self, **known: str) -> list[tuple[FindingPart, int | None]]:
-        """What speaks against it: which part, and the transition."""
+        """The findings of the verification, each with its part and its transition."""
         return [(finding.part, finding.index) for finding in check(self.permit, self.public, **known)]

@@ -1,4 +1,4 @@
-"""Permit templates for tests: sound ones, of both kinds, with what a test wants otherwise."""
+"""Valid permit templates of both kinds, with fields that a test can override."""
 
 from typing import Any
 
@@ -43,7 +43,7 @@ def everywhere(**spec: Any) -> Manifest:
 
 
 def ready(template: Manifest, *namespaces: str) -> Manifest:
-    """The template as the manager left it, Ready in its generation; a global one with these namespaces."""
+    """The template with a Ready status for its generation. A global one lists these namespaces."""
     generation = template["metadata"]["generation"]
     condition = {"type": "Ready", "status": "True", "reason": "Succeeded", "message": "reconciled"}
     status: Manifest = {"observedGeneration": generation, "conditions": [condition]}

@@ -1,4 +1,4 @@
-"""Who sends the requests of a command, and which namespace it means."""
+"""The user and the namespace of a permit command."""
 
 import json
 from pathlib import Path
@@ -22,23 +22,20 @@ CONFIG = {
 
 
 class Renewing:
-    """Credentials that remember what was refused; without lines until they were renewed."""
+    """Credentials that record each refusal, and have no header until they are renewed."""
 
     def __init__(self) -> None:
         self.refused: list[str | None] = []
 
     def header(self) -> str | None:
-        """No lines before the first renewal."""
         return "Authorization: x\r\n" if self.refused else None
 
     async def renew(self, refused: str | None) -> bool:
-        """Note it."""
         self.refused.append(refused)
         return True
 
 
-def test_somebody_else_is_named_beside_our_own_credentials() -> None:
-    """As `kubectl --as` does."""
+def test_impersonation_headers_are_sent_with_the_credentials() -> None:
     acting = As(Bearer("t0ken"), "bob", ("sre", "system:authenticated"))
     assert acting.header() == (
         "Authorization: Bearer t0ken\r\n"
@@ -49,8 +46,7 @@ def test_somebody_else_is_named_beside_our_own_credentials() -> None:
     assert "t0ken" not in repr(acting)
 
 
-async def test_credentials_are_renewed_under_another_name_too() -> None:
-    """They hear of their own lines only."""
+async def test_credentials_are_renewed_during_impersonation() -> None:
     own = Renewing()
     acting = As(own, "bob")
     assert acting.header() is None
@@ -60,8 +56,7 @@ async def test_credentials_are_renewed_under_another_name_too() -> None:
 
 
 @pytest.mark.parametrize("name", ["", "bob\r\nX-Evil: 1", "b\u00f6b"])
-def test_a_name_that_is_no_header_is_refused(name: str) -> None:
-    """Nothing is spliced into a request; neither as a user nor as a group."""
+def test_name_that_is_invalid_in_a_header_is_refused(name: str) -> None:
     with pytest.raises(Invalid, match="give another --as or --as-group"):
         As(Bearer("x"), name)
     with pytest.raises(Invalid, match="cannot be written into a header"):
@@ -76,8 +71,7 @@ def test_a_name_that_is_no_header_is_refused(name: str) -> None:
         pytest.param("solar-dev", "solar-prod", "solar-dev", id="by the option"),
     ],
 )
-async def test_the_namespace_is_the_one_that_kubectl_means(tmp_path: Path, option: str, context: str | None, meant: str) -> None:
-    """The option, else that of the context, else `default`."""
+async def test_namespace_is_chosen_as_in_kubectl(tmp_path: Path, option: str, context: str | None, meant: str) -> None:
     home = {"cluster": "k", "user": "u"} | ({"namespace": context} if context else {})
     path = tmp_path / "config"
     path.write_text(json.dumps(CONFIG | {"contexts": [{"name": "c", "context": home}]}))
@@ -88,8 +82,8 @@ async def test_the_namespace_is_the_one_that_kubectl_means(tmp_path: Path, optio
         assert header.endswith("Impersonate-User: bob\r\n")
 
 
-async def test_an_empty_name_is_not_taken_for_none(tmp_path: Path) -> None:
-    """`--as "$NOBODY"` must not act with all that we may do ourselves."""
+async def test_empty_name_does_not_disable_impersonation(tmp_path: Path) -> None:
+    """`--as "$UNSET"` must not run with the user's own permissions."""
     path = tmp_path / "config"
     path.write_text(json.dumps(CONFIG))
     with pytest.raises(Invalid, match="give another --as"):
@@ -98,8 +92,7 @@ async def test_an_empty_name_is_not_taken_for_none(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("namespace", ["tools\n", None])
-def test_in_a_pod_its_own_namespace_is_meant(tmp_path: Path, namespace: str | None) -> None:
-    """As the kubelet writes it; not every account is mounted with one."""
+def test_namespace_of_the_pod_is_the_default_in_a_cluster(tmp_path: Path, namespace: str | None) -> None:
     (tmp_path / "ca.crt").write_text(new_authority().certificate)
     (tmp_path / "token").write_text("x")
     if namespace is not None:

@@ -21,7 +21,6 @@ class Authorizer:
     decide: Callable[[Manifest], Manifest]
 
     async def list(self, *_: object) -> Listing:
-        """No objects."""
         return Listing([], "1")
 
     async def create(self, _resource: object, _namespace: str, review: Manifest) -> Manifest:
@@ -35,7 +34,7 @@ class Authorizer:
     ids=["by name", "by an extra"],
 )
 async def test_a_request_is_marked_if_it_cannot_be_checked_again(decide: Callable[[Manifest], Manifest], external: bool) -> None:
-    """The permit stores the name, the UID and the groups, and no extras."""
+    """The permit stores the name, the UID and the groups, but no extras."""
     assert await Lookups(Authorizer(decide)).is_external(permit(), LOGIN) == external
 
 

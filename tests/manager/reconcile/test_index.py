@@ -1,4 +1,4 @@
-"""What the watches have shown, packed into a line of text per object: nothing gets lost in it, and it is small."""
+"""The target index packs each watched object into a short string without loss."""
 
 import sys
 from collections.abc import Iterable
@@ -45,16 +45,14 @@ def indexed(*lives: Live, key: Key = KEY) -> TargetIndex:
 
 
 @given(st.lists(LIVES, max_size=5))
-def test_what_goes_in_comes_out(lives: list[Live]) -> None:
-    """Every part of what was observed survives, for every object, whatever was packed before it."""
+def test_observed_state_round_trips(lives: list[Live]) -> None:
     index = TargetIndex()
     for at, one in enumerate(lives):
         index.note(KEY._replace(name=f"n{at}"), one)
     assert [index.live(KEY._replace(name=f"n{at}")) for at in range(len(lives))] == lives
 
 
-def test_a_manifest_is_observed_on_its_way_in() -> None:
-    """The same as the answer to a write."""
+def test_manifest_is_converted_when_it_is_added() -> None:
     manifest = stored(applied(), labels={MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"})
     index = TargetIndex()
     assert index.put("", "ConfigMap", manifest) == (None, observe(manifest))
@@ -62,7 +60,6 @@ def test_a_manifest_is_observed_on_its_way_in() -> None:
 
 
 def test_a_cluster_scoped_object_has_no_namespace() -> None:
-    """Its key says so."""
     index = TargetIndex()
     manifest = stored()
     del manifest["metadata"]["namespace"]
@@ -83,7 +80,7 @@ def test_a_cluster_scoped_object_has_no_namespace() -> None:
     ],
 )
 def test_an_older_state_changes_nothing(first: Live, second: Live, known: str, reason: str) -> None:
-    """The answer to a write and the watch's echo may arrive in either order."""
+    """The response to a write and its watch event may arrive in either order."""
     found = indexed(first, second).live(KEY)
     assert found is not None
     assert found.version == known, reason
@@ -91,22 +88,19 @@ def test_an_older_state_changes_nothing(first: Live, second: Live, known: str, r
 
 @given(st.permutations([live(version=str(version)) for version in range(8, 13)]))
 def test_the_newest_state_wins_in_any_order(lives: list[Live]) -> None:
-    """Whatever overtakes what."""
     found = indexed(*lives).live(KEY)
     assert found is not None
     assert found.version == "12"
 
 
-def test_taking_in_a_state_tells_what_was_known_before() -> None:
-    """So that holders who are gone can be woken."""
+def test_adding_a_state_returns_the_previous_one() -> None:
     index = indexed(live(hold()))
     newer = live(hold(OTHER), version="11")
     assert index.note(KEY, newer) == (live(hold()), newer)
     assert index.note(KEY, live(version="9")) == (newer, newer)
 
 
-def test_an_object_that_is_gone_is_forgotten() -> None:
-    """Its last state is told once."""
+def test_deleted_object_is_removed() -> None:
     index = indexed(live(hold()))
     assert index.remove(KEY) == live(hold())
     assert index.live(KEY) is None
@@ -114,8 +108,7 @@ def test_an_object_that_is_gone_is_forgotten() -> None:
     assert list(index.keys("", "ConfigMap")) == []
 
 
-def test_a_removal_means_one_very_object() -> None:
-    """What was made again under the same name stays."""
+def test_removal_applies_only_to_the_same_uid() -> None:
     index = indexed(live(uid="u2"))
     assert index.remove(KEY, "u1") is None
     assert index.live(KEY) == live(uid="u2")
@@ -126,8 +119,7 @@ def test_a_removal_means_one_very_object() -> None:
     ("listed", "known", "gone"),
     [("9", False, True), ("9", True, False), ("5", False, False), ("3", False, False), ("opaque", False, False)],
 )
-def test_only_a_later_list_without_an_object_proves_it_gone(listed: str, known: bool, gone: bool) -> None:
-    """An answer with version 5 may come after a list of any age."""
+def test_only_a_later_list_proves_that_an_object_is_deleted(listed: str, known: bool, gone: bool) -> None:
     answer = live(version="5")
     index = indexed(answer) if known else TargetIndex()
     index.mark_listed(KEY.group, KEY.kind, listed)
@@ -135,7 +127,6 @@ def test_only_a_later_list_without_an_object_proves_it_gone(listed: str, known: 
 
 
 def test_the_objects_of_a_kind_are_listed() -> None:
-    """Over all namespaces, and no other kind's."""
     index = TargetIndex()
     keys = [
         KEY,
@@ -151,7 +142,7 @@ def test_the_objects_of_a_kind_are_listed() -> None:
 
 
 def test_a_kind_is_synced_while_its_watch_runs() -> None:
-    """Before the first complete list and after the watch was lost, absence means nothing."""
+    """Before the first complete list and after a lost watch, a missing entry proves nothing."""
     index = TargetIndex()
     assert not index.synced("", "ConfigMap")
     index.mark_synced("", "ConfigMap")
@@ -178,7 +169,7 @@ def _size(value, seen):
 
 
 def test_an_object_costs_at_most_three_hundred_bytes() -> None:
-    """Ten thousand objects in a hundred namespaces; the names are counted, since each is read from its own JSON."""
+    """The test has 10,000 objects in 100 namespaces. Names count too, because each is parsed from its own JSON."""
     count = 10_000
     index = _filled(Key("", "ConfigMap", f"namespace-{at % 100}", f"baseline-{at:06}") for at in range(count))
     assert sum(1 for _ in index.keys("", "ConfigMap")) == count
@@ -197,8 +188,7 @@ def test_an_object_costs_at_most_three_hundred_bytes() -> None:
         (None, True),
     ],
 )
-def test_a_target_differs_unless_it_is_as_recorded(found, differs: bool) -> None:
-    """A restart repairs these targets first."""
+def test_target_differs_unless_it_matches_its_record(found, differs: bool) -> None:
     index, record = TargetIndex(), build.record()
     if found is not None:
         index.note(record.key, found)

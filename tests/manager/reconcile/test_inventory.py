@@ -1,4 +1,4 @@
-"""Memory against a store: what is written and in which order, what a failure leaves, and who is told."""
+"""The inventory in a store: the order of writes, failures, and concurrent writers."""
 
 from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
@@ -24,7 +24,7 @@ RECORDS = Resource("copyhold.dev", "v1alpha1", "TargetRecord", "targetrecords", 
 
 
 def many(count: int, **fields) -> dict[Key, Record]:
-    """So many ConfigMaps, ten in a namespace."""
+    """Records of `count` ConfigMaps, ten in each namespace."""
     given = {"ok": True, "reason": Reason.UNCHANGED} | fields
     made = (
         Record(Ref("", "v1", "ConfigMap", f"team-{n // 10}", f"cm-{n % 10}"), "configmaps", False, f"team-{n // 10}", "", **given)
@@ -52,7 +52,7 @@ def parent(objects: Objects) -> Parent:
 
 
 async def written(records: dict[Key, Record], **status) -> tuple[Objects, Inventory]:
-    """A store whose parent remembers `records`, and the memory that wrote them; the log is empty again."""
+    """A store whose parent has `records`, and the inventory that wrote them. The write log is cleared."""
     objects = store()
     memory = await Inventory.load(objects, parent(objects))
     await memory.write(records, status)
@@ -61,13 +61,12 @@ async def written(records: dict[Key, Record], **status) -> tuple[Objects, Invent
 
 
 async def loaded(objects: Objects) -> dict[Key, Record]:
-    """What a manager that starts now remembers."""
+    """The records that a new controller loads."""
     return (await Inventory.load(objects, parent(objects))).records
 
 
 @pytest.mark.parametrize("count", [0, 1, 200, 201, 1_500])
-async def test_what_was_written_is_loaded(count):
-    """Inline or in shards, another replica remembers the same."""
+async def test_written_records_are_loaded(count):
     objects, memory = await written(many(count), observedGeneration=3)
     assert memory.records == many(count)
     assert await loaded(objects) == many(count)
@@ -76,7 +75,6 @@ async def test_what_was_written_is_loaded(count):
 
 
 async def test_shards_are_written_before_the_counts():
-    """The status never counts what is not there yet; what it does not count any more goes last."""
     objects, memory = await written({})
     await memory.write(many(1_500), {})
     assert objects.log == [
@@ -97,7 +95,6 @@ async def test_shards_are_written_before_the_counts():
 
 
 async def test_only_the_shard_that_changed_is_replaced():
-    """A namespace's new state costs one shard and the status."""
     objects, memory = await written(many(1_500))
     assert await memory.write(touched(many(1_500), "team-7"), {})
     assert len(objects.log) == 2
@@ -106,7 +103,6 @@ async def test_only_the_shard_that_changed_is_replaced():
 
 @pytest.mark.parametrize("count", [0, 150, 1_500])
 async def test_nothing_is_written_when_nothing_differs(count):
-    """A second pass writes nothing, in the same process and after a restart."""
     status = {"observedGeneration": 1, "conditions": [{"type": "Ready"}], "serviceAccount": {"name": "x"}}
     objects, memory = await written(many(count), **status)
     assert not await memory.write(many(count), status)
@@ -115,8 +111,7 @@ async def test_nothing_is_written_when_nothing_differs(count):
     assert objects.log == []
 
 
-async def test_fields_that_vanish_are_removed():
-    """The stored status is the one that was asked for, also in what it lacks."""
+async def test_dropped_status_fields_are_removed():
     objects, memory = await written(many(1), serviceAccount={"namespace": "a", "name": "b"}, selectedTenants=["x"])
     await memory.write(many(1), {"serviceAccount": {"namespace": "a"}, "absent": None})
     status = parent(objects).status
@@ -124,8 +119,8 @@ async def test_fields_that_vanish_are_removed():
     assert set(status) == {"serviceAccount", "size", "processedItems"}
 
 
-async def test_a_shard_says_whose_it_is_and_nobody_owns_it():
-    """Foreground deletion of the parent must not take memory first: a finalizer, no owner reference."""
+async def test_shard_names_its_parent_and_has_no_owner_reference():
+    """With an owner reference, foreground deletion of the parent would delete the inventory first."""
     objects, _ = await written(many(300))
     [shard] = objects.objects(RECORDS)
     assert shard["parent"] == {"group": "copyhold.dev", "kind": KIND.kind, "namespace": "", "name": "baseline", "uid": UID}
@@ -139,7 +134,6 @@ async def test_a_shard_says_whose_it_is_and_nobody_owns_it():
 
 
 async def test_a_shard_that_is_counted_and_absent_is_unresolved():
-    """An absent shard is never empty: nothing is concluded from it."""
     objects, _ = await written(many(1_500))
     del objects.stored[("targetrecords", "", f"{UID}-3")]
     with pytest.raises(Blocked, match="does not exist") as caught:
@@ -148,8 +142,7 @@ async def test_a_shard_that_is_counted_and_absent_is_unresolved():
 
 
 @pytest.mark.parametrize("field", ["data", "digest", "count"])
-async def test_a_shard_without_a_field_is_unresolved(field):
-    """Half a shard is not an empty one."""
+async def test_shard_with_a_missing_field_is_unresolved(field):
     objects, _ = await written(many(300))
     [shard] = objects.objects(RECORDS)
     objects.put(RECORDS, {key: value for key, value in shard.items() if key != field})
@@ -159,26 +152,24 @@ async def test_a_shard_without_a_field_is_unresolved(field):
 
 
 async def test_a_parent_read_before_its_layout_changed_is_read_again():
-    """A watch that lags shows shards that are dropped by now: only the latest state is judged."""
+    """A lagging watch can deliver a status that lists shards which are already deleted."""
     objects, memory = await written(many(300))
     lagging = parent(objects)
     await memory.write(many(1_500), {})
     assert (await Inventory.load(objects, lagging)).records == many(1_500)
 
 
-async def test_a_shard_that_somebody_removed_is_made_again_by_who_knows_it():
-    """As long as a replica remembers, a removed shard costs nothing."""
+async def test_deleted_shard_is_recreated_by_a_replica_that_has_its_records():
     objects, memory = await written(many(300))
     del objects.stored[("targetrecords", "", f"{UID}-1")]
     await memory.write(touched(many(300), "team-1"), {})
     assert await loaded(objects) == touched(many(300), "team-1")
 
 
-# Others
+# Other writers
 
 
 async def test_an_edit_of_the_spec_does_not_disturb_a_write():
-    """The resourceVersion moved and the status did not: the write goes on with the new one."""
     objects, memory = await written(many(1))
     objects.put(PARENTS, parent(objects).object | {"spec": {"cordoned": True}})
     assert await memory.write(many(2), {})
@@ -186,8 +177,7 @@ async def test_an_edit_of_the_spec_does_not_disturb_a_write():
     assert parent(objects).object["spec"] == {"cordoned": True}
 
 
-async def test_a_newer_state_of_the_parent_spares_a_refused_write():
-    """Its spec or finalizer changed, as the watch shows: the next status goes through at once."""
+async def test_newer_parent_from_the_watch_avoids_a_conflict():
     objects, memory = await written(many(3))
     objects.put(PARENTS, parent(objects).object | {"spec": {"cordoned": True}})
     memory.see(parent(objects))
@@ -195,8 +185,7 @@ async def test_a_newer_state_of_the_parent_spares_a_refused_write():
     assert objects.log == ["patch globaltenantresources baseline/status"]
 
 
-async def test_a_newer_state_with_a_foreign_status_is_still_stale():
-    """Seeing the parent excuses nobody's write of the status."""
+async def test_newer_parent_with_the_status_of_another_writer_is_still_stale():
     objects, memory = await written(many(3))
     objects.put(PARENTS, parent(objects).object | {"status": {"processedItems": []}})
     memory.see(parent(objects))
@@ -204,8 +193,7 @@ async def test_a_newer_state_with_a_foreign_status_is_still_stale():
         await memory.write(many(4), {})
 
 
-async def test_another_writer_of_the_status_is_stale():
-    """Another replica wrote: what we know is old, and nothing of it may be written over."""
+async def test_status_write_by_another_replica_makes_the_inventory_stale():
     objects, memory = await written(many(1))
     other = await Inventory.load(objects, parent(objects))
     await other.write(many(2), {})
@@ -214,8 +202,7 @@ async def test_another_writer_of_the_status_is_stale():
     assert await loaded(objects) == many(2)
 
 
-async def test_another_writer_of_a_shard_is_stale():
-    """A shard that is not what we read is not replaced."""
+async def test_shard_write_by_another_replica_makes_the_inventory_stale():
     objects, memory = await written(many(300))
     other = await Inventory.load(objects, parent(objects))
     await other.write(touched(many(300), "team-1"), {})
@@ -225,7 +212,6 @@ async def test_another_writer_of_a_shard_is_stale():
 
 
 async def test_a_label_on_a_shard_does_not_disturb_a_write():
-    """Only its metadata changed: the label stays, the shard is replaced."""
     objects, memory = await written(many(300))
     [shard] = objects.objects(RECORDS)
     shard["metadata"]["labels"]["team"] = "x"
@@ -237,8 +223,7 @@ async def test_a_label_on_a_shard_does_not_disturb_a_write():
 
 
 @pytest.mark.parametrize("successor", [None, "another"], ids=["gone", "replaced"])
-async def test_a_parent_that_is_gone_is_gone(successor):
-    """The status of a later parent of the same name is not ours."""
+async def test_recreated_parent_counts_as_deleted(successor):
     objects, memory = await written(many(1))
     old = parent(objects).object
     del objects.stored[("globaltenantresources", "", "baseline")]
@@ -255,7 +240,7 @@ STATES = {"none": many(0), "inline": many(100), "few": many(300), "more": many(1
 
 
 def at(number: int, what: str) -> Fault:
-    """A fault at exactly one write, and a crash: nothing after it arrives."""
+    """A fault at exactly one write, followed by a crash that stops all later writes."""
     return lambda write: "" if write < number else what if write == number else "refused"
 
 
@@ -263,7 +248,6 @@ def at(number: int, what: str) -> Fault:
 @pytest.mark.parametrize("what", ["refused", "lost"])
 @pytest.mark.parametrize(("before", "after"), [(a, b) for a in STATES for b in STATES if a != b])
 async def test_no_failed_write_loses_a_record(before, after, what):
-    """After a failure at any request, a new process remembers all that stayed, and the old one can try again."""
     old, new = STATES[before], STATES[after]
     for number in range(1, 12):
         objects, memory = await written(old)
@@ -288,11 +272,10 @@ async def _fails(memory: Inventory, records: dict[Key, Record]) -> bool:
     return False
 
 
-# Ends
+# Cleanup
 
 
 async def test_forgetting_drops_every_shard_of_the_parent_and_no_other():
-    """After the last target nothing is left, not even what a crash left behind."""
     objects, memory = await written(many(1_500))
     stray = objects.objects(RECORDS)[0]
     objects.put(RECORDS, stray | {"metadata": stray["metadata"] | {"name": f"{UID}-4"}})
@@ -301,15 +284,13 @@ async def test_forgetting_drops_every_shard_of_the_parent_and_no_other():
     assert [shard["metadata"]["name"] for shard in objects.objects(RECORDS)] == ["other-1"]
 
 
-async def test_forgetting_what_is_inline_costs_no_request():
-    """A parent without shards has nothing to drop."""
+async def test_forgetting_an_inline_inventory_costs_no_request():
     objects, memory = await written(many(3))
     await memory.forget()
     assert objects.log == []
 
 
-async def test_a_sweep_drops_the_shards_of_parents_that_are_gone():
-    """The shards of a living parent stay, also when the caller does not know it yet."""
+async def test_sweep_deletes_the_shards_of_deleted_parents():
     objects, _ = await written(many(300))
     assert await sweep(objects, set()) == 0
     del objects.stored[("globaltenantresources", "", "baseline")]
@@ -321,8 +302,7 @@ async def test_a_sweep_drops_the_shards_of_parents_that_are_gone():
 INSTANCES = Resource("templates.stakater.com", "v1alpha1", "TemplateInstance", "templateinstances", True)
 
 
-async def test_a_family_whose_status_shows_no_records_has_them_in_shards_from_the_first_on():
-    """Its status is that of its documents, and counts them."""
+async def test_api_group_without_inline_records_always_uses_shards():
     objects, of = Objects(RECORDS, INSTANCES), an_instance()
     objects.put(INSTANCES, of.object)
     memory = await Inventory.load(objects, of)
@@ -334,8 +314,7 @@ async def test_a_family_whose_status_shows_no_records_has_them_in_shards_from_th
 
 
 @pytest.mark.parametrize("served", [True, False])
-async def test_a_sweep_drops_the_shards_of_a_family_whose_definitions_are_gone(served: bool):
-    """With them went all parents; as long as they are served, the parent is looked for."""
+async def test_sweep_deletes_the_shards_of_an_api_group_without_crds(served: bool):
     objects, of = Objects(RECORDS, INSTANCES), an_instance()
     objects.put(INSTANCES, of.object)
     memory = await Inventory.load(objects, of)
@@ -355,7 +334,6 @@ def an_instance() -> Parent:
 
 
 async def test_a_sweep_keeps_the_shards_of_an_unknown_kind():
-    """What cannot be looked up is not gone, and it is said."""
     objects, _ = await written(many(300))
     [shard] = objects.objects(RECORDS)
     objects.put(RECORDS, shard | {"parent": shard["parent"] | {"kind": "Unheard"}})
@@ -376,8 +354,7 @@ async def test_a_sweep_keeps_the_shards_of_an_unknown_kind():
         ({}, {"a": {}}, {"a": {}}),
     ],
 )
-def test_a_merge_patch_is_the_difference(before, after, patch):
-    """Only what differs is sent; a list is sent as a whole."""
+def test_merge_patch_contains_only_the_difference(before, after, patch):
     assert merge_patch(before, after) == patch
 
 
@@ -386,17 +363,14 @@ def test_a_merge_patch_is_the_difference(before, after, patch):
 
 @pytest.fixture
 async def cluster(server: Access) -> AsyncIterator[ApiCluster]:
-    """The real server, as the manager sees it."""
+    """The controller's client for the real server."""
     made = connect(server)
     yield made
     await made.client.close()
 
 
 @pytest.mark.usefixtures("crds")
-async def test_a_real_server_keeps_memory_as_it_was_written(
-    cluster: ApiCluster, temporary: Callable[[Manifest], Manifest], unique
-):
-    """CRDs prune and validate: what comes back is what was written, a second write is none, and everything can be dropped."""
+async def test_real_server_stores_the_inventory_unchanged(cluster: ApiCluster, temporary: Callable[[Manifest], Manifest], unique):
     manifest = temporary(
         {
             "apiVersion": "copyhold.dev/v1alpha1",

@@ -1,4 +1,4 @@
-"""What is there: the watch where it tells, a read where it does not, and no absence that nobody proved."""
+"""Reading live state: from the watch if possible, otherwise from the server, and absent only if that is proven."""
 
 import asyncio
 from dataclasses import dataclass, field
@@ -32,7 +32,7 @@ Answer = Manifest | Problem | None
 
 @dataclass
 class Reads:
-    """A World that answers by version (of a namespace: by its name) and by who asks, and notes what it was asked."""
+    """A World that responds by version and by user, and records its requests. Namespaces are looked up by name."""
 
     answers: dict[tuple[str, str], Answer] = field(default_factory=dict)
     other: Resource | Problem = NEWER
@@ -41,13 +41,13 @@ class Reads:
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
-        """The answer for this version and this one who asks."""
+        """The response for this version and this user."""
         who, what = "account" if actor else "manager", f"Namespace/{name}" if resource == NAMESPACES else resource.version
         self.asked.append(f"{what} {'metadata' if metadata else 'body'} as {who}")
         return _raised(self.answers.get((what, who)))
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """Another version, or what is wrong with the kind."""
+        """Another version, or the error for the kind."""
         self.asked.append(f"versions of {kind}")
         if isinstance(self.other, Problem):
             raise self.other
@@ -61,7 +61,7 @@ def _raised(answer: Answer) -> Manifest | None:
 
 
 def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -> LiveReader:
-    """A sight on a world that has two namespaces; the watch has shown these objects."""
+    """A reader for a World with two namespaces, whose watch has delivered these objects."""
     index = TargetIndex()
     index.mark_synced("", "ConfigMap")
     for manifest in seen:
@@ -78,8 +78,7 @@ def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -
 # Metadata.
 
 
-async def test_what_the_watch_has_shown_is_not_read() -> None:
-    """A restart over ten thousand targets reads none of them."""
+async def test_watched_object_is_not_read() -> None:
     reads = Reads()
     assert await sight(reads, MINE).live(RESOURCE, WANT.key, record()) == observe(MINE)
     assert reads.asked == []
@@ -92,15 +91,15 @@ async def test_an_object_of_another_parent_is_read() -> None:
     assert reads.asked == ["v1 metadata as manager"]
 
 
-async def test_what_nobody_knows_is_taken_for_absent() -> None:
-    """The create-only apply finds out if it is not."""
+async def test_unknown_target_is_assumed_absent() -> None:
+    """The create-only apply fails if the object exists."""
     reads = Reads({("v1", "manager"): stored()})
     assert await sight(reads).live(RESOURCE, WANT.key, None) is None
     assert reads.asked == []
 
 
-async def test_a_plan_looks_even_where_nobody_knows() -> None:
-    """It has no apply that would find out."""
+async def test_plan_reads_an_unknown_target() -> None:
+    """A plan has no apply that would detect the object."""
     reads = Reads({("v1", "manager"): stored()})
     assert await sight(reads, optimistic=False).live(RESOURCE, WANT.key, None) == observe(stored())
 
@@ -115,21 +114,22 @@ async def test_a_plan_looks_even_where_nobody_knows() -> None:
         pytest.param(False, False, True, False, "the create-only apply found something", id="unknown, fresh"),
     ],
 )
-def test_a_glance_says_whether_it_can_tell(shown: bool, remembered: bool, fresh: bool, told: bool, reason: str) -> None:
-    """Without a request; what it cannot tell is read."""
+def test_cache_lookup_reports_whether_it_knows_the_object(
+    shown: bool, remembered: bool, fresh: bool, told: bool, reason: str
+) -> None:
     there = sight(Reads(), *([MINE] if shown else []))
     found = there.cached(RESOURCE, WANT.key, record() if remembered else None, fresh=fresh)
     assert found == (told, observe(MINE) if shown and not fresh else None), reason
 
 
-async def test_what_is_remembered_and_not_shown_is_read() -> None:
-    """It may have lost its label, or its watch."""
+async def test_recorded_target_that_is_missing_from_the_watch_is_read() -> None:
+    """The object may have lost its label, or its watch may be down."""
     reads = Reads({("v1", "manager"): stored()})
     assert await sight(reads).live(RESOURCE, WANT.key, record()) == observe(stored())
     assert reads.asked == ["v1 metadata as manager"]
 
 
-async def test_a_fresh_look_trusts_no_watch() -> None:
+async def test_fresh_read_bypasses_the_watch() -> None:
     """After a 409 the watch may lag behind."""
     reads = Reads({("v1", "manager"): stored(resourceVersion="11")})
     found = await sight(reads, stored()).live(RESOURCE, WANT.key, None, fresh=True)
@@ -137,16 +137,15 @@ async def test_a_fresh_look_trusts_no_watch() -> None:
     assert found.version == "11"
 
 
-async def test_a_record_without_a_plural_was_never_made() -> None:
-    """Its kind was never known: there is nothing to read."""
+async def test_record_without_a_plural_counts_as_never_created() -> None:
     reads = Reads()
     assert await sight(reads).live(Resource("x", "v1", "Y", "", namespaced=True), WANT.key, record()) is None
     assert reads.asked == []
 
 
 @pytest.mark.parametrize("fresh", [False, True])
-async def test_a_namespace_that_is_gone_takes_its_objects_along(fresh: bool) -> None:
-    """It is asked for itself, once: a 403 on what was in it would hide the 404."""
+async def test_objects_of_a_deleted_namespace_count_as_deleted(fresh: bool) -> None:
+    """The namespace itself is read, because a 403 for an object in it would hide the 404."""
     reads = Reads()
     there, key = sight(reads, stored(namespace="gone")), WANT.key._replace(namespace="gone")
     assert await there.live(RESOURCE, key, record(), fresh=fresh) is None
@@ -155,16 +154,14 @@ async def test_a_namespace_that_is_gone_takes_its_objects_along(fresh: bool) -> 
 
 
 @pytest.mark.parametrize("fresh", [False, True])
-async def test_a_namespace_that_no_watch_has_shown_yet_is_not_gone(fresh: bool) -> None:
-    """What was just made in it is read, and not taken for absent."""
+async def test_namespace_that_is_not_cached_yet_does_not_count_as_deleted(fresh: bool) -> None:
     key, made = WANT.key._replace(namespace="new"), stored(namespace="new")
     reads = Reads({("v1", "manager"): made, ("Namespace/new", "manager"): {"metadata": {"name": "new"}}})
     assert await sight(reads).live(RESOURCE, key, record(), fresh=fresh) == observe(made)
     assert reads.asked == ["Namespace/new metadata as manager", "v1 metadata as manager"]
 
 
-async def test_whether_a_namespace_is_gone_is_asked_once_for_all_that_was_in_it() -> None:
-    """A thousand targets in a namespace that was deleted are one request."""
+async def test_deleted_namespace_is_read_once_for_all_its_targets() -> None:
     reads = Reads()
     there = sight(reads)
     keys = [WANT.key._replace(namespace="gone", name=f"x-{number}") for number in range(10)]
@@ -172,21 +169,18 @@ async def test_whether_a_namespace_is_gone_is_asked_once_for_all_that_was_in_it(
     assert reads.asked == ["Namespace/gone metadata as manager"]
 
 
-async def test_a_namespace_that_cannot_be_asked_for_is_not_gone() -> None:
-    """What is not known is a problem, and never absence."""
+async def test_unreadable_namespace_does_not_count_as_deleted() -> None:
     reads = Reads({("Namespace/gone", "manager"): Unavailable("no answer")})
     with pytest.raises(Unavailable):
         await sight(reads).live(RESOURCE, WANT.key._replace(namespace="gone"), record())
 
 
-async def test_a_cluster_scoped_target_has_no_place_that_could_be_gone() -> None:
-    """It is read."""
+async def test_cluster_scoped_target_is_read_without_a_namespace_check() -> None:
     reads = Reads({("Namespace/a", "manager"): stored()})
     assert await sight(reads).live(NAMESPACES, Key("", "Namespace", "", "a"), record()) is not None
 
 
-async def test_what_the_manager_may_not_read_is_read_as_the_account() -> None:
-    """A kind that the manager has no rights on may still be the account's."""
+async def test_kind_that_the_controller_may_not_read_is_read_as_the_service_account() -> None:
     reads = Reads({("v1", "manager"): Forbidden("no"), ("v1", "account"): stored()})
     assert await sight(reads).live(RESOURCE, WANT.key, record()) == observe(stored())
     assert reads.asked == ["v1 metadata as manager", "v1 metadata as account"]
@@ -202,10 +196,9 @@ ELSEWHERE: list[Any] = [
 
 
 @pytest.mark.parametrize(("answers", "other", "there"), ELSEWHERE)
-async def test_a_version_that_is_not_served_is_not_the_end(
+async def test_unserved_version_falls_back_to_another_version(
     answers: dict[tuple[str, str], Answer], other: Resource | Problem, there: bool
 ) -> None:
-    """Any served version of the recorded kind will do; gone means that discovery has proved it."""
     assert (await sight(Reads(answers, other)).live(RESOURCE, WANT.key, record()) is not None) is there
 
 
@@ -222,10 +215,9 @@ async def test_a_version_that_is_not_served_is_not_the_end(
         ),
     ],
 )
-async def test_what_could_not_be_read_is_not_absent(
+async def test_failed_read_does_not_count_as_absent(
     answers: dict[tuple[str, str], Answer], other: Resource | Problem, problem: type[Problem]
 ) -> None:
-    """Absence is only what a server said."""
     with pytest.raises(problem):
         await sight(Reads(answers, other)).live(RESOURCE, WANT.key, record())
 
@@ -233,26 +225,24 @@ async def test_what_could_not_be_read_is_not_absent(
 # Bodies.
 
 
-async def test_a_body_is_read_as_the_account() -> None:
-    """Never as the manager, and not from the watch."""
+async def test_body_is_read_as_the_service_account() -> None:
     reads = Reads({("v1", "account"): stored()})
     assert await sight(reads, stored()).body(RESOURCE, WANT.key) == stored()
     assert reads.asked == ["v1 body as account"]
 
 
-async def test_a_refused_body_is_a_problem() -> None:
-    """Not a null object: a condition would take it for absent."""
+async def test_forbidden_body_is_an_error() -> None:
+    """A condition would treat a null object as absent."""
     reads = Reads({("v1", "account"): Forbidden("no"), ("v1", "manager"): stored()})
     with pytest.raises(Forbidden):
         await sight(reads).body(RESOURCE, WANT.key)
     assert reads.asked == ["v1 body as account"]
 
 
-# Who holds it.
+# Other owners.
 
 
-def test_the_dead_hold_nothing() -> None:
-    """Nor do we count ourselves."""
+def test_deleted_parents_and_the_parent_itself_are_not_other_owners() -> None:
     there = live(hold(), hold(OTHER), hold("uid-dead"))
     assert sight(Reads()).held(there, MANAGER) == (hold(OTHER),)
     assert sight(Reads()).held(None, MANAGER) == ()
@@ -270,24 +260,21 @@ def test_the_dead_hold_nothing() -> None:
         pytest.param([], False, "nobody holds it", id="nobody"),
     ],
 )
-async def test_kin_is_who_created_it_by_proof_and_by_record(held: list[Any], kin: bool, reason: str) -> None:
-    """Both must say so: the mark can be copied, the record can be old."""
+async def test_another_creator_needs_both_the_ownership_proof_and_a_record(held: list[Any], kin: bool, reason: str) -> None:
+    """The label can be copied, and the record can be outdated."""
     assert await sight(Reads()).is_kin(WANT, tuple(held)) is kin, reason
 
 
 @pytest.mark.parametrize(("namespace", "going"), [("going", True), ("solar-dev", False), ("gone", False), ("", False)])
-def test_a_place_is_going_while_its_namespace_terminates(namespace: str, going: bool) -> None:
-    """A namespace that is gone is not going any more."""
+def test_namespace_is_terminating_only_until_it_is_deleted(namespace: str, going: bool) -> None:
     assert sight(Reads()).place_is_going(WANT.key._replace(namespace=namespace)) is going
 
 
-def test_memory_knows_where_a_target_lives() -> None:
-    """From a record as from a rendered target, without discovery."""
+def test_resource_of_a_target_comes_from_its_record_without_discovery() -> None:
     assert resource_of(record()) == resource_of(WANT) == Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 
 
-def test_of_a_kind_that_nobody_watches_our_own_last_answer_is_not_what_is_there() -> None:
-    """What was noted of our own writes is trusted only while a watch keeps it true."""
+def test_last_write_response_is_not_trusted_for_an_unwatched_kind() -> None:
     there = sight(Reads(), stored())
     there.index.mark_synced("", "ConfigMap", synced=False)
     assert there.cached(RESOURCE, WANT.key, record()) == (False, None)

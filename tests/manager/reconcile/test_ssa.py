@@ -1,4 +1,4 @@
-"""One apply, and what goes before it: which requests are sent, and for which object they hold."""
+"""The requests of one apply, and their preconditions."""
 
 from typing import Any, cast
 
@@ -23,7 +23,7 @@ GOING = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["example.co
 
 
 class Server:
-    """Has one object at most, and notes what is asked of it; a JSON patch leaves what it is told to leave."""
+    """A server with at most one object, which records its requests. `left` sets the result of a JSON patch."""
 
     def __init__(self, found: Manifest | None, **left: Any) -> None:
         self.found = found
@@ -34,12 +34,11 @@ class Server:
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
-        """The object."""
         self.asked.append("metadata" if metadata else f"body as {actor.identity.name if actor else 'the manager'}")
         return self.found
 
     async def json_patch(self, resource: Resource, namespace: str, name: str, operations: list[Manifest], **_: Any) -> Manifest:
-        """The object as it is left."""
+        """The object after the patch."""
         self.asked.append(f"patch {[one['path'] for one in operations if one['op'] != 'test']}")
         assert self.found is not None
         return {**self.found, "metadata": {**self.found["metadata"], "resourceVersion": "11", **self.left}}
@@ -47,14 +46,14 @@ class Server:
     async def apply(
         self, _resource: Resource, _namespace: str, _name: str, body: bytes, *, manager: str, dry_run: bool, **_: Any
     ) -> Applied:
-        """The object as it was."""
+        """The unchanged object."""
         self.asked.append(f"{'rehearse' if dry_run else 'apply'} by {manager}")
         self.bodies.append(orjson.loads(body))
         return Applied(False, stored())
 
 
 def as_cluster(server: Server) -> Cluster:
-    """It has all that is asked for here."""
+    """Cast the fake, which has all methods that these tests use."""
     return cast(Cluster, server)
 
 
@@ -65,15 +64,13 @@ def decision(of: Desired, found: Manifest | None, verb: Verb = Verb.APPLY) -> De
 
 
 async def test_a_plain_apply_reads_nothing() -> None:
-    """One request, by the field manager that all instances share."""
     server = Server(stored())
     writing = await prepare(as_cluster(server), INSTANCE, decision(want(), stored()))
     await send(as_cluster(server), INSTANCE, writing)
     assert server.asked == ["apply by template-operator"]
 
 
-async def test_what_clears_the_way_goes_first_and_the_apply_holds_for_what_it_left() -> None:
-    """The resourceVersion is that of the patch's answer."""
+async def test_preparatory_patch_comes_first_and_the_apply_uses_its_resource_version() -> None:
     found = stored(ownerReferences=[LEGACY])
     write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
     server = Server(found)
@@ -90,8 +87,7 @@ async def test_what_clears_the_way_goes_first_and_the_apply_holds_for_what_it_le
     assert server.bodies[0]["metadata"]["resourceVersion"] == "11"
 
 
-async def test_a_rehearsal_writes_nothing() -> None:
-    """The same body, and nothing before it."""
+async def test_dry_run_writes_nothing() -> None:
     found = stored(ownerReferences=[LEGACY])
     write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
     server = Server(found)
@@ -100,8 +96,7 @@ async def test_a_rehearsal_writes_nothing() -> None:
 
 
 @pytest.mark.parametrize("found", [None, stored(uid="u2")])
-async def test_an_object_that_was_replaced_is_decided_on_again(found: Manifest | None) -> None:
-    """What is retained would be somebody else's."""
+async def test_replaced_object_gets_a_new_decision(found: Manifest | None) -> None:
     with pytest.raises(Stale, match="was deleted or replaced"):
         await prepare(as_cluster(Server(found)), INSTANCE, decision(want(write_options=WriteOptions(retain=True)), stored()))
 
@@ -131,18 +126,17 @@ async def test_an_object_that_was_replaced_is_decided_on_again(found: Manifest |
         pytest.param(stored(**{**GOING, "finalizers": ["example.com/keep"]}), {}, False, ["metadata"], id="ours is off"),
     ],
 )
-async def test_a_finalizer_is_taken_off_what_is_going(
+async def test_finalizer_is_removed_from_a_terminating_object(
     found: Manifest | None, left: Manifest, gone: bool, asked: list[str]
 ) -> None:
-    """It is gone when nobody else holds it."""
     server = Server(found, **left)
     removal = Decision(item(None, live(terminating=True), record()), Verb.REMOVE, Reason.TERMINATING)
     assert await let_loose(as_cluster(server), INSTANCE, removal) is gone
     assert server.asked == asked
 
 
-async def test_a_finalizer_stays_on_what_is_not_going() -> None:
-    """Perhaps the deletion never arrived."""
+async def test_finalizer_stays_on_an_object_that_is_not_terminating() -> None:
+    """The delete request may never have arrived."""
     removal = Decision(item(None, live(), record()), Verb.REMOVE, Reason.NOT_WANTED)
     with pytest.raises(Stale, match="is no longer being deleted"):
         await let_loose(as_cluster(Server(stored(finalizers=[OUTPUT_FINALIZER]))), INSTANCE, removal)

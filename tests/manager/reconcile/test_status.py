@@ -1,4 +1,4 @@
-"""What a status says after a pass: a table of conditions, times that mean something, and messages that end."""
+"""The status after a reconcile: conditions, transition times and message limits."""
 
 from typing import Any
 
@@ -26,7 +26,7 @@ UNREADABLE = Forbidden("may not get secrets")
 def standing(
     *records: Record, before: Manifest | None = None, kind: str = "GlobalTenantResource", generation: int = 2, **rest: Any
 ) -> StatusInput:
-    """How a parent with these records stands."""
+    """The status input of a parent with these records."""
     namespace = "solar-dev" if kind == "TenantResource" else ""
     of = parent(kind=kind, namespace=namespace, generation=generation, status=before)
     return StatusInput(parent=of, records={one.key: one for one in records}, now=NOW, **rest)
@@ -48,12 +48,12 @@ def ready(of: StatusInput) -> str:
 
 
 def well(name: str = "settings", **known: Any) -> Record:
-    """A target as it should be."""
+    """The record of a successful target."""
     return record(want(name), **known)
 
 
 def ill(name: str = "broken", reason: Reason = Reason.FORBIDDEN, message: str = "may not patch") -> Record:
-    """A target that failed."""
+    """The record of a failed target."""
     return record(want(name), ok=False, reason=reason, message=message)
 
 
@@ -137,7 +137,7 @@ CASES = [
 
 
 def _kstatus(generation: int, status: Manifest) -> str:
-    """What kstatus makes of the status of a custom resource."""
+    """The kstatus result for the status of a custom resource."""
     if status["observedGeneration"] != generation:
         return "InProgress"
     for condition in status["conditions"]:
@@ -149,23 +149,22 @@ def _kstatus(generation: int, status: Manifest) -> str:
 
 
 @pytest.mark.parametrize(("of", "expected", "kstatus", "reason"), CASES)
-def test_the_conditions(of: StatusInput, expected: dict[str, Any], kstatus: str, reason: str) -> None:
-    """Ready, Reconciling, Stalled and Cordoned, and what tools that wait read from them."""
+def test_conditions_and_their_kstatus_result_match_the_table(
+    of: StatusInput, expected: dict[str, Any], kstatus: str, reason: str
+) -> None:
     assert told(of) == expected, reason
     assert _kstatus(2, report(of)) == kstatus, reason
 
 
 @pytest.mark.parametrize("reason", sorted(AUTHOR))
-def test_every_mistake_of_the_author_stalls(reason: Reason) -> None:
-    """And names the target."""
+def test_every_spec_error_stalls_the_parent(reason: Reason) -> None:
     stalled = conditions(report(standing(ill(reason=reason, message="m"))))["Stalled"]
     assert (stalled["status"], stalled["reason"]) == ("True", str(reason))
     assert stalled["message"] == f"ConfigMap solar-dev/broken: {reason}: m"
 
 
 @pytest.mark.parametrize("reason", sorted(set(Reason) - AUTHOR))
-def test_nothing_else_stalls(reason: Reason) -> None:
-    """What others must mend is tried again."""
+def test_other_errors_do_not_stall_the_parent(reason: Reason) -> None:
     assert told(standing(ill(reason=reason)))["Stalled"] == ("False", "Succeeded")
 
 
@@ -178,15 +177,15 @@ def test_nothing_else_stalls(reason: Reason) -> None:
         pytest.param(well(), 0, ill(), UNKNOWN, id="no verdict yet"),
     ],
 )
-def test_work_does_not_hide_a_failure_that_was_told(before: Record, edits: int, target: Record, ready: tuple[str, str]) -> None:
-    """Ready stays False until something is mended or the spec is another."""
+def test_running_reconcile_does_not_hide_a_reported_failure(
+    before: Record, edits: int, target: Record, ready: tuple[str, str]
+) -> None:
     status = report(standing(before))
     status["observedGeneration"] -= edits
     assert told(standing(target, working=True, before=status)) == _row(ready, reconciling=True)
 
 
-def test_a_cordoned_parent_keeps_what_it_said() -> None:
-    """Its last result, good or bad, with the time of that."""
+def test_cordoned_parent_keeps_its_last_result() -> None:
     failed = report(standing(ill()))
     after = conditions(report(standing(ill(), cordoned=True, before=failed)))
     assert after["Ready"] == conditions(failed)["Ready"]
@@ -203,30 +202,26 @@ def _aged(status: Manifest) -> Manifest:
     }
 
 
-def test_a_time_changes_only_with_its_status() -> None:
-    """Another reason or message is no transition."""
+def test_transition_time_changes_only_with_the_status() -> None:
     before = _aged(report(standing(ill(message="one"))))
     after = conditions(report(standing(ill(message="two"), before=before)))
     assert after["Ready"]["lastTransitionTime"] == EARLIER
     assert after["Ready"]["message"] != conditions(before)["Ready"]["message"]
 
 
-def test_a_status_that_changes_has_the_time_of_the_change() -> None:
-    """Only that condition's."""
+def test_changed_condition_gets_the_time_of_the_change() -> None:
     before = _aged(report(standing(ill())))
     after = conditions(report(standing(well(), before=before)))
     assert after["Ready"]["lastTransitionTime"] == NOW
     assert {after[name]["lastTransitionTime"] for name in ("Reconciling", "Stalled", "Cordoned")} == {EARLIER}
 
 
-def test_a_second_pass_writes_the_same_status() -> None:
-    """Nothing differs, so memory writes nothing."""
+def test_second_reconcile_produces_the_same_status() -> None:
     before = _aged(report(standing(well(), ill())))
     assert report(standing(well(), ill(), before=before)) == before
 
 
-def test_every_condition_speaks_of_the_present_generation() -> None:
-    """And so does the status."""
+def test_every_condition_has_the_current_generation() -> None:
     status = report(standing(well(), generation=7))
     assert status["observedGeneration"] == 7
     assert {condition["observedGeneration"] for condition in status["conditions"]} == {7}
@@ -248,7 +243,6 @@ STANDINGS = st.builds(
 
 @given(STANDINGS, STANDINGS)
 def test_conditions_are_well_formed_and_keep_their_times(first: StatusInput, second: StatusInput) -> None:
-    """For any two passes in a row: each type once, known words, and a new time exactly where the status changed."""
     before = _aged(report(first))
     changed = StatusInput(**{**_fields(second), "parent": parent(generation=2, status=before)})
     after = report(changed)
@@ -269,13 +263,11 @@ def _fields(of: StatusInput) -> dict[str, Any]:
 # Messages.
 
 
-def test_success_says_how_many() -> None:
-    """Of all that is recorded."""
+def test_success_message_has_the_number_of_targets() -> None:
     assert ready(standing(well("a"), well("b"))) == "reconciled 2 targets"
 
 
-def test_failures_are_told_apart_by_what_was_tried() -> None:
-    """Sources, removals, applies; the first three of each by name."""
+def test_failures_are_grouped_by_operation() -> None:
     leaving = [ill(f"old-{n}", message="may not delete") for n in range(2)]
     failed = [ill(f"new-{n}") for n in range(5)]
     of = standing(
@@ -293,14 +285,12 @@ def test_failures_are_told_apart_by_what_was_tried() -> None:
     ]
 
 
-def test_a_problem_is_told_once() -> None:
-    """A source that failed and the target that is shown for it say the same: it is spelled out as the source's."""
+def test_problem_is_reported_once() -> None:
     of = standing(ill(message=str(UNREADABLE)), problems=(UnitProblem("solar-dev", UNREADABLE),))
     assert ready(of) == "failed to render for 1 namespace (solar-dev): may not get secrets"
 
 
 def test_a_warning_is_a_condition_of_its_own() -> None:
-    """The delete budget shows as PruneBlocked, and goes when it is over."""
     blocked = standing(well(), warnings=((Reason.PRUNE_BLOCKED, "annotate the parent"),))
     shown = conditions(report(blocked))["PruneBlocked"]
     assert (shown["status"], shown["reason"], shown["message"]) == ("True", "PruneBlocked", "annotate the parent")
@@ -320,8 +310,7 @@ def test_a_warning_is_a_condition_of_its_own() -> None:
         pytest.param(standing(warnings=((Reason.PRUNE_BLOCKED, "x" * 50_000),)), id="a long warning"),
     ],
 )
-def test_messages_are_bounded(of: StatusInput) -> None:
-    """No condition is longer than a status can bear, and a cut shows."""
+def test_message_length_is_limited(of: StatusInput) -> None:
     texts = [condition["message"] for condition in report(of)["conditions"]]
     assert max(map(len, texts)) <= LONGEST
     assert all(text.endswith(" ...") for text in texts if len(text) == LONGEST)
@@ -330,8 +319,7 @@ def test_messages_are_bounded(of: StatusInput) -> None:
 # The rest of the status.
 
 
-def test_the_account_is_told_and_kept() -> None:
-    """A pass that is held before the account is known leaves the last one."""
+def test_service_account_is_reported_and_kept() -> None:
     known = report(standing(identity=Identity("platform", "distributor")))
     assert known["serviceAccount"] == {"namespace": "platform", "name": "distributor"}
     assert report(standing(before=known, hold=REFUSED))["serviceAccount"] == known["serviceAccount"]
@@ -347,31 +335,26 @@ def test_the_account_is_told_and_kept() -> None:
         ("TenantResource", ("solar",), None),
     ],
 )
-def test_the_selected_tenants_are_told(kind: str, tenants: tuple[str, ...] | None, expected: list[str] | None) -> None:
-    """By a parent that selects, when it has selected."""
+def test_selected_tenants_are_reported(kind: str, tenants: tuple[str, ...] | None, expected: list[str] | None) -> None:
     assert report(standing(kind=kind, tenants=tenants)).get("selectedTenants") == expected
 
 
-def test_what_was_pruned_within_the_hour_is_remembered() -> None:
-    """Another replica goes on counting; whole seconds do."""
+def test_prunes_of_the_last_hour_are_recorded() -> None:
     assert report(standing(pruned=(Pruned(1_700_000_000.7, 3),)))["pruned"] == [{"at": 1_700_000_000, "count": 3}]
     assert "pruned" not in report(standing())
 
 
-def test_memory_writes_its_own_fields() -> None:
-    """The report has none of them."""
+def test_report_has_none_of_the_inventory_fields() -> None:
     fields = set(report(standing(well(), identity=Identity("a", "b"), tenants=("t",), pruned=(Pruned(1.0, 1),))))
     assert fields == {"observedGeneration", "conditions", "serviceAccount", "selectedTenants", "pruned", "summary", "appliedSpec"}
 
 
-def test_a_hold_of_any_kind_has_its_own_reason() -> None:
-    """No text is parsed to learn what holds a parent."""
+def test_each_cause_that_blocks_a_parent_has_its_own_reason() -> None:
     holds: list[Problem] = [MISTAKE, REFUSED, UNREADABLE, Unavailable("t")]
     assert [told(standing(hold=hold))["Ready"] for hold in holds] == [("False", str(hold.reason)) for hold in holds]
 
 
 def test_the_units_that_failed_to_render_are_listed_by_cause() -> None:
-    """The Ready message names only three. A cordoned parent renders nothing, so it keeps the list."""
     problems = [UnitProblem(unit, MISTAKE) for unit in "edcba"] + [UnitProblem("f", UNREADABLE)]
     status = report(standing(problems=problems))
     assert status["renderFailures"] == [
@@ -384,7 +367,6 @@ def test_the_units_that_failed_to_render_are_listed_by_cause() -> None:
 
 @pytest.mark.parametrize(("count", "causes", "listed"), [(1001, 1, 1000), (30, 30, 20)])
 def test_the_list_of_render_failures_is_limited(count: int, causes: int, listed: int) -> None:
-    """A last entry without units stands for the rest."""
     problems = [UnitProblem(f"n{number}", Forbidden(f"cause {number % causes}")) for number in range(count)]
     *named, rest = report(standing(problems=problems))["renderFailures"]
     assert sum(len(each["units"]) for each in named) == listed

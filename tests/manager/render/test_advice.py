@@ -56,7 +56,6 @@ def failure(**parts: Any) -> str:
     ],
 )
 def test_a_go_template_is_translated(text: str, jinja: str) -> None:
-    """The message has the same expression in Jinja2."""
     assert f"templates are Jinja2, not Go templates: write `{jinja}`" in checked(text)
 
 
@@ -87,7 +86,6 @@ def test_a_go_template_is_translated(text: str, jinja: str) -> None:
     ],
 )
 def test_admission_suggests_the_fix(text: str, advice: str) -> None:
-    """These mistakes are found without variables."""
     assert advice in checked(text)
 
 
@@ -115,7 +113,6 @@ def test_admission_suggests_the_fix(text: str, advice: str) -> None:
     ],
 )
 def test_rendering_suggests_the_fix(text: str, advice: str) -> None:
-    """These mistakes are found only with the objects."""
     assert advice in failure(targets=[config(a=text)])
 
 
@@ -155,7 +152,6 @@ def test_an_object_in_place_of_a_name_is_explained() -> None:
     ],
 )
 def test_no_suggestion_reveals_a_secret(text: str) -> None:
-    """Not even a key that is almost the one in the template."""
     assert "hunter2" not in failure(template=text)
 
 

@@ -12,8 +12,8 @@ def test_x25519_gives_the_results_of_the_rfc() -> None:
     assert x25519(alice, (9).to_bytes(32, "little")).hex() == "8520f0098930a754748b7ddcb43ef75a0dbf3a0d26381af4eba4a98eaa9b4e6a"
 
 
-def test_the_ladder_holds_over_a_thousand_steps() -> None:
-    """RFC 7748, section 5.2: the result after one step is the next scalar, the scalar the next point."""
+def test_x25519_gives_the_result_of_the_rfc_after_a_thousand_iterations() -> None:
+    """RFC 7748, section 5.2."""
     scalar = point = (9).to_bytes(32, "little")
     for _ in range(1000):
         scalar, point = x25519(scalar, point), scalar
@@ -27,7 +27,6 @@ def test_bech32_gives_the_text_of_the_standard() -> None:
 
 
 def test_a_key_pair_has_the_form_that_age_reads() -> None:
-    """Two calls give two keys."""
     first, second = age_key(), age_key()
     assert first["identity"].startswith("AGE-SECRET-KEY-1")
     assert (len(first["identity"]), len(first["recipient"])) == (74, 62)

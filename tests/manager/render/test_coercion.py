@@ -1,4 +1,4 @@
-"""Schemas: what is a string to the server, and when the server is asked."""
+"""Converting scalars to strings where the OpenAPI schema requires it, and caching the schemas."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -16,7 +16,7 @@ CRONTAB = Ref("example.org", "v1", "CronTab", "dev", "x")
 
 
 def document(spec: Mapping[str, Any], *, kind: str = "CronTab") -> dict[str, Any]:
-    """An OpenAPI v3 document of one kind, with a schema that refers to itself and one that leads nowhere."""
+    """An OpenAPI v3 document of one kind, with a recursive schema and a dangling reference."""
     meta = {"allOf": [{"$ref": "#/components/schemas/Meta"}], "default": {}}
     trees = {"type": "array", "items": {"$ref": "#/components/schemas/Tree"}}
     schemas = {
@@ -79,15 +79,13 @@ SPEC: dict[str, Any] = {
         ((), False),
     ],
 )
-def test_a_path_is_a_string_when_the_schema_says_nothing_else(path: tuple[str | int, ...], verdict: bool) -> None:
-    """Quantities and int-or-string take numbers as they are."""
+def test_path_is_a_string_only_if_the_schema_allows_no_other_type(path: tuple[str | int, ...], verdict: bool) -> None:
     tree = boil(document(SPEC), "apis/example.org/v1")
     assert is_string(tree, "CronTab", path) is verdict
     assert not is_string(tree, "Other", path)
 
 
-def test_only_what_leads_to_strings_is_kept() -> None:
-    """Neither unused definitions nor those without a string."""
+def test_only_definitions_that_lead_to_strings_are_kept() -> None:
     tree = boil(document(SPEC), "apis/example.org/v1")
     assert (set(tree["definitions"]), tree["kinds"]) == ({"Kind", "Meta", "Tree"}, {"CronTab": "Kind"})
     assert boil(document(SPEC), "apis/example.org/v2")["kinds"] == {}
@@ -97,22 +95,21 @@ def test_only_what_leads_to_strings_is_kept() -> None:
     ("value", "text"),
     [(5, "5"), (True, "true"), (False, "false"), (1.5, "1.5"), (1.0, "1.0"), ("x", "x"), (None, None), ([1], [1])],
 )
-def test_scalars_are_written_in_the_words_of_json_and_nothing_else_is_touched(value: Any, text: Any) -> None:
-    """The manifest that was given stays as it is."""
+def test_scalars_are_converted_to_their_json_text_and_nothing_else_changes(value: Any, text: Any) -> None:
     manifest = {"data": [{"a": value}], "other": 1}
     assert with_text(manifest, ("data", 0, "a")) == {"data": [{"a": text}], "other": 1}
     assert manifest == {"data": [{"a": value}], "other": 1}
 
 
 @pytest.mark.parametrize("path", [("nope",), ("data", 5), ("data", 0, "a", "b"), ("data", "x")])
-def test_a_path_that_is_not_there_any_more_is_passed_over(path: tuple[str | int, ...]) -> None:
-    """Additional metadata may have taken the place of what was rendered."""
+def test_path_that_no_longer_exists_is_skipped(path: tuple[str | int, ...]) -> None:
+    """Additional metadata may have replaced the rendered value."""
     manifest = {"data": [{"a": 1}]}
     assert with_text(manifest, path) is manifest
 
 
 class Server:
-    """A server with one group, whose schema can change, and what it was asked for."""
+    """A server with one API group whose schema can change. It records its requests."""
 
     def __init__(self) -> None:
         self.now = 0.0
@@ -120,13 +117,12 @@ class Server:
         self.publish("1", SPEC)
 
     def publish(self, digest: str, spec: Mapping[str, Any], kind: str = "CronTab") -> None:
-        """Another schema under another hash."""
+        """Publish another schema under another hash."""
         url = f"/openapi/v3/apis/example.org/v1?hash={digest}"
         index = {"paths": {"apis/example.org/v1": {"serverRelativeURL": url}}}
         self.pages: dict[str, Any] = {"/openapi/v3": index, url: document(spec, kind=kind)}
 
     async def fetch(self, path: str) -> bytes:
-        """GET."""
         self.asked.append(path)
         if path not in self.pages:
             raise Gone(f"{path} is not there")
@@ -145,8 +141,7 @@ def made(**spec: Any) -> dict[str, Any]:
 SCALARS = (("spec", "text"), ("spec", "number"))
 
 
-async def test_scalars_become_strings_where_the_server_says_string() -> None:
-    """Only those that expressions gave; without any, nothing is read."""
+async def test_scalars_become_strings_where_the_schema_requires_a_string() -> None:
     server = Server()
     schemas = server.schemas()
     manifest = made(text=5, number=6)
@@ -157,7 +152,6 @@ async def test_scalars_become_strings_where_the_server_says_string() -> None:
 
 
 async def test_index_and_document_are_read_once_until_the_hash_changes() -> None:
-    """The index again after a minute, the document only under another hash."""
     server = Server()
     schemas = server.schemas()
     for _ in range(3):
@@ -172,8 +166,8 @@ async def test_index_and_document_are_read_once_until_the_hash_changes() -> None
     assert server.asked[3:] == ["/openapi/v3", "/openapi/v3/apis/example.org/v1?hash=2"]
 
 
-async def test_a_new_kind_waits_for_its_schema_and_then_does_without() -> None:
-    """Discovery is a moment ahead of OpenAPI; a wrong type in that moment would stall the parent."""
+async def test_new_kind_waits_for_its_schema_for_a_limited_time() -> None:
+    """Discovery is updated shortly before OpenAPI. A wrong type in that time would stall the parent."""
     server = Server()
     schemas = server.schemas()
     server.publish("1", SPEC, kind="Another")
@@ -190,14 +184,12 @@ async def test_a_new_kind_waits_for_its_schema_and_then_does_without() -> None:
 
 
 async def test_a_server_without_schemas_coerces_nothing() -> None:
-    """An index that is not there says nothing about any field."""
     server = Server()
     server.pages = {}
     assert await server.schemas().coerce(CRONTAB, made(text=5), SCALARS) == made(text=5)
 
 
 async def test_a_document_that_cannot_be_read_is_a_problem_and_the_next_try_reads_the_index_again() -> None:
-    """The hash of an old index may point to nothing."""
     server = Server()
     schemas = server.schemas()
     pages = server.pages
@@ -208,8 +200,7 @@ async def test_a_document_that_cannot_be_read_is_a_problem_and_the_next_try_read
     assert await schemas.coerce(CRONTAB, made(text=5), SCALARS) == made(text="5")
 
 
-async def test_what_is_no_document_is_unavailable() -> None:
-    """The child process fails, and we say so."""
+async def test_invalid_document_is_reported_as_unavailable() -> None:
     with pytest.raises(Unavailable, match="schemas of api/v1"):
         await reduce_in_child(b"not JSON", "api/v1")
 
@@ -232,8 +223,6 @@ REAL = [
 
 
 async def test_the_documents_of_a_real_server_are_understood(api: Api) -> None:
-    """The kinds that tenants get most often."""
-
     async def fetch(path: str) -> bytes:
         return orjson.dumps(api.request("GET", path).expect(200).body)
 

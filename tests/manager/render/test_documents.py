@@ -1,4 +1,4 @@
-"""The two clean-ups: what templates see of an object, and what a copy keeps of it."""
+"""The fields of an object that templates can read, and those that a copy keeps."""
 
 from apis.meta import ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX
 from manager.render.documents import LAST_APPLIED, copy_of, visible
@@ -24,8 +24,7 @@ ORIGINAL = {
 }
 
 
-def test_a_copy_keeps_content_and_meaning_and_nothing_that_belongs_to_the_original() -> None:
-    """Server fields, owners, our marks, and the labels by which it was found are gone; the original is not touched."""
+def test_copy_keeps_the_content_and_drops_the_metadata_of_its_source() -> None:
     assert copy_of(ORIGINAL, frozenset({"share"})) == {
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -35,19 +34,16 @@ def test_a_copy_keeps_content_and_meaning_and_nothing_that_belongs_to_the_origin
     assert ORIGINAL["metadata"]["labels"][MANAGED] == "true"  # type: ignore[index]
 
 
-def test_marks_of_others_that_only_look_like_ours_stay() -> None:
-    """The domain has to be ours, or one below it."""
+def test_labels_with_a_similar_domain_are_kept() -> None:
     labels = {"notcopyhold.dev/x": "1", "copyhold.dev": "2", "copyhold.dev.example.org/x": "3"}
     assert copy_of({"metadata": {"name": "x", "labels": labels}})["metadata"]["labels"] == labels
 
 
-def test_empty_labels_and_annotations_do_not_stay_behind() -> None:
-    """Also where the server sent null."""
+def test_empty_labels_and_annotations_are_dropped() -> None:
     assert copy_of({"metadata": {"labels": {"share": "yes"}, "annotations": None}}, frozenset({"share"})) == {"metadata": {}}
 
 
-def test_what_churns_is_not_visible_to_templates() -> None:
-    """managedFields, resourceVersion and status change without meaning anything."""
+def test_frequently_changing_fields_are_not_visible_to_templates() -> None:
     seen = visible(ORIGINAL)
     assert "status" not in seen
     assert not {"managedFields", "resourceVersion"} & set(seen["metadata"])

@@ -33,7 +33,7 @@ VARIABLES: dict[str, Any] = {
 
 @pytest.fixture
 async def renderer() -> AsyncIterator[Renderer]:
-    """The workers that admission asks."""
+    """The renderer that admission uses."""
     made = Renderer()
     yield made
     await made.close()
@@ -72,7 +72,6 @@ ROWS = [
 
 @pytest.mark.parametrize(("kind", "text", "result"), [(kind, *row) for kinds, *row in ROWS for kind in kinds])
 async def test_following_the_hints_gives_a_template_that_renders(renderer: Renderer, kind: str, text: str, result: str) -> None:
-    """Each hint replaces one action, as a user would do it."""
     for _ in range(text.count("{{")):
         hint = re.search(r"write `(.*?)` in place of `(.*?)`", message := await refusal(renderer, kind, text))
         assert hint is not None, message
@@ -93,6 +92,5 @@ async def test_following_the_hints_gives_a_template_that_renders(renderer: Rende
     ],
 )
 async def test_only_variables_of_the_kind_are_suggested(renderer: Renderer, kinds: list[str], text: str, advice: str) -> None:
-    """A permit has no tenant, and a replication has no parameters."""
     for kind in kinds:
         assert advice in await refusal(renderer, kind, text)

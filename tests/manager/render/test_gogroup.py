@@ -62,7 +62,6 @@ async def rendered(group: Group, variables: dict[str, Any] = VARIABLES) -> Any:
     ],
 )
 async def test_the_check_names_the_field_and_the_fix(group: Group, message: str) -> None:
-    """Admission and the controller run this check."""
     (problem,) = await Shared().check([group])
     assert problem.message.startswith(f"{PLACE}.")
     assert message in problem.message
@@ -82,7 +81,6 @@ async def test_the_check_names_the_field_and_the_fix(group: Group, message: str)
     ],
 )
 async def test_a_template_reads_the_root_names(group: Group, value: str) -> None:
-    """Each of these also passes the check."""
     assert await Shared().check([group]) == []
     assert (await rendered(group))[0]["value"] == value
 
@@ -100,7 +98,6 @@ async def test_a_template_reads_the_root_names(group: Group, value: str) -> None
     ],
 )
 async def test_an_error_names_the_template_and_the_line(group: Group, message: str) -> None:
-    """The position has the same form as for Jinja2."""
     problem = await rendered(group)
     assert problem.startswith(f"{PLACE}.template, line ")
     assert message in problem
@@ -117,14 +114,12 @@ async def test_an_error_names_the_template_and_the_line(group: Group, message: s
     ],
 )
 async def test_an_error_quotes_no_secret(group: Group) -> None:
-    """The content comes from the context, or is a literal in the template of a Secret."""
     problem = await rendered(group)
     assert problem.startswith(PLACE)
     assert "hunter2" not in problem
 
 
 async def test_only_a_unit_with_a_namespace_overwrites_the_rendered_one() -> None:
-    """This includes the items of a List. Documents without apiVersion and kind are skipped, and scope None has a tenant."""
     item = "{apiVersion: v1, kind: A, metadata: {name: {{ .tenant.metadata.name }}, namespace: other}}"
     group = go(f"a: 1\n---\n---\nkind:\n---\n{item}\n---\n{{apiVersion: v1, kind: List, items: [{item}]}}")
     assert [one["metadata"] for one in await rendered(group)] == [{"name": "solar"}] * 2
@@ -132,7 +127,7 @@ async def test_only_a_unit_with_a_namespace_overwrites_the_rendered_one() -> Non
 
 
 async def test_jobs_share_their_context_but_not_their_changes() -> None:
-    """A large context is sent once for all namespaces, although `set` modifies its argument."""
+    """A large context is sent once for all namespaces, and `set` modifies its argument."""
     group = showing('{{ $data := (first .found).data }}{{ $data.key }}{{ $_ := set $data "key" "changed" }}')
     jobs = [Job(group, VARIABLES), Job(go("{{ .a.b }}"), VARIABLES), Job(group, ONCE)]
     assert orjson.dumps(gotemplates_request(list(filter(None, map(GoJobs().of, jobs))), NOW)).count(b"hunter2") == 1
@@ -140,8 +135,8 @@ async def test_jobs_share_their_context_but_not_their_changes() -> None:
     assert [isinstance(one, list) and one[0].manifest["value"] for one in answers] == ["hunter2", False, "hunter2"]
 
 
-async def test_the_same_text_is_unknown_to_template_operator() -> None:
-    """Case 10. The two function sets do not share parsed templates."""
+async def test_parsed_templates_are_not_shared_with_template_operator_api_groups() -> None:
+    """Case 10."""
     group = go("{{ toYaml nil }}")
     assert await rendered(group) == []
     (answer,) = await Shared().gotemplates([GoJob("template", group.template, {})], NOW)
@@ -149,7 +144,6 @@ async def test_the_same_text_is_unknown_to_template_operator() -> None:
 
 
 async def test_a_long_render_has_the_step_limit() -> None:
-    """Its cached result is not used for another `missingKey`."""
     renderer = Renderer(limits=wire.WorkerLimits(wall=60.0, short_steps=1, template_steps=100_000))
     long = go("{{ range until 20000 }}{{ end }}{{ if .a }}{{ end }}")
     endless = go("{{ range until 1000 }}{{ range until 1000 }}{{ end }}{{ end }}")

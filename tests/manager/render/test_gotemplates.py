@@ -1,4 +1,4 @@
-"""Go templates and YAML texts in the worker processes: bounded, each job for itself, and none leaves a trace in another."""
+"""Go templates and YAML texts in the worker processes have limits, and jobs do not affect each other."""
 
 import os
 import signal
@@ -17,7 +17,7 @@ from manager.render.pool import Renderer
 from tests.support.rendering import Shared
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)
-LIMITS = wire.WorkerLimits(wall=60.0, template_steps=1_000_000)  # the engine ends a template long before
+LIMITS = wire.WorkerLimits(wall=60.0, template_steps=1_000_000)  # the step limit ends a template much earlier
 GOOD = GoJob("good", "{{ .name | upper }}", {"name": "solar"})
 DEEP = '{{ define "again" }}{{ template "again" . }}{{ end }}{{ template "again" . }}'
 
@@ -37,13 +37,12 @@ async def private() -> AsyncIterator[Renderer]:
 
 
 async def text(renderer: Renderer, template: str, data: Any = None, **options: Any) -> str | Problem:
-    """What one template comes to."""
+    """The result of one template."""
     (answer,) = await renderer.gotemplates([GoJob("t", template, data or {}, **options)], NOW)
     return answer
 
 
 async def test_each_job_has_its_text_in_order(renderer: Renderer) -> None:
-    """Functions of Go and of sprig, a time and random bytes are there; problems are values."""
     jobs = [
         GOOD,
         GoJob("bad", "{{ .a.b.c }}", {"a": {}}, missing_error=True),
@@ -67,25 +66,21 @@ async def test_each_job_has_its_text_in_order(renderer: Renderer) -> None:
     ],
 )
 async def test_a_worker_makes_keys_certificates_and_hashes(renderer: Renderer, template: str, made: str) -> None:
-    """Within its memory, without threads, and with the libraries that it is given."""
     assert await text(renderer, f"{{{{ {template} }}}}") == made
 
 
 @pytest.mark.parametrize("name", ["env", "expandenv", "getHostByName"])
-async def test_functions_that_would_look_outside_are_not_there(renderer: Renderer, name: str) -> None:
-    """Neither the environment nor the network is anything to a template."""
+async def test_functions_for_the_environment_and_the_network_are_not_defined(renderer: Renderer, name: str) -> None:
     answer = await text(renderer, f'{{{{ {name} "HOME" }}}}')
     assert str(answer) == f'template: t:1: function "{name}" not defined'
 
 
-async def test_a_missing_key_is_an_error_only_where_that_is_asked_for(renderer: Renderer) -> None:
-    """Go's own default prints that there is no value."""
+async def test_missing_key_is_an_error_only_on_request(renderer: Renderer) -> None:
     assert await text(renderer, "{{ .nope }}") == "<no value>"
     assert 'map has no entry for key "nope"' in str(await text(renderer, "{{ .nope }}", missing_error=True))
 
 
 async def test_an_error_quotes_data_only_when_it_is_not_secret(renderer: Renderer) -> None:
-    """A template's own words of failure may hold a password."""
     secret, told = [
         await text(renderer, "{{ fail .password }}", {"password": "swordfish"}, secret=each) for each in (True, False)
     ]
@@ -114,10 +109,7 @@ async def test_an_error_quotes_data_only_when_it_is_not_secret(renderer: Rendere
     ],
 )
 @pytest.mark.soak
-async def test_a_hostile_template_ends_within_its_bounds_and_the_others_answer(
-    private: Renderer, hostile: str, message: str
-) -> None:
-    """An error that names the template, not a dead process: the worker that answers is the one that was there before."""
+async def test_hostile_template_stops_at_its_limits_and_the_others_render(private: Renderer, hostile: str, message: str) -> None:
     await private.warm()
     process = private._idle[0]
     before, bad, after = await private.gotemplates([GOOD, GoJob("hostile", hostile, {}), GOOD], NOW)
@@ -128,8 +120,7 @@ async def test_a_hostile_template_ends_within_its_bounds_and_the_others_answer(
     assert process.alive
 
 
-async def test_a_worker_that_hangs_is_replaced_and_its_templates_answer() -> None:
-    """Should a bound of the engine be too wide for the time that a batch has."""
+async def test_hanging_worker_is_replaced_and_its_templates_get_a_result() -> None:
     restarts: list[str] = []
     renderer = Renderer(limits=replace(LIMITS, wall=2.0), restarted=restarts.append)
     try:
@@ -142,8 +133,7 @@ async def test_a_worker_that_hangs_is_replaced_and_its_templates_answer() -> Non
     assert restarts == ["time"]
 
 
-async def test_what_a_template_sets_is_gone_when_it_has_ended(renderer: Renderer) -> None:
-    """`set` and `unset` change the data of that execution alone, also when the very same data is given again."""
+async def test_set_and_unset_affect_only_their_own_execution(renderer: Renderer) -> None:
     data = {"a": {"b": "1"}}
     jobs = [
         GoJob("t", '{{ $_ := set .a "b" "2" }}{{ $_ := set . "c" "3" }}{{ .a.b }}{{ .c }}', data),
@@ -152,16 +142,14 @@ async def test_what_a_template_sets_is_gone_when_it_has_ended(renderer: Renderer
     assert await renderer.gotemplates(jobs, NOW) == ["23", "1<no value>"]
 
 
-async def test_what_a_template_defines_is_not_known_to_another(renderer: Renderer) -> None:
-    """Parsed templates are kept by their text; names within them stay theirs."""
+async def test_defined_templates_are_not_visible_to_other_templates(renderer: Renderer) -> None:
     defining = GoJob("t", '{{ define "x" }}mine{{ end }}{{ template "x" }}', {})
     answers = await renderer.gotemplates([defining, GoJob("t", '{{ template "x" }}', {}), defining], NOW)
     assert [answers[0], answers[2]] == ["mine", "mine"]
     assert 'template "x" not defined' in str(answers[1])
 
 
-def test_parsed_templates_are_kept_up_to_a_bound() -> None:
-    """The oldest go first; one that is larger than all room is never kept."""
+def test_cache_of_parsed_templates_is_limited() -> None:
     parsed = gotexts.Parsed(most=30)
     first = parsed.template("t", "{{ 1 }}123")
     assert parsed.template("t", "{{ 1 }}123") is first
@@ -173,15 +161,13 @@ def test_parsed_templates_are_kept_up_to_a_bound() -> None:
     assert parsed.template("t", "{{ 1 }}123") is not first
 
 
-async def test_a_text_is_told_to_be_a_template_or_not(renderer: Renderer) -> None:
-    """Before there is any data."""
+async def test_template_syntax_is_checked_without_data(renderer: Renderer) -> None:
     good, bad = await renderer.goparse([("gotemplate", "{{ .a }}"), ("gotemplate", "ok\n{{ if }}")])
     assert good is None
     assert str(bad) == "template: gotemplate:2: missing value for if"
 
 
 async def test_texts_become_documents_with_their_lines(renderer: Renderer) -> None:
-    """Documents that hold nothing are left out, lists are taken apart, and nulls stay."""
     two = "apiVersion: v1\nkind: A\nspec: null\n---\napiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: B}\n"
     source = f"---\n# nothing\n---\n{two}"
     (found,) = await renderer.manifests([source], "gotemplate")
@@ -205,8 +191,7 @@ async def test_texts_become_documents_with_their_lines(renderer: Renderer) -> No
         ),
     ],
 )
-async def test_a_text_that_is_no_manifest_says_where(renderer: Renderer, source: str, message: str) -> None:
-    """Only that text, not the others of the batch."""
+async def test_invalid_manifest_text_is_reported_with_its_position(renderer: Renderer, source: str, message: str) -> None:
     bad, good = await renderer.manifests([source, "{apiVersion: v1, kind: A}"], "gotemplate")
     assert good == [Document({"apiVersion": "v1", "kind": "A"}, "gotemplate, line 1")]
     assert isinstance(bad, Invalid)
@@ -214,8 +199,7 @@ async def test_a_text_that_is_no_manifest_says_where(renderer: Renderer, source:
         raise bad
 
 
-async def test_values_are_a_map_or_nothing(renderer: Renderer) -> None:
-    """What a chart is given."""
+async def test_chart_values_must_be_a_map_or_empty(renderer: Renderer) -> None:
     answers = await renderer.mappings(["a: 1", "", "# nothing", "- a", "3", "a: {"], "values")
     assert answers[:3] == [None, None, None]
     assert [str(answer) for answer in answers[3:5]] == [
@@ -225,8 +209,8 @@ async def test_values_are_a_map_or_nothing(renderer: Renderer) -> None:
     assert "values, line 2 of the rendered text" in str(answers[5])
 
 
-async def test_a_long_text_has_the_time_that_reading_it_takes() -> None:
-    """A chart with its CRDs is megabytes; what a template may do does not depend on it."""
+async def test_time_limit_for_parsing_grows_with_the_text() -> None:
+    """A chart with its CRDs can have several megabytes."""
     renderer = Renderer(limits=replace(LIMITS, wall=0.001, reading=600.0), restarted=lambda cause: pytest.fail(cause))
     source = "---\n".join(
         f"apiVersion: v1\nkind: A\nmetadata: {{name: a{number}}}\nspec: {list(range(2000))}\n" for number in range(50)
@@ -239,8 +223,7 @@ async def test_a_long_text_has_the_time_that_reading_it_takes() -> None:
     assert len(found) == 50
 
 
-async def test_data_that_is_nested_too_deeply_is_told_and_the_others_answer(renderer: Renderer) -> None:
-    """What no frame can hold is the fault of one job."""
+async def test_too_deeply_nested_data_fails_only_its_own_job(renderer: Renderer) -> None:
     deep: Any = {}
     for _ in range(300):
         deep = {"a": deep}

@@ -1,4 +1,4 @@
-"""One group over one job's variables, in this process: sources, kinds of documents, and what is refused."""
+"""Rendering one group in this process: sources, kinds of documents, and errors."""
 
 from typing import Any
 
@@ -15,7 +15,7 @@ NOW = "2026-01-01T00:00:00Z"
 
 
 def group(**parts: Any) -> dict[str, Any]:
-    """A group as it comes over the wire."""
+    """A group as a worker receives it."""
     empty = {"name": "g", "targets": [], "template": "", "labels": {}, "annotations": {}, "clocked": False}
     return {**empty, "path": "spec.resources[0]", "queries": [], "indexes": [], "condition": None, **parts}
 
@@ -44,7 +44,6 @@ def config(**data: Any) -> dict[str, Any]:
 
 
 def test_targets_are_rendered_with_types_and_the_paths_of_scalars() -> None:
-    """Keys are templates, too; what nobody templated is passed on."""
     target = config(
         **{"{{ tenant.name }}-n": "{{ 1 + 1 }}", "t": "{{ true }}", "s": "{{ 'x' }}", "p": "v{{ 1 }}", "m": "{{ tenant.m }}"}
     )
@@ -57,8 +56,7 @@ def test_targets_are_rendered_with_types_and_the_paths_of_scalars() -> None:
     ]
 
 
-def test_text_becomes_documents_with_position_and_line_and_skips_what_is_none() -> None:
-    """Empty documents and maps without apiVersion and kind."""
+def test_text_becomes_documents_with_positions_and_skips_non_objects() -> None:
     text = (
         "# nothing\n---\n{% for i in range(2) %}\n"
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c{{ i }}}\n---\n{% endfor %}\nnote: x\n"
@@ -70,7 +68,6 @@ def test_text_becomes_documents_with_position_and_line_and_skips_what_is_none() 
 
 
 def test_lists_are_taken_apart_item_by_item() -> None:
-    """`List`, typed lists and lists in lists, with the paths of scalars moved along."""
     inner = {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": {"name": "y"}}]}
     target = {"apiVersion": "v1", "kind": "List", "items": [config(a="{{ 1 }}"), inner]}
     assert render(group(targets=[target])) == [
@@ -98,7 +95,6 @@ def test_only_a_list_is_replaced_by_its_items(version: str, kind: str, fields: d
 
 
 def test_additional_metadata_is_rendered_and_wins_in_all_sources() -> None:
-    """Scalars become strings, since labels are."""
     made = group(
         targets=[{**config(), "metadata": {"name": "x", "labels": {"a": "old", "b": "kept"}}}],
         template="apiVersion: v1\nkind: Secret\nmetadata: {name: z}",
@@ -115,7 +111,6 @@ def test_additional_metadata_is_rendered_and_wins_in_all_sources() -> None:
 
 @pytest.mark.parametrize("root", ["params", "request", "context", "namespace"])
 def test_an_untrusted_value_is_one_string_in_a_text_and_in_targets(root: str) -> None:
-    """Each of the four variables is untrusted."""
     evil = "x\n---\nkind: Evil"
     value: Any = {"v": [evil]} if root == "context" else {"v": evil}
     expression = "{{ context.v[0] }}" if root == "context" else f"{{{{ {root}.v }}}}"
@@ -125,7 +120,7 @@ def test_an_untrusted_value_is_one_string_in_a_text_and_in_targets(root: str) ->
 
 
 def test_the_clock_and_random_values_need_a_condition() -> None:
-    """Without one the same input has to give the same text."""
+    """Without a condition, the same input must give the same output."""
     source = config(
         a="{{ now }}", b="{{ random_string(4) | length }}", c="{{ age_key().recipient[:4] }}", d="{{ uuid4() | length }}"
     )
@@ -171,15 +166,13 @@ def test_the_clock_and_random_values_need_a_condition() -> None:
         ),
     ],
 )
-def test_what_is_refused_names_group_source_and_remedy(parts: dict[str, Any], message: str) -> None:
-    """One problem for the whole group."""
+def test_error_names_the_group_the_source_and_the_remedy(parts: dict[str, Any], message: str) -> None:
     with pytest.raises(Invalid, match=message) as caught:
         render(group(**parts))
     assert caught.value.reason is Reason.RENDER_FAILED
 
 
 def test_checking_finds_every_problem_with_its_field_path() -> None:
-    """Before there are any variables."""
     made = group(
         targets=[config(**{"a": ["{{ x | nope }}"], "b.c": "{{ foo }}"})],
         template="\n{{ foo( }}",
@@ -203,7 +196,6 @@ def test_checking_finds_every_problem_with_its_field_path() -> None:
 
 
 def test_checking_passes_names_that_the_template_sets_itself() -> None:
-    """On any branch."""
     text = "{% if params.x %}{% set y = 1 %}{% endif %}{{ y }}{% macro m(a) %}{{ a }}{% endmacro %}"
     text += "{% for i in [1] %}{{ m(i) }}{% endfor %}"
     assert check_group(group(template=text)) == []

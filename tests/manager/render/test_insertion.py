@@ -1,4 +1,4 @@
-"""Wherever an untrusted value stands in a text template, it arrives as the same text and adds no structure."""
+"""An untrusted value at any position in a text template arrives as the same text and adds no structure."""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -102,21 +102,19 @@ HOSTILE = [
 
 @pytest.mark.parametrize("source", POSITIONS)
 def test_each_hostile_value_arrives_unchanged(source: str) -> None:
-    """One that imitates a placeholder is text like any other."""
     for value in HOSTILE:
         assert read(source, v=value) == POSITIONS[source](value), value
 
 
 @given(st.lists(st.sampled_from(HOSTILE[:-3]) | st.text(max_size=3), max_size=5).map("".join))
 def test_any_text_arrives_unchanged_in_each_position(value: str) -> None:
-    """Combinations of hostile values and random characters."""
     for source, expected in POSITIONS.items():
         assert read(source, v=value) == expected(value), source
 
 
 @pytest.mark.parametrize("value", ["ok", "a b", "system:masters", "10.0.0.0/8", "a@b.c"])
 def test_a_plain_word_gives_the_same_result_as_pasting_it(value: str) -> None:
-    """Earlier releases pasted such values into the text. Positions that need more than pasting did not render there."""
+    """Earlier releases pasted such values into the text."""
     compared = 0
     for source in POSITIONS:
         rendered = compile_template(source.replace("<v>", "{{ v }}"), text=True).value({**GLOBALS, "v": taint(value)})
@@ -166,7 +164,6 @@ def test_a_block_keeps_the_indentation_beyond_its_own(source: str, result: str) 
     ],
 )
 def test_only_the_author_chooses_a_type(source: str, result: Any) -> None:
-    """A string stays a string unless the template converts it."""
     found = read(source, v=["tr", "ue", "8080", "a\tb", {}])
     assert (found, type(found)) == (result, type(result))
 
@@ -185,7 +182,6 @@ def test_only_the_author_chooses_a_type(source: str, result: Any) -> None:
     ],
 )
 def test_an_error_has_its_line_and_neither_a_value_nor_a_placeholder(source: str, line: int, message: str) -> None:
-    """A value counts as one line. The limits apply to the values, and not to their placeholders."""
     with pytest.raises(text.Unreadable, match=message) as caught:
         read(source, v="hunter\n2")
     assert caught.value.line == line

@@ -1,4 +1,4 @@
-"""Templates: what the sandbox refuses, what an expression is worth, and that marks survive whatever is done to a string."""
+"""Jinja2 templates: the sandbox, the types of expressions, and the marking of untrusted strings."""
 
 import re
 from typing import Any
@@ -26,12 +26,12 @@ PARAMS: dict[str, Any] = {
 
 
 def value(source: str, **variables: Any) -> Any:
-    """What a string of a target becomes."""
+    """The result of a string in a target."""
     return compile_template(source).value({**GLOBALS, **variables})
 
 
 def written(source: str, **variables: Any) -> str:
-    """What a text template becomes; `params` are from others."""
+    """The result of a text template, with untrusted `params`."""
     result = compile_template(source, text=True).value({**GLOBALS, "params": taint(PARAMS), **variables})
     assert isinstance(result, str)
     return result
@@ -66,7 +66,6 @@ def written(source: str, **variables: Any) -> str:
     ],
 )
 def test_a_whole_expression_keeps_its_type_and_anything_else_is_text(source: str, result: Any) -> None:
-    """Nothing around the braces, not even a blank."""
     found = value(source, b="c")
     assert (found, isinstance(found, bool)) == (result, isinstance(result, bool))
 
@@ -79,8 +78,7 @@ JSON = st.recursive(
 
 
 @given(JSON)
-def test_any_json_value_placed_whole_comes_back_as_it_was(given: Any) -> None:
-    """Also strings that look like templates, numbers or YAML."""
+def test_any_json_value_as_a_whole_expression_is_unchanged(given: Any) -> None:
     assert value("{{ tenant.value }}", tenant={"value": given}) == given
 
 
@@ -93,7 +91,6 @@ def test_indent_refuses_a_list_and_leaves_it_unchanged() -> None:
 
 
 def test_the_same_input_gives_the_same_text() -> None:
-    """Maps keep their order; identifiers are computed from their parts."""
     source = "{% for k in m %}{{ k }}{% endfor %} {{ deterministic_uuid(m, 'a', 1) }}"
     first = value(source, m={"b": 1, "a": 2})
     assert first == value(source, m={"b": 1, "a": 2}) == "ba " + value("{{ deterministic_uuid({'b': 1, 'a': 2}, 'a', 1) }}")
@@ -130,8 +127,7 @@ def test_the_same_input_gives_the_same_text() -> None:
     ],
 )
 @pytest.mark.parametrize("kind", ["value", "text"])
-def test_the_sandbox_has_no_way_out(source: str, kind: str) -> None:
-    """Each known way either does not compile or fails."""
+def test_sandbox_blocks_all_known_escapes(source: str, kind: str) -> None:
     with pytest.raises(Failed):
         (value if kind == "value" else written)(source, tenant={"list": []})
 
@@ -152,8 +148,7 @@ def test_the_sandbox_has_no_way_out(source: str, kind: str) -> None:
         ("{% for i in [] %}" * 25 + "{% endfor %}" * 25, "nested too deeply"),
     ],
 )
-def test_single_operations_are_bounded(source: str, message: str) -> None:
-    """What loops can add up to is bounded by the process."""
+def test_single_operations_are_limited(source: str, message: str) -> None:
     with pytest.raises(Failed, match=message):
         value(source)
 
@@ -174,7 +169,6 @@ def test_single_operations_are_bounded(source: str, message: str) -> None:
     ],
 )
 def test_a_failure_has_its_line_and_no_value(source: str, line: int, message: str) -> None:
-    """Names show only where they stand in the template."""
     with pytest.raises(Failed, match=message) as caught:
         value(source, tenant={"secret": "hunter2"})
     assert caught.value.line == line
@@ -275,8 +269,7 @@ OTHER_REASONS = ("use `tojson`", "`call` needs a macro", "there is no filter `pp
 
 
 @pytest.mark.parametrize("source", ATTACKS)
-def test_a_string_from_others_stays_marked_whatever_is_done_to_it(source: str) -> None:
-    """YAML does not get to read it, or, in the few cases named above, the construct fails for another reason."""
+def test_untrusted_string_stays_marked_after_any_operation(source: str) -> None:
     try:
         seen = Draft(written(source)).text
     except Failed as failure:
@@ -307,14 +300,12 @@ def test_a_string_from_others_stays_marked_whatever_is_done_to_it(source: str) -
         ("{{ tenant.name }}", "a\nb"),
     ],
 )
-def test_what_cannot_become_structure_is_put_out(source: str, result: str) -> None:
-    """The author's own text, JSON, harmless words, and what is computed about a string."""
+def test_values_that_cannot_add_structure_are_written_directly(source: str, result: str) -> None:
     assert written(source, tenant={"name": "a\nb"}) == result
 
 
 @given(st.text(max_size=8), st.text(max_size=8), st.integers(0, 3))
 def test_the_operations_of_marked_strings_are_those_of_strings_and_keep_the_mark(left: str, right: str, number: int) -> None:
-    """The class itself, as the second line behind the environment."""
     a, b = Tainted(left), Tainted(right)
     results = [a + right, left + b, a * number, number * a, a[:number], f"{a}", str(a), "".join(iter(a)), Tainted("%s") % right]
     expected = [left + right, left + right, left * number, left * number, left[:number], left, left, left, right]
@@ -323,8 +314,7 @@ def test_the_operations_of_marked_strings_are_those_of_strings_and_keep_the_mark
     assert type(CheckedText(left) + right) is Tainted
 
 
-def test_random_values_are_different_each_time_and_of_the_asked_form() -> None:
-    """Only groups with a condition see them (tested with the groups)."""
+def test_random_values_differ_each_time_and_have_the_requested_form() -> None:
     assert value("{{ random_string(8, 'ab') | length }}", **RANDOM) == 8
     assert len({value("{{ random_string() }}", **RANDOM) for _ in range(20)}) == 20
     assert value("{{ uuid4() }}", **RANDOM)[14] == "4"

@@ -1,4 +1,4 @@
-"""The limits of the renderer bound what templates generate. They do not refuse objects that the API server has stored."""
+"""The renderer limits what templates generate, but accepts any object that the API server has stored."""
 
 from collections.abc import AsyncIterator
 from dataclasses import replace
@@ -42,7 +42,7 @@ def manifests(answer: list[Document] | Problem) -> list[Manifest]:
 @pytest.mark.parametrize(("count", "content"), [(100, {"binaryData": BINARY}), (30_000, {"data": {"a": "{{ 1" + "x" * 200}})])
 @pytest.mark.soak
 async def test_copies_of_any_size_and_number_get_their_metadata(renderer: Renderer, count: int, content: Manifest) -> None:
-    """Together they exceed every limit of a worker. Their strings are not templates."""
+    """Together, the copies exceed every limit of a worker."""
     copies = tuple(Copy(stored(number, **content), 0) for number in range(count))
     answers = await renderer.render([Job(COPIES, {"namespace": name}, copies) for name in "ab"], NOW)
     assert [manifests(answer) for answer in answers] == [
@@ -74,7 +74,6 @@ LOOP = "{% for one in context.all %}---\n{{ one | tojson }}\n{% endfor %}"
     ],
 )
 async def test_a_template_passes_on_large_objects(renderer: Renderer, group: Group, read: int, count: int) -> None:
-    """The size of the inputs is added to the limits."""
     (answer,) = await renderer.render([Job(group, {"context": {"all": [stored(number) for number in range(read)]}})], NOW)
     assert manifests(answer) == [stored(number) for number in range(count)]
 

@@ -51,7 +51,7 @@ class Watched(Renderer):
 
 @pytest.fixture
 async def single() -> AsyncIterator[Watched]:
-    """A renderer with one worker, which counts as worn after every request."""
+    """A renderer with one worker, which is due for replacement after every request."""
     renderer = Watched(replace(LIMITS, resident=1))
     yield renderer
     await renderer.close()
@@ -79,7 +79,6 @@ async def test_300_tenants_and_3000_namespaces_render_with_the_default_limits() 
 
 
 async def test_short_requests_are_answered_while_long_renders_never_end() -> None:
-    """One worker serves them all. Cancelling the long renders leaves no paused worker behind."""
     renderer = Watched(LIMITS)
     endless = [asyncio.create_task(renderer.gotemplates([replace(ENDLESS, name=name)], NOW)) for name in "abc"]
     try:
@@ -98,7 +97,6 @@ async def test_short_requests_are_answered_while_long_renders_never_end() -> Non
 
 @pytest.mark.soak
 async def test_a_paused_render_keeps_its_state_while_the_same_template_runs(single: Watched) -> None:
-    """The worker is not replaced during the pause, although it is worn."""
     text = "{{ $sum := 0 }}{{ range $i := until (int .count) }}{{ $sum = add $sum $i }}{{ end }}{{ $sum }}"
     long = asyncio.create_task(single.gotemplates([GoJob("t", text, {"count": 100_000})], NOW))
     await single.paused.wait()
@@ -108,7 +106,6 @@ async def test_a_paused_render_keeps_its_state_while_the_same_template_runs(sing
 
 @pytest.mark.soak
 async def test_a_long_render_starts_again_if_another_job_ends_its_worker(single: Watched) -> None:
-    """That is not a failure of the long template."""
     long = asyncio.create_task(single.gotemplates([GoJob("t", "{{ range 1000000 }}{{ end }}done", {})], NOW))
     for _ in range(2):
         await single.paused.wait()
@@ -129,7 +126,6 @@ async def test_a_long_render_starts_again_if_another_job_ends_its_worker(single:
     ],
 )
 async def test_a_long_render_is_repeated_only_if_its_result_can_change(text: str, renders: int) -> None:
-    """Three calls, of which the last has other inputs."""
     renderer = Counting()
     first, second, _ = [await renderer.gotemplates([GoJob("t", text, {"a": a})], NOW) for a in "xxy"]
     assert str(first[0]) == str(second[0])
@@ -137,7 +133,6 @@ async def test_a_long_render_is_repeated_only_if_its_result_can_change(text: str
 
 
 async def test_a_runaway_template_does_not_use_all_steps_for_each_namespace() -> None:
-    """The error names the limit and the flag. A job for which the same template is short keeps its own result."""
     renderer = Counting()
     text = "{{ if .loop }}" + COSTLY % 100 + "{{ end }}ok"
     jobs = [GoJob("t", text, {"loop": number}) for number in (1, 2, 3, 4, 0)]
@@ -149,7 +144,6 @@ async def test_a_runaway_template_does_not_use_all_steps_for_each_namespace() ->
 
 
 def test_the_least_recently_used_results_are_dropped() -> None:
-    """Their total size is limited."""
     kept, jobs = LongRenders(most=25_000), [GoJob("t", "text", number) for number in range(3)]
     answer = {"text": "x" * 10_000, "repeatable": True}
     kept.keep(jobs[0], answer)
@@ -173,7 +167,6 @@ def test_the_least_recently_used_results_are_dropped() -> None:
     ],
 )
 def test_a_high_step_limit_allows_no_more_memory_or_uncounted_work(text: str, limits: wire.WorkerLimits, message: str) -> None:
-    """The error has a position."""
     answer = gotexts.supervised(gojob_as_sent(GoJob("t", text, {})), NOW, limits, lambda: None)
     assert answer["exceeded"]
     assert answer["failure"].startswith("template: t:1:")

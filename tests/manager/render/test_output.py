@@ -1,4 +1,4 @@
-"""Which line of a Go template each line of what it made comes from, and where a field stands in a text."""
+"""The mapping from output lines to the lines of a Go template, and the line of a field in a text."""
 
 import pytest
 
@@ -26,8 +26,7 @@ end: 1
 """
 
 
-def test_each_line_knows_where_it_comes_from() -> None:
-    """Through loops, trimmed space, templates that are called, and texts of several lines."""
+def test_each_output_line_maps_to_its_template_line() -> None:
     made = parse("t", FAN_OUT).execute({"items": ["p", "q"], "text": "b:\n  c: 1"})
     assert list(zip(made.splitlines(), made.lines, strict=True)) == [
         ("a: 1", 1),
@@ -44,20 +43,17 @@ def test_each_line_knows_where_it_comes_from() -> None:
 
 
 @pytest.mark.parametrize(("text", "lines"), [("", []), ("\n\n", [1, 2]), ("a", [1]), ("a\n{{/* x */}}b\n", [1, 2])])
-def test_a_text_without_actions_is_its_own_source(text: str, lines: list[int]) -> None:
-    """Line by line."""
+def test_text_without_actions_maps_each_line_to_itself(text: str, lines: list[int]) -> None:
     assert list(parse("t", text).execute({}).lines) == lines
 
 
-def test_of_a_text_with_very_many_lines_it_is_not_told() -> None:
-    """Nobody looks for one of them, and the list would be longer than the text."""
+def test_very_long_output_has_no_line_map() -> None:
     template = parse("t", "{{ range . }}\n{{ end }}")
     assert len(template.execute([1] * MOST).lines) == MOST
     assert len(template.execute([1] * (MOST + 1)).lines) == 0
 
 
 async def test_a_document_names_the_line_of_its_template(renderer: Renderer) -> None:
-    """And not that of the text, which nobody sees."""
     template = "{{ range .items }}\n---\napiVersion: v1\nkind: A\nmetadata: {name: {{ . }}}\n{{ end }}"
     (text,) = await renderer.gotemplates([GoJob("t", template, {"items": ["a", "b"]})], NOW)
     assert isinstance(text, str)
@@ -94,6 +90,5 @@ list:
         (("metadata", "labels", "a.b/c", "d"), None),
     ],
 )
-def test_a_field_begins_at_a_line(path: tuple[str, ...], line: int | None) -> None:
-    """That of its key, of an item its own; nothing where the text does not write it."""
+def test_line_of_a_field_is_that_of_its_key_or_item(path: tuple[str, ...], line: int | None) -> None:
     assert line_of(TEXT, 1, path) == line

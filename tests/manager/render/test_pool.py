@@ -1,4 +1,4 @@
-"""The pool against hostile templates and lost processes: whoever is guilty answers Invalid, the others answer."""
+"""The worker pool with hostile templates and killed processes: only the hostile job fails."""
 
 import asyncio
 import os
@@ -24,14 +24,14 @@ from manager.render.documents import Copy, Document, Job
 from manager.render.pool import Renderer
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)
-LIMITS = wire.WorkerLimits(wall=60.0)  # good work ends by itself, however busy the machine is
+LIMITS = wire.WorkerLimits(wall=60.0)  # so that valid jobs finish even on a busy machine
 SHORT = replace(LIMITS, wall=2.0)
 TENANT = {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "solar"}}
 
 
 @pytest.fixture
 async def renderer() -> AsyncIterator[Renderer]:
-    """One worker that takes its time."""
+    """One worker with a generous time limit."""
     renderer = Renderer(limits=LIMITS)
     yield renderer
     await renderer.close()
@@ -48,7 +48,7 @@ def target(expression: str) -> Job:
 
 
 def data(answer: list[Document] | Problem) -> Any:
-    """The data of the only document of a good answer."""
+    """The data of the only document of a successful result."""
     assert not isinstance(answer, Problem), answer
     return answer[0].manifest["data"]["a"]
 
@@ -59,7 +59,7 @@ def processes(renderer: Renderer) -> list[int]:
 
 
 def about(process: int, what: str) -> str:
-    """What the kernel says about a process."""
+    """Read a file of a process from /proc."""
     return Path(f"/proc/{process}/{what}").read_text()
 
 
@@ -67,8 +67,7 @@ GOOD = target("{{ tenant.metadata.name }}")
 ENDLESS = "{% for a in range(9999) %}{% for b in range(9999) %}{% for c in range(9999) %}{% endfor %}{% endfor %}{% endfor %}"
 
 
-async def test_each_job_has_its_answer_in_order(renderer: Renderer) -> None:
-    """Documents with source and scalar paths, problems as values; nothing is started before there is work."""
+async def test_each_job_gets_its_result_in_order(renderer: Renderer) -> None:
     assert processes(renderer) == []
     assert await renderer.render([], NOW) == []
     answers = await renderer.render([target("{{ 5 }}"), target("{{ nope }}"), GOOD], NOW)
@@ -78,7 +77,6 @@ async def test_each_job_has_its_answer_in_order(renderer: Renderer) -> None:
 
 
 async def test_copies_context_and_clock_reach_the_worker(renderer: Renderer) -> None:
-    """All that a job can hold."""
     query = Query("", "v1", "ConfigMap", selector=Selector.of({"share": "yes"}))
     group = Group(
         name="g",
@@ -97,8 +95,7 @@ async def test_copies_context_and_clock_reach_the_worker(renderer: Renderer) -> 
     ]
 
 
-async def test_shared_objects_travel_once() -> None:
-    """Hundreds of jobs of one parent repeat group, tenant and context."""
+async def test_shared_objects_are_sent_once() -> None:
     renderer = Renderer(limits=replace(LIMITS, frame=1 << 30))
     frames: list[bytes] = []
 
@@ -128,13 +125,11 @@ async def test_shared_objects_travel_once() -> None:
         pytest.param("{{ lipsum.__globals__['os'] }}", "not defined", id="another escape"),
     ],
 )
-async def test_a_hostile_job_is_invalid_and_the_others_answer(renderer: Renderer, hostile: str, message: str) -> None:
-    """The guilty group and its bound are named, whatever the others in the batch are."""
+async def test_hostile_job_is_invalid_and_the_others_succeed(renderer: Renderer, hostile: str, message: str) -> None:
     await _is_alone_in_failing(renderer, hostile, message)
 
 
-async def test_an_endless_job_is_invalid_and_the_others_answer() -> None:
-    """It is stopped twice, the second time by itself."""
+async def test_endless_job_is_invalid_and_the_others_succeed() -> None:
     renderer = Renderer(limits=SHORT)
     try:
         await _is_alone_in_failing(renderer, ENDLESS, "took longer than 2 s twice")
@@ -152,8 +147,8 @@ async def _is_alone_in_failing(renderer: Renderer, hostile: str, message: str) -
 
 
 @pytest.mark.soak
-async def test_a_group_that_keeps_running_over_its_bound_costs_it_only_a_few_times() -> None:
-    """A loop in a template over 200 namespaces must not hold the worker for 200 times the bound."""
+async def test_group_that_keeps_exceeding_the_time_limit_is_tried_only_a_few_times() -> None:
+    """A loop in a template for 200 namespaces must not block the worker for 200 times the limit."""
     stopped: list[str] = []
     renderer = Renderer(limits=SHORT, restarted=stopped.append)
     loop = "{% for a in range(9999) %}{% for b in range(9999) %}{% endfor %}{% endfor %}"
@@ -168,7 +163,6 @@ async def test_a_group_that_keeps_running_over_its_bound_costs_it_only_a_few_tim
 
 
 async def test_a_killed_worker_is_replaced_and_its_batch_rendered_again(renderer: Renderer) -> None:
-    """Killed while it is idle, and while it renders."""
     assert data((await renderer.render([GOOD], NOW))[0]) == "solar"
     (first,) = processes(renderer)
     os.kill(first, signal.SIGKILL)
@@ -176,7 +170,7 @@ async def test_a_killed_worker_is_replaced_and_its_batch_rendered_again(renderer
     (second,) = processes(renderer)
     loop = "{% for a in range(9999) %}{% for b in range(300) %}{% endfor %}{% endfor %}done"
     work = asyncio.create_task(renderer.render([GOOD, target(loop)], NOW))
-    while processes(renderer):  # noqa: ASYNC110 - until the worker is taken, a matter of a few turns of the loop
+    while processes(renderer):  # noqa: ASYNC110 - waits a few loop iterations until the worker is busy
         await asyncio.sleep(0)
     os.kill(second, signal.SIGKILL)
     assert [data(answer) for answer in await work] == ["solar", "done"]
@@ -184,7 +178,6 @@ async def test_a_killed_worker_is_replaced_and_its_batch_rendered_again(renderer
 
 
 async def test_a_worker_has_no_environment_and_stays_small(renderer: Renderer, monkeypatch: pytest.MonkeyPatch) -> None:
-    """No credentials to find; 40 MB at most, the CEL library not among them."""
     monkeypatch.setenv("COPYHOLD_TEST_SECRET", "hunter2")
     await renderer.render([GOOD], NOW)
     (process,) = processes(renderer)
@@ -197,15 +190,13 @@ async def test_a_worker_has_no_environment_and_stays_small(renderer: Renderer, m
 
 
 async def test_a_worker_that_has_grown_is_replaced() -> None:
-    """What a batch left behind does not stay."""
     renderer = Renderer(limits=replace(LIMITS, resident=1))
     assert data((await renderer.render([GOOD], NOW))[0]) == "solar"
     assert processes(renderer) == []
     await renderer.close()
 
 
-async def test_workers_end_with_the_renderer_and_it_takes_no_more_work(renderer: Renderer) -> None:
-    """Closing twice is closing once."""
+async def test_workers_end_when_the_renderer_is_closed(renderer: Renderer) -> None:
     await renderer.render([GOOD], NOW)
     (process,) = processes(renderer)
     await renderer.close()
@@ -217,7 +208,6 @@ async def test_workers_end_with_the_renderer_and_it_takes_no_more_work(renderer:
 
 
 def test_workers_end_when_their_parent_is_killed() -> None:
-    """Nobody is left to tell them: stdin ends, and on Linux the kernel sends a signal."""
     code = (
         "import asyncio, datetime, os, signal\n"
         "from manager.render.pool import Renderer\n"
@@ -246,7 +236,7 @@ def _running(process: int) -> bool:
 
 
 async def test_cancelling_ends_the_process_and_the_next_batch_has_another(renderer: Renderer) -> None:
-    """Half an answer must never be read as the next one."""
+    """A partial response must never be read as the next one."""
     await renderer.render([GOOD], NOW)
     (first,) = processes(renderer)
     loop = "{% for a in range(9999) %}{% for b in range(9999) %}{% endfor %}{% endfor %}"
@@ -257,16 +247,14 @@ async def test_cancelling_ends_the_process_and_the_next_batch_has_another(render
     assert first not in processes(renderer)
 
 
-async def test_answers_that_are_too_many_for_one_frame_are_asked_for_again() -> None:
-    """Twenty jobs of a megabyte with room for four."""
+async def test_results_that_exceed_one_frame_are_requested_again() -> None:
     renderer = Renderer(limits=replace(LIMITS, answer=4 << 20))
     answers = await renderer.render([target("{{ 'x' * 1000000 }}") for _ in range(20)], NOW)
     assert [len(data(answer)) for answer in answers] == [1_000_000] * 20
     await renderer.close()
 
 
-async def test_large_inputs_go_in_several_batches_and_too_large_ones_are_the_authors() -> None:
-    """A batch of several is cut; one job that is too large is named."""
+async def test_large_inputs_are_split_into_batches_and_an_oversized_job_is_invalid() -> None:
     renderer = Renderer(limits=replace(LIMITS, frame=100_000, largest=300_000))
     group = Group(name="g", targets=(config(a="{{ context.c[0] | length }}"),))
     sizes = [50_000, 90_000, 90_000, 200_000, 400_000]
@@ -277,7 +265,6 @@ async def test_large_inputs_go_in_several_batches_and_too_large_ones_are_the_aut
 
 
 async def test_two_workers_share_many_batches() -> None:
-    """Side by side, in order all the same."""
     renderer = Renderer(workers=2, limits=replace(LIMITS, jobs=10))
     answers = await renderer.render([target(f"{{{{ {n} }}}}") for n in range(40)], NOW)
     assert [data(answer) for answer in answers] == list(range(40))
@@ -285,8 +272,7 @@ async def test_two_workers_share_many_batches() -> None:
     await renderer.close()
 
 
-async def test_queries_have_their_strings_rendered_or_say_why_not(renderer: Renderer) -> None:
-    """Name, namespace and selector values; what would be a path or a second requirement is refused."""
+async def test_query_strings_are_rendered_or_refused(renderer: Renderer) -> None:
     selector = Selector((Requirement("a", "In", ("{{ tenant.metadata.name }}", "x")), Requirement("b", "Exists")))
     query = Query("pull", "v1", "Secret", namespace="{{ namespace.metadata.name }}", name="p-{{ 1 }}", selector=selector)
     variables = {"tenant": TENANT, "namespace": {"metadata": {"name": "dev"}}}
@@ -304,8 +290,7 @@ async def test_queries_have_their_strings_rendered_or_say_why_not(renderer: Rend
     assert all(isinstance(answer, Invalid) and answer.message.startswith((".name", ".selector")) for answer in answers[1:])
 
 
-async def test_conditions_are_judged_one_by_one(renderer: Renderer) -> None:
-    """True, false, and the fixed message of a failure; a text that is no condition is the author's."""
+async def test_conditions_are_evaluated_independently(renderer: Renderer) -> None:
     aged = {"metadata": {"annotations": {"at": "2026-01-01T11:54:00Z"}}}
     wait = "object == null || now >= timestamp(object.metadata.annotations['at']) + duration('5m')"
     answers = await renderer.conditions([(wait, None), (wait, aged), ("object == null", {}), (wait, {}), ("nope", None)], NOW)
@@ -314,8 +299,8 @@ async def test_conditions_are_judged_one_by_one(renderer: Renderer) -> None:
     assert (answers[3].reason, isinstance(answers[4], Invalid)) == (Reason.CONDITION_FAILED, True)
 
 
-async def test_a_condition_that_runs_away_is_invalid_and_the_others_answer(renderer: Renderer) -> None:
-    """Failure case 79: a comprehension over 10,000 items, squared."""
+async def test_condition_over_the_cost_limit_is_invalid_and_the_others_succeed(renderer: Renderer) -> None:
+    """Case 79."""
     numbers = {"l": list(range(10_000))}
     away = "object.l.all(a, object.l.all(b, object.l.exists(c, c == a + b || true)))"
     answers = await renderer.conditions([("object == null", None), (away, numbers), ("has(object.l)", numbers)], NOW)
@@ -324,7 +309,6 @@ async def test_a_condition_that_runs_away_is_invalid_and_the_others_answer(rende
 
 
 async def test_checking_reports_each_problem_with_its_path(renderer: Renderer) -> None:
-    """Templates, conditions and queries of all groups; nothing for what is well."""
     bad = Group(
         "bad",
         policy=Policy(condition="object.=1"),
@@ -340,7 +324,6 @@ async def test_checking_reports_each_problem_with_its_path(renderer: Renderer) -
 
 
 async def test_two_thousand_documents_come_from_one_process(renderer: Renderer) -> None:
-    """200 namespaces by 10 targets, twice: no bound ends it."""
     quota: Manifest = {
         "apiVersion": "v1",
         "kind": "ResourceQuota",
@@ -355,15 +338,13 @@ async def test_two_thousand_documents_come_from_one_process(renderer: Renderer) 
 
 
 async def test_a_warm_renderer_has_its_process_before_there_is_work(renderer: Renderer) -> None:
-    """The process that warming started is the one that renders."""
     await renderer.warm()
     (idle,) = renderer._idle
     assert await renderer.render([GOOD], NOW)
     assert renderer._idle == [idle]
 
 
-async def test_renders_and_replaced_processes_are_told() -> None:
-    """A job that ends its process is told as a restart at each of its tries, and each answer as what it was."""
+async def test_renders_and_worker_restarts_are_reported() -> None:
     results: list[str] = []
     causes: list[str] = []
     renderer = Renderer(limits=SHORT, rendered=lambda result, _seconds: results.append(result), restarted=causes.append)

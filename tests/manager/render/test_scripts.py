@@ -39,12 +39,10 @@ def rendered(text: str, **parts: Any) -> Any:
     ids=["alone", "after an expression", "before a comment", "in a raw block"],
 )
 def test_text_is_kept(text: str, form: str, result: str) -> None:
-    """Whether or not the string around it is a template."""
     assert rendered(form % text) == result % text
 
 
 def test_a_script_is_kept_in_keys_in_metadata_and_in_a_text_template() -> None:
-    """All strings of a group use the same lexer."""
     template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: {{ 'x' }}}\ndata:\n  a: |\n    " + SCRIPT.replace(
         "\n", "\n    "
     )
@@ -66,7 +64,6 @@ def test_a_script_is_kept_in_keys_in_metadata_and_in_a_text_template() -> None:
     ],
 )
 def test_jinja_syntax_keeps_its_meaning(text: str, result: str) -> None:
-    """Comments, whitespace control, string literals, and a dollar sign before an expression."""
     assert rendered(text) == result
 
 
@@ -86,7 +83,6 @@ def test_jinja_syntax_keeps_its_meaning(text: str, result: str) -> None:
 )
 @pytest.mark.parametrize("place", ["targets", "template", "annotations", "queries"])
 def test_an_error_names_jinja_and_both_remedies(text: str, place: str) -> None:
-    """In every place where a group has templates."""
     parts = {"targets": [config(a=text)], "template": text, "annotations": {"a": text}, "queries": [("name", text)]}
     (problem,) = check_group(group(**{place: parts[place]}))
     assert [word for word in ("Jinja2", "{% raw %}", "engine: none") if word not in problem.message] == []
@@ -99,7 +95,6 @@ def test_a_legend_that_names_a_template_variable_gets_the_remedies() -> None:
 
 
 def test_without_an_engine_every_string_is_applied_as_written() -> None:
-    """Values, keys, the text template and the additional metadata; an expression stays a string."""
     made = group(
         literal=True,
         targets=[config(**{"a": RULE, "{{ key }}": "{{ 1 }}"})],

@@ -1,4 +1,4 @@
-"""References in manifests and in the texts of charts: what they become, what stays, and what the bounds keep out."""
+"""Parameter references in manifests and chart values: substitution, escaping and limits."""
 
 import json
 import re
@@ -73,7 +73,6 @@ def substituted(source: Any) -> Any:
     ],
 )
 def test_a_reference_becomes_its_value(source: Any, expected: Any) -> None:
-    """The three forms, and what is none of them."""
     assert substituted(source) == expected
 
 
@@ -88,8 +87,7 @@ def test_a_reference_becomes_its_value(source: Any, expected: Any) -> None:
         pytest.param({"spec": {"x": "${namespace.metadata.labels.y}"}}, Blocked, "^spec.x: .* has no label y", id="no label"),
     ],
 )
-def test_what_cannot_be_replaced_names_the_field(source: Any, reason: type[Problem], said: str) -> None:
-    """And says what to do, without the value."""
+def test_substitution_error_names_the_field(source: Any, reason: type[Problem], said: str) -> None:
     with pytest.raises(reason, match=said) as caught:
         substituted(source)
     assert caught.value.reason == Reason.PARAMETERS_UNRESOLVED
@@ -104,13 +102,11 @@ WRITTEN = st.lists(TEXTS | REFERENCES | st.just("$"), max_size=6).map("".join)
 
 @given(TEXTS.filter(lambda found: "$" not in found), st.dictionaries(NAMES, TEXTS))
 def test_a_text_without_a_dollar_is_never_touched(source: str, parameters: dict[str, str]) -> None:
-    """Whatever is declared."""
     assert Substitution(Values(parameters, "build"), LIMITS.job).tree({"a": [source]}) == {"a": [source]}
 
 
 @given(WRITTEN)
 def test_an_escaped_text_comes_back_as_it_was(source: str) -> None:
-    """One more dollar before each reference keeps it, whoever declares what."""
     escaped = re.sub(r"\$\$?\{(?:\{[^{}]*\}|[^{}]*)\}", lambda match: "$" + match[0], source)
     everything = Values(dict.fromkeys(re.findall(r"\{([^{}]*)\}", source), "value"), "build", "alpha")
     assert Substitution(everything, LIMITS.job).tree(escaped) == source
@@ -119,8 +115,7 @@ def test_an_escaped_text_comes_back_as_it_was(source: str) -> None:
 @given(
     st.one_of(st.integers(-(2**31), 2**31).map(str), st.booleans().map(str), TEXTS, st.lists(st.integers(), max_size=3).map(str))
 )
-def test_an_expression_gives_what_yaml_reads(value: str) -> None:
-    """As kubectl reads it; null and what is no YAML aside."""
+def test_expression_is_parsed_as_yaml(value: str) -> None:
     substitution = Substitution(Values({"X": value}, "build"), LIMITS.job)
     try:
         expected = text.document(value, LIMITS.job)
@@ -136,7 +131,6 @@ def test_an_expression_gives_what_yaml_reads(value: str) -> None:
     st.lists(TEXTS | st.sampled_from(["${A}", "$${B}", "${C}"])).map("".join).filter(lambda found: "namespace." not in found),
 )
 def test_the_same_input_gives_the_same_output(parameters: dict[str, str], source: str) -> None:
-    """Rendering is a function of its inputs, and the order in which parameters are given is none of them."""
     turned = dict(reversed(parameters.items()))
     first, second = (Substitution(Values(given, "build", "alpha"), LIMITS.job).text(source) for given in (parameters, turned))
     assert first == second
@@ -146,7 +140,7 @@ def test_the_same_input_gives_the_same_output(parameters: dict[str, str], source
 
 
 def values(source: str) -> Any:
-    """The values of a chart, as helm reads what is left of them."""
+    """The values of a chart after substitution, parsed as helm does."""
     return yaml.safe_load(Substitution(BUILD, LIMITS.job).yaml(source))
 
 
@@ -170,53 +164,46 @@ def values(source: str) -> Any:
         pytest.param("a: ${HOME} $${COUNT}", {"a": "${HOME} ${COUNT}"}, id="undeclared and escaped"),
     ],
 )
-def test_a_value_of_a_chart_can_be_nothing_but_a_value(source: str, expected: Any) -> None:
-    """Replaced once the YAML is read, so that an instance cannot write other keys than the Template's author did."""
+def test_parameter_in_chart_values_cannot_add_keys(source: str, expected: Any) -> None:
     assert values(source) == expected
 
 
 def test_values_without_references_are_passed_on_as_they_are() -> None:
-    """With comments, and whatever helm would say of them."""
     assert Substitution(BUILD, LIMITS.job).yaml("a: 1 # $ {\n&: [") == "a: 1 # $ {\n&: ["
 
 
-def test_values_that_are_no_yaml_name_the_line() -> None:
-    """The text is its author's, so the line counts in it."""
+def test_invalid_yaml_in_values_is_reported_with_its_line() -> None:
     with pytest.raises(Invalid, match=r"^values: line 2: "):
         chart({"plain": {}, "guarded": {}, "values": "a: ${COUNT}\nb: ]\n", "sets": []}, BUILD, LIMITS)
 
 
-def test_marks_in_the_text_of_the_author_are_no_references() -> None:
-    """The character that stands for a reference is one that the text has not."""
+def test_placeholder_characters_in_the_text_are_not_references() -> None:
     assert values("a: \ue0000\ue000\nb: ${COUNT}") == {"a": "\ue0000\ue000", "b": 3}
 
 
 @given(st.text(st.characters(exclude_categories=["Cs", "Cc"]), min_size=1))
 def test_no_value_changes_the_shape_of_the_values(value: str) -> None:
-    """Two keys stay two keys."""
     found = json.loads(Substitution(Values({"X": value}, "build"), LIMITS.job).yaml('a: "${X}"\nb: [1, "-${X}-"]\n'))
     assert found == {"a": value, "b": [1, f"-{value}-"]}
 
 
 def test_a_value_in_helm_set_is_one_value() -> None:
-    """A comma starts another assignment there, so it is escaped; what the author wrote is not."""
+    """In `--set`, a comma starts another assignment, so a comma in a parameter is escaped."""
     texts = {"plain": {}, "guarded": {}, "values": "", "sets": [["a.${NAMESPACE}", "{${LIST},2}"]]}
     assert chart(texts, BUILD, LIMITS)["sets"] == [["a.build", r"{1\,image\=evil,2}"]]
 
 
-def test_which_secret_is_read_is_not_for_the_instance_to_say() -> None:
-    """Only what is predefined stands in such a name."""
+def test_parameter_cannot_choose_the_secret_that_is_read() -> None:
     texts = {"plain": {"repo": "${COUNT}"}, "guarded": {"name": "${NAMESPACE}-${COUNT}"}, "values": "", "sets": []}
     found = chart(texts, BUILD, LIMITS)
     assert (found["plain"], found["guarded"]) == ({"repo": "3"}, {"name": "build-${COUNT}"})
 
 
-# Bounds.
+# Limits.
 
 
 @pytest.mark.parametrize("reference", ["${X}", "${{X}}"])
-def test_values_that_multiply_are_stopped_before_they_are_made(reference: str) -> None:
-    """A large value at many places is more than anybody may ask for."""
+def test_large_value_in_many_places_is_refused_before_it_is_expanded(reference: str) -> None:
     substitution = Substitution(Values({"X": "x" * 1000}, "build"), 10_000)
     assert len(substitution.tree([reference] * 9)) == 9
     with pytest.raises(Invalid, match="more than 10000 characters together: refer to large ones less often"):
@@ -224,14 +211,12 @@ def test_values_that_multiply_are_stopped_before_they_are_made(reference: str) -
 
 
 def test_documents_that_are_too_large_are_refused() -> None:
-    """As everywhere: so many bytes each."""
     source = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x"}, "data": {"a": "${X}"}}
     with pytest.raises(Invalid, match=r"^manifests\[0\]: more than 1000 bytes"):
         manifests([source], Values({"X": "x" * 1000}, "build"), wire.WorkerLimits(document=1000))
 
 
 def test_a_tree_that_is_nested_too_deeply_is_refused() -> None:
-    """Where a value brings its own levels to those of the manifest."""
     source: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x"}, "spec": "${{X}}"}
     for _ in range(200):
         source["spec"] = [source["spec"]]
@@ -250,7 +235,6 @@ def config(**data: Any) -> Manifest:
 
 
 async def test_each_namespace_has_its_documents_and_its_own_problem(renderer: Renderer) -> None:
-    """Nulls stay, lists are taken apart, and paths to numbers are told."""
     listed = {"apiVersion": "v1", "kind": "List", "items": [config(b="${{COUNT}}")]}
     sources = (config(a="${TENANT}", c=None), listed)
     jobs = [SubstitutionJob(sources, BUILD), SubstitutionJob(sources, Values(GIVEN, "dev"))]
@@ -263,8 +247,7 @@ async def test_each_namespace_has_its_documents_and_its_own_problem(renderer: Re
     assert str(second).startswith("[0].data.a: ${TENANT} has no value")
 
 
-async def test_the_texts_of_a_chart_come_back_by_their_names(renderer: Renderer) -> None:
-    """One answer per job."""
+async def test_chart_texts_are_returned_by_name(renderer: Renderer) -> None:
     texts = ChartTexts({"releaseName": "r-${NAMESPACE}"}, {}, "a: ${COUNT}", (("b", "${COUNT}"),))
     found = await renderer.charts([ChartJob(texts, BUILD), ChartJob(texts, Values({}, "dev"))])
     assert found == [

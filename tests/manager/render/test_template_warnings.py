@@ -37,7 +37,6 @@ def warnings_of(**parts: Any) -> list[tuple[str, str]]:
     ],
 )
 def test_a_zero_for_a_value_that_is_not_a_number_is_reported(parts: dict[str, Any], place: str) -> None:
-    """Also for a constant, and if the template renders no object."""
     ((where, message),) = warnings_of(**parts)
     assert where == place
     assert "returned 0 for a value that is not a number" in message
@@ -45,7 +44,6 @@ def test_a_zero_for_a_value_that_is_not_a_number_is_reported(parts: dict[str, An
 
 @pytest.mark.parametrize("expression", ["params.v | int(0)", "params.v | float(default=1)", "'0' | int", "params.v[:2] | int"])
 def test_a_number_or_an_explicit_default_gives_no_warning(expression: str) -> None:
-    """These are the remedies of the warning."""
     assert warnings_of(template=f"{HEAD}{{{{ {expression} }}}}") == []
 
 
@@ -66,7 +64,7 @@ def test_a_number_or_an_explicit_default_gives_no_warning(expression: str) -> No
     ],
 )
 def test_quotes_of_tojson_inside_a_string_are_reported(scalar: str, *, warns: bool) -> None:
-    """Earlier releases advised `tojson` for every value. JSON and the words of a script need the quotes."""
+    """Earlier releases advised `tojson` for every value."""
     place = f"{TEMPLATE}, line {5 if scalar[0] == '|' else 4} of the rendered text"
     found = warnings_of(template=HEAD + scalar.replace("<json>", "{{ params.v | tojson }}"))
     assert found == [(place, template_warnings.QUOTED)] * warns

@@ -1,4 +1,4 @@
-"""YAML as kubectl reads it, with bounded expansion."""
+"""Parsing YAML as kubectl does, with limits on expansion."""
 
 from typing import Any
 
@@ -59,43 +59,37 @@ def read(yaml: str) -> list[Any]:
     ],
 )
 def test_a_scalar_means_what_it_means_to_kubectl(plain: str, value: Any) -> None:
-    """Type and value, also for booleans."""
     (found,) = read(f"a: {plain}")
     assert (found["a"], type(found["a"])) == (value, type(value))
 
 
-def test_documents_come_with_their_lines_and_empty_ones_are_there_as_null() -> None:
-    """The caller skips them; the line is that of the content."""
+def test_documents_have_their_lines_and_empty_ones_are_null() -> None:
     assert list(text.documents("---\n---\nx: 1\n---\n\n- 2\n", MOST)) == [(2, None), (3, {"x": 1}), (6, [2])]
 
 
 def test_aliases_and_merges_are_expanded() -> None:
-    """Own keys win over merged ones, the first of several merged maps wins."""
     assert read("a: &x {k: 1, l: 2}\nb: &y {k: 3}\nc: {<<: [*x, *y], l: 5}\nd: {<<: *y}") == [
         {"a": {"k": 1, "l": 2}, "b": {"k": 3}, "c": {"k": 1, "l": 5}, "d": {"k": 3}}
     ]
 
 
 def test_an_anchor_may_be_set_again() -> None:
-    """An alias means the last one before it; another document knows none of them."""
     assert read("a: &x 1\nb: *x\nc: &x [2]\nd: *x") == [{"a": 1, "b": 1, "c": [2], "d": [2]}]
     with pytest.raises(text.Unreadable, match="undefined alias"):
         read("a: &x 1\n---\nb: *x")
 
 
-def test_values_are_counted_as_they_are_read() -> None:
-    """What is beyond the bound takes no memory, and is not even looked at: its own errors are not told."""
+def test_parsing_stops_as_soon_as_the_value_limit_is_exceeded() -> None:
     with pytest.raises(text.Unreadable, match="more than 100000 values"):
         read("- x\n" * 100_001 + "*none")
 
 
-def test_keys_that_are_no_strings_become_strings_as_in_json() -> None:
-    """Kubernetes knows no other keys."""
+def test_non_string_keys_become_strings_as_in_json() -> None:
     assert read("1: a\ntrue: b\n1.5: c") == [{"1": "a", "true": "b", "1.5": "c"}]
 
 
 def bomb(levels: int) -> str:
-    """Each level holds the one before nine times."""
+    """YAML in which each level contains the previous one nine times."""
     lines = ["a0: &a0 [x, x, x, x, x, x, x, x, x]"]
     lines += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 9)}]" for n in range(1, levels)]
     return "\n".join(lines)
@@ -120,8 +114,7 @@ def bomb(levels: int) -> str:
         pytest.param("a: \x01", 0, "does not allow", id="control character"),
     ],
 )
-def test_what_is_refused_names_its_line_and_quotes_nothing(yaml: str, line: int, message: str) -> None:
-    """Expansion is counted before it takes memory."""
+def test_error_names_its_line_and_quotes_nothing(yaml: str, line: int, message: str) -> None:
     with pytest.raises(text.Unreadable, match=message) as caught:
         read(yaml)
     assert caught.value.line == line
@@ -135,8 +128,7 @@ JSON = st.recursive(
 
 
 @given(JSON)
-def test_what_tojson_writes_yaml_reads_as_the_same_value(value: Any) -> None:
-    """In the place of a value, in a flow list, and as a whole document."""
+def test_tojson_output_parses_as_the_same_value(value: Any) -> None:
     written = tojson(value)
     assert "\n" not in written
     assert read(f"a: {written}\nb: [{written}]") == [{"a": value, "b": [value]}]
@@ -144,6 +136,5 @@ def test_what_tojson_writes_yaml_reads_as_the_same_value(value: Any) -> None:
 
 
 @given(JSON | st.sampled_from(["y", "0E0", "0o7", "1_0", "~", "", "=", "<<"]))
-def test_what_toyaml_writes_yaml_reads_as_the_same_value(value: Any) -> None:
-    """Shared objects become no anchors."""
+def test_toyaml_output_parses_as_the_same_value(value: Any) -> None:
     assert text.document(toyaml([value, value]), MOST) == [value, value]

@@ -1,4 +1,4 @@
-"""Templates that nobody looks after any more are let go."""
+"""The uninstall removes the finalizer from Templates that no controller serves any more."""
 
 from datetime import UTC, datetime
 from typing import cast
@@ -20,12 +20,11 @@ RESOURCES = [Resource(kind.group, kind.version, kind.kind, kind.plural, kind.nam
 
 
 def now() -> datetime:
-    """The time now."""
     return datetime.now(UTC)
 
 
-async def test_a_family_whose_original_lives_is_left_to_it() -> None:
-    """It has the same finalizer, and needs it."""
+async def test_finalizers_stay_while_template_operator_runs() -> None:
+    """Template Operator uses the same finalizer."""
     cluster = Objects(*RESOURCES)
     resource = next(one for one in RESOURCES if one.group == V1)
     found = template()
@@ -38,8 +37,7 @@ async def test_a_family_whose_original_lives_is_left_to_it() -> None:
     assert cluster.objects(resource)[0]["metadata"]["finalizers"]
 
 
-async def test_our_finalizer_goes_and_others_stay() -> None:
-    """The Template itself stays as well."""
+async def test_only_the_template_finalizer_is_removed() -> None:
     cluster = Objects(*RESOURCES)
     resource = next(one for one in RESOURCES if one.group == V1)
     found = template()
@@ -49,9 +47,7 @@ async def test_our_finalizer_goes_and_others_stay() -> None:
     assert [one["metadata"]["finalizers"] for one in cluster.objects(resource)] == [["theirs"]]
 
 
-async def test_a_family_that_is_not_installed_has_no_templates() -> None:
-    """Nothing to do, and no failure."""
-
+async def test_api_group_that_is_not_installed_is_skipped() -> None:
     class Bare(Objects):
         async def resource(self, api_version: str, kind: str) -> Resource:
             raise Blocked(Reason.KIND_UNKNOWN, f"{api_version} {kind} is not served")
@@ -59,9 +55,7 @@ async def test_a_family_that_is_not_installed_has_no_templates() -> None:
     assert await unhold(cast(Cluster, Bare()), now) == []
 
 
-async def test_what_could_not_be_let_go_is_named() -> None:
-    """Somebody changes it at the same moment: the uninstall is to be run again."""
-
+async def test_template_that_could_not_be_released_is_reported() -> None:
     class Busy(Objects):
         async def merge_patch(self, *args: object, **options: object) -> dict[str, object]:
             raise Stale("it has another resourceVersion")

@@ -1,4 +1,4 @@
-"""Is the original alive? What is there, and whether a family may start beside it."""
+"""Detecting a running Template Operator before an API group starts."""
 
 from datetime import UTC, datetime, timedelta
 from typing import Any, cast
@@ -22,7 +22,7 @@ V1 = NAMES[Family.V1]
 def deployment(
     name: str, namespace: str = "template-operator-system", wanted: int = 1, there: int = 1, **container: Any
 ) -> Manifest:
-    """A Deployment with so many replicas, of which so many are there; none is available. It runs the original by default."""
+    """A Deployment with these desired and current replicas, none of them available. By default it runs Template Operator."""
     runs = container or {"command": ["/manager"], "args": ["--health-probe-bind-address=:8081"]}
     pod = {"spec": {"containers": [{"name": "template-controller", **runs}]}}
     return {
@@ -34,14 +34,14 @@ def deployment(
 
 
 def lease(holder: str, age: float = 1, **labels: str) -> Manifest:
-    """A Lease of 15 s that was renewed so many seconds ago."""
+    """A Lease of 15 seconds that was renewed `age` seconds ago."""
     renewed = (NOW - timedelta(seconds=age)).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
     spec: dict[str, Any] = {"holderIdentity": holder, "leaseDurationSeconds": 15, "renewTime": renewed}
     return {"metadata": {"name": "abc.stakater.com", "namespace": "template-operator-system", "labels": labels}, "spec": spec}
 
 
 async def look(*objects: Manifest, families: frozenset[Family] = NATIVE | {Family.V1}) -> None:
-    """Ask whether these families may start."""
+    """Check whether these API groups may start."""
     stored = Objects(DEPLOYMENTS, LEASES)
     for each in objects:
         stored.put(DEPLOYMENTS if "kind" in each else LEASES, each)
@@ -59,8 +59,7 @@ async def look(*objects: Manifest, families: frozenset[Family] = NATIVE | {Famil
         pytest.param(lease(f"{V1}-6f-abc_uuid", 19), f"is held by {V1}", id="a Lease within the skew of clocks"),
     ],
 )
-async def test_a_family_does_not_start_beside_its_original(found: Manifest, says: str) -> None:
-    """The message names what lives and both ways out."""
+async def test_api_group_does_not_start_while_template_operator_runs(found: Manifest, says: str) -> None:
     with pytest.raises(Blocked, match=says) as caught:
         await look(found)
     assert "stakater-v1: Template Operator is running" in str(caught.value)
@@ -79,8 +78,7 @@ async def test_a_family_does_not_start_beside_its_original(found: Manifest, says
         pytest.param(lease(f"{V1}-6f-abc-1234", **PART_OF), id="a Lease of ours, in place of the original"),
     ],
 )
-async def test_a_family_starts_beside_anything_else(found: Manifest) -> None:
-    """Nothing of these is the original."""
+async def test_unrelated_deployments_and_leases_do_not_block_the_start(found: Manifest) -> None:
     await look(found)
 
 
@@ -92,14 +90,11 @@ async def test_a_family_starts_beside_anything_else(found: Manifest) -> None:
         pytest.param({"command": ["sh", "-c", "exec copyhold run"]}, id="a shell"),
     ],
 )
-async def test_ours_in_place_of_the_original_is_not_the_original(container: dict[str, Any]) -> None:
-    """Name and all: a process of another of its Deployments, which serves the webhooks say, starts beside it."""
+async def test_copyhold_in_a_deployment_of_template_operator_does_not_block_the_start(container: dict[str, Any]) -> None:
     await look(deployment(V1, **container), lease(f"{V1}-6f-abc-1234", **PART_OF))
 
 
-async def test_nothing_is_looked_up_for_the_native_family() -> None:
-    """It has no original that it would be in the way of."""
-
+async def test_nothing_is_read_for_the_api_group_of_copyhold() -> None:
     class Silent:
         async def list(self, *_: object) -> Listing:
             raise AssertionError
@@ -107,9 +102,7 @@ async def test_nothing_is_looked_up_for_the_native_family() -> None:
     await check(cast(Cluster, Silent()), NATIVE, lambda: NOW)
 
 
-async def test_who_may_not_look_is_told_what_to_do() -> None:
-    """Not knowing is not the same as not being there."""
-
+async def test_forbidden_check_is_reported_with_the_remedy() -> None:
     class Refusing:
         async def list(self, resource: Resource) -> Listing:
             raise Forbidden(f"{resource.plural} are forbidden")

@@ -1,4 +1,4 @@
-"""The environment variables of Template Operator's Deployments: each row is a container, and what it runs."""
+"""The environment variables of Template Operator's Deployments select what a container runs."""
 
 import pytest
 
@@ -53,7 +53,6 @@ OLD_KINDS = ("Template", "TemplateInstance", "TemplateGroupInstance")
 def test_a_container_runs_what_its_variables_name(
     environment: str, families: set[Family], wanted: set[object], keeps: bool
 ) -> None:
-    """And no admission."""
     found = switches(dict(pair.split("=") for pair in environment.split()))
     assert found is not None
     assert (found.families, found.kinds, found.keeps, found.webhooks) == (families, wanted, keeps, False)
@@ -61,13 +60,11 @@ def test_a_container_runs_what_its_variables_name(
 
 @pytest.mark.parametrize("name", ["ENABLE_WEBHOOKS", "ENABLE_ADMISSION_WEBHOOKS"])
 def test_the_webhook_container_serves_both_groups_and_reconciles_nothing(name: str) -> None:
-    """It is one Deployment for v1 and the legacy group."""
     assert switches({name: "true"}) == Switches(frozenset({Family.V1, Family.LEGACY}), frozenset(), webhooks=True)
 
 
 @pytest.mark.parametrize("environment", [{}, {"TEMPLATE_CONTROLLER": "false", "SERVICE_ACCOUNT_NAME": "x"}, {"PATH": "/bin"}])
-def test_an_environment_that_switches_nothing_on_says_nothing(environment: dict[str, str]) -> None:
-    """Then the flags say what runs."""
+def test_environment_without_switches_has_no_effect(environment: dict[str, str]) -> None:
     assert switches(environment) is None
 
 
@@ -82,14 +79,12 @@ def test_an_environment_that_switches_nothing_on_says_nothing(environment: dict[
         ),
     ],
 )
-def test_an_environment_that_cannot_be_meant_is_refused(environment: dict[str, str], says: str) -> None:
-    """Naming the variable and the remedy."""
+def test_invalid_environment_is_refused(environment: dict[str, str], says: str) -> None:
     with pytest.raises(Invalid, match=says):
         switches(environment)
 
 
-def test_what_the_environment_says_goes_into_the_settings() -> None:
-    """The account of the Pod acts, unless a flag names another one; nothing native is worked for."""
+def test_environment_is_applied_to_the_settings() -> None:
     found = switches({"TEMPLATEINSTANCE_CONTROLLER": "true", "SERVICE_ACCOUNT_NAME": "operator"})
     assert found is not None
     settings = Settings(identity="me", namespace="system").switched(found)

@@ -1,4 +1,4 @@
-"""A family that is handed back: what keeps others from serving it goes, and nothing else."""
+"""Handing over an API group removes only what would block another controller."""
 
 from typing import cast
 
@@ -27,7 +27,7 @@ ONE = INSTANCES[Family.V1, "TemplateInstance"]
 
 
 def cluster() -> Objects:
-    """All families are installed, with their admission and an instance of each kind that is held."""
+    """All API groups with their admission objects, and an instance of each kind with its finalizers."""
     made = Objects(*ADMISSION.values(), *INSTANCES.values())
     for family in (Family.V1, Family.LEGACY, Family.V2):
         made.put(ADMISSION[VALIDATING], {"metadata": {"name": name_of(family)}})
@@ -40,13 +40,12 @@ def cluster() -> Objects:
 
 
 def finalizers(found: Objects, resource: Resource) -> list[str]:
-    """Those of the one instance of a kind."""
+    """The finalizers of the only instance of a kind."""
     held: list[str] = found.objects(resource)[0]["metadata"]["finalizers"]
     return held
 
 
-async def test_only_what_belongs_to_the_family_goes() -> None:
-    """Webhooks, policy, binding; and of finalizers the one that the original does not know."""
+async def test_only_the_admission_objects_and_finalizer_of_the_api_group_are_removed() -> None:
     found = cluster()
     assert await hand_over(cast(Cluster, found), frozenset({Family.V1})) == []
     left = {manifest["metadata"]["name"] for resource in ADMISSION.values() for manifest in found.objects(resource)}
@@ -62,8 +61,7 @@ async def test_only_what_belongs_to_the_family_goes() -> None:
     assert finalizers(found, INSTANCES[Family.LEGACY, "TemplateGroupInstance"]) == ["theirs", FINALIZER]
 
 
-async def test_it_is_run_again_without_harm() -> None:
-    """What is gone is gone, and a cluster without the kinds has nothing to hand over."""
+async def test_handover_can_be_repeated() -> None:
     found = cluster()
     await hand_over(cast(Cluster, found), frozenset({Family.V1}))
     before = list(found.log)
@@ -72,9 +70,7 @@ async def test_it_is_run_again_without_harm() -> None:
     assert await hand_over(cast(Cluster, Objects()), EVERY - {Family.NATIVE}) == []
 
 
-async def test_what_could_not_be_let_go_is_named() -> None:
-    """The rest is done."""
-
+async def test_instance_that_could_not_be_released_is_reported() -> None:
     class Contested(Objects):
         async def merge_patch(self, *_: object, **__: object) -> dict[str, object]:
             raise Stale("somebody was first")

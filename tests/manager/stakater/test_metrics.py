@@ -1,4 +1,4 @@
-"""The metrics of Template Operator by their names: what an instance adds, and that it takes it along."""
+"""The metrics with Template Operator's names, and their removal with an instance."""
 
 from typing import Any, cast
 
@@ -17,17 +17,16 @@ from tests.support.build import record
 
 
 class Written:
-    """A memory whose last status is that of the parent."""
+    """An inventory whose last written status is that of the parent."""
 
     def after(self, parent: Parent) -> Parent:
-        """The parent."""
         return parent
 
 
 def parent_state(
     group: str, kind: str, *records: Record, ready: str = "True", reason: str = "Succeeded", **status: Any
 ) -> ParentState:
-    """An instance after a pass."""
+    """An instance after a reconcile."""
     found = find(group, kind)
     assert found is not None
     conditions = [{"type": "Ready", "status": ready, "reason": reason, "message": "m"}]
@@ -37,18 +36,17 @@ def parent_state(
 
 
 def placed(kind: str, name: str, **known: Any) -> Record:
-    """What is remembered of an object that is in place."""
+    """The record of an applied object."""
     return record(ref=Ref("", "v1", kind, "team", name), **known)
 
 
 def lines(registry: CollectorRegistry, *beginnings: str) -> set[str]:
-    """The series that begin so."""
+    """The series with these prefixes."""
     return {line for line in generate_latest(registry).decode().splitlines() if line.startswith(beginnings)}
 
 
 @pytest.mark.parametrize(("group", "prefix"), [(V1, "template_operator_"), (LEGACY, "multi_tenant_operator_")])
-def test_an_instance_counts_what_it_has_in_place(group: str, prefix: str) -> None:
-    """In total and by kind; what failed is not in place. When it goes, its series go."""
+def test_instance_counts_its_applied_objects(group: str, prefix: str) -> None:
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, EVERY)
     made = [placed("ConfigMap", name) for name in ("a", "b")]
@@ -68,8 +66,7 @@ def test_an_instance_counts_what_it_has_in_place(group: str, prefix: str) -> Non
     assert lines(registry, prefix) == set()
 
 
-def test_a_failure_is_told_with_state_and_reason_until_it_is_over() -> None:
-    """One series at a time."""
+def test_failure_has_a_series_with_state_and_reason_until_it_ends() -> None:
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, {Family.V1})
     metrics.passed(parent_state(V1, "TemplateInstance", ready="False", reason="TemplateNotFound", status="Failed"), 0.1)
@@ -87,8 +84,7 @@ def test_a_failure_is_told_with_state_and_reason_until_it_is_over() -> None:
     ("group", "kind", "prefix"),
     [(V1, "ClusterTemplateInstance", "template_operator_"), (LEGACY, "TemplateGroupInstance", "multi_tenant_operator_")],
 )
-def test_an_instance_for_many_namespaces_counts_its_passes(group: str, kind: str, prefix: str) -> None:
-    """And their time, the last and in total; no series is left of one that is gone."""
+def test_cluster_instance_counts_its_reconciles(group: str, kind: str, prefix: str) -> None:
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, EVERY)
     for seconds in (0.5, 0.25):
@@ -115,8 +111,7 @@ def one_of_each(controller: str) -> set[str]:
     }
 
 
-def test_v2_counts_what_every_controller_counts() -> None:
-    """By controller and result."""
+def test_v2_has_the_standard_controller_metrics() -> None:
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, EVERY)
     metrics.passed(parent_state(V2, "TemplateInstance"), 0.5)
@@ -125,8 +120,7 @@ def test_v2_counts_what_every_controller_counts() -> None:
     assert one_of_each("templateinstance") <= lines(registry, "controller_runtime_reconcile")
 
 
-def test_v2_counts_the_looks_at_its_templates_as_those_of_another_controller() -> None:
-    """Those of version 1 have none."""
+def test_v2_counts_template_reconciles_under_a_separate_controller() -> None:
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, EVERY)
     for group, failed in ((V2, False), (V2, True), (V1, True), (LEGACY, True)):
@@ -135,8 +129,8 @@ def test_v2_counts_the_looks_at_its_templates_as_those_of_another_controller() -
     assert lines(registry, "template_operator_", "multi_tenant_operator_") == set()
 
 
-def test_families_that_do_not_run_have_no_metrics() -> None:
-    """Beside an original that still runs, its series are its own."""
+def test_disabled_api_groups_have_no_metrics() -> None:
+    """Otherwise the series would collide with those of a running Template Operator."""
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, {Family.NATIVE, Family.V1})
     metrics.passed(parent_state(V2, "TemplateInstance"), 0.5)

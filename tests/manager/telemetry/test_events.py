@@ -1,4 +1,4 @@
-"""What is told about a parent, how often, and that telling never disturbs the work."""
+"""The Events of a parent: their content, rate limits, and that recording never blocks a reconcile."""
 
 import asyncio
 import json
@@ -44,17 +44,15 @@ SECOND = timedelta(seconds=1)
 
 
 class Clock:
-    """A clock that goes only when told to."""
+    """A clock that changes only when it is advanced."""
 
     def __init__(self) -> None:
         self.now = START
 
     def __call__(self) -> datetime:
-        """Tell the time."""
         return self.now
 
     def advance(self, by: timedelta) -> None:
-        """Let time pass."""
         self.now += by
 
 
@@ -68,14 +66,12 @@ class Server:
         self.requests = 0
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """Take an Event, unless there is a problem."""
         self._fail()
         assert resource.path(namespace) == f"/apis/events.k8s.io/v1/namespaces/{namespace}/events"
         self.created.append(manifest)
         return manifest
 
     async def merge_patch(self, resource: Resource, namespace: str, name: str, patch: Manifest, **_: Any) -> Manifest:
-        """Take a patch, unless there is a problem."""
         self._fail()
         self.patched.append((name, patch))
         return patch
@@ -108,7 +104,7 @@ class Stage:
         return self.metrics.registry.get_sample_value("copyhold_events_total", {"result": result}) or 0
 
     async def tell(self, notice: Notice = FAILED, times: int = 1) -> None:
-        """Record and write what is due."""
+        """Record a notice, and write the Events that are due."""
         for _ in range(times):
             self.recorder.record(notice)
         await self.recorder.flush()
@@ -116,12 +112,10 @@ class Stage:
 
 @pytest.fixture
 def stage() -> Stage:
-    """A stage where nothing has happened."""
     return Stage()
 
 
-async def test_an_event_says_who_what_why_and_about_whom(stage: Stage):
-    """Every field that the API asks for, in its form."""
+async def test_event_has_all_required_fields(stage: Stage):
     await stage.tell()
     (event,) = stage.server.created
     assert event["metadata"].pop("name").startswith("web.")
@@ -156,7 +150,6 @@ async def test_an_event_about_a_cluster_scoped_parent_lives_in_default(stage: St
 
 @pytest.mark.parametrize("letter", ["x", "ä", "€", "\ud800"])
 async def test_a_note_has_at_most_a_kilobyte(stage: Stage, letter: str):
-    """In bytes, as the server counts, and never in the middle of a letter."""
     await stage.tell(replace(FAILED, note=letter * 2000))
     note = stage.server.created[0]["note"]
     assert NOTE_BOUND - 6 <= len(note.encode()) <= NOTE_BOUND
@@ -164,7 +157,7 @@ async def test_a_note_has_at_most_a_kilobyte(stage: Stage, letter: str):
 
 
 async def test_a_long_name_is_cut_to_a_valid_one(stage: Stage):
-    """The name of an Event begins with that of its parent, which may have all 253 letters itself."""
+    """The name of an Event begins with that of its parent, which may already have 253 characters."""
     await stage.tell(replace(FAILED, parent=replace(PARENT, name="a" * 230 + "." * 1 + "b" * 22)))
     name = stage.server.created[0]["metadata"]["name"]
     assert len(name) <= 253
@@ -172,8 +165,7 @@ async def test_a_long_name_is_cut_to_a_valid_one(stage: Stage):
     assert "-." not in name
 
 
-async def test_the_same_again_is_counted_and_patched_once_a_minute(stage: Stage):
-    """A fault that repeats a hundred times in a minute costs two writes."""
+async def test_repeated_event_is_counted_and_patched_once_a_minute(stage: Stage):
     await stage.tell()
     for _ in range(100):
         stage.clock.advance(SECOND / 2)
@@ -190,8 +182,7 @@ async def test_the_same_again_is_counted_and_patched_once_a_minute(stage: Stage)
     assert stage.server.patched[1][1]["series"]["count"] == 102
 
 
-async def test_the_same_after_a_long_silence_is_told_anew(stage: Stage):
-    """A series ends after ten minutes without a repetition."""
+async def test_repetition_after_ten_minutes_is_a_new_event(stage: Stage):
     await stage.tell()
     stage.clock.advance(SERIES_GAP)
     await stage.tell()
@@ -211,15 +202,13 @@ async def test_the_same_after_a_long_silence_is_told_anew(stage: Stage):
         replace(FAILED, type=EventType.NORMAL),
     ],
 )
-async def test_what_differs_is_told_apart(stage: Stage, other: Notice):
-    """Another parent, reason, note or type is another Event."""
+async def test_different_parent_reason_note_or_type_is_a_new_event(stage: Stage, other: Notice):
     await stage.tell()
     await stage.tell(other)
     assert len({event["metadata"]["name"] for event in stage.server.created}) == 2
 
 
-async def test_a_parent_tells_a_burst_and_then_one_thing_in_five_seconds(stage: Stage):
-    """A parent with a thousand failing targets does not fill the store; another parent is not affected."""
+async def test_parent_is_limited_to_a_burst_and_then_one_event_in_five_seconds(stage: Stage):
     for number in range(BURST + 10):
         await stage.tell(replace(FAILED, note=str(number)))
     assert (len(stage.server.created), stage.count("throttled")) == (BURST, 10)
@@ -232,7 +221,6 @@ async def test_a_parent_tells_a_burst_and_then_one_thing_in_five_seconds(stage: 
 
 
 async def test_a_count_waits_for_a_token_and_is_not_lost(stage: Stage):
-    """The patches of series draw on the same bucket."""
     for number in range(BURST):
         await stage.tell(replace(FAILED, note=str(number)), times=2)
     stage.clock.advance(PATCH_GAP)
@@ -247,7 +235,6 @@ async def test_a_count_waits_for_a_token_and_is_not_lost(stage: Stage):
 
 
 async def test_recording_never_waits_and_drops_what_does_not_fit(stage: Stage):
-    """With the API server away the queue is full, the pass goes on, and the metric says so."""
     for number in range(QUEUE_BOUND + 5):
         stage.recorder.record(replace(FAILED, uid=str(number)))
     assert (stage.server.requests, stage.count("queue_full")) == (0, 5)
@@ -270,14 +257,12 @@ async def test_recording_never_waits_and_drops_what_does_not_fit(stage: Stage):
 async def test_a_failing_server_costs_a_bounded_number_of_tries(
     stage: Stage, problems: list[Problem], created: int, paused: list[float], failed: int
 ):
-    """Events are best effort, and each loss is counted."""
     stage.server.problems = list(problems)
     await stage.tell()
     assert (len(stage.server.created), stage.paused, stage.count("failed")) == (created, paused, failed)
 
 
-async def test_after_a_loss_the_next_time_is_told_anew(stage: Stage):
-    """Nothing is there that a count could be patched into."""
+async def test_repetition_of_a_lost_event_is_a_new_event(stage: Stage):
     stage.server.problems = [Forbidden("no")]
     await stage.tell(times=3)
     await stage.tell()
@@ -290,8 +275,7 @@ async def test_after_a_loss_the_next_time_is_told_anew(stage: Stage):
     assert (len(stage.server.created), stage.server.patched) == (2, [])
 
 
-async def test_nothing_recorded_is_nothing_written(stage: Stage):
-    """Idle means no writes: an hour later, and at the end."""
+async def test_idle_recorder_writes_nothing(stage: Stage):
     await stage.tell()
     requests = stage.server.requests
     stage.clock.advance(timedelta(hours=1))
@@ -301,14 +285,12 @@ async def test_nothing_recorded_is_nothing_written(stage: Stage):
 
 
 async def test_the_last_flush_writes_the_counts_that_are_not_due(stage: Stage):
-    """A replica that ends leaves no count behind."""
     await stage.tell(times=4)
     await stage.recorder.flush(final=True)
     assert [patch["series"]["count"] for _, patch in stage.server.patched] == [4]
 
 
-async def test_running_writes_what_is_recorded_and_sleeps_otherwise(stage: Stage):
-    """The loop turns for a notice and for nothing else."""
+async def test_loop_writes_recorded_events_and_otherwise_sleeps(stage: Stage):
     running = asyncio.create_task(stage.recorder.run())
     for number in range(3):
         stage.recorder.record(replace(FAILED, note=str(number)))
@@ -321,8 +303,7 @@ async def test_running_writes_what_is_recorded_and_sleeps_otherwise(stage: Stage
     assert stage.server.requests == 3
 
 
-async def test_memory_is_bounded_whatever_is_recorded(stage: Stage):
-    """The longest unused series goes first, and is told anew when it comes again."""
+async def test_memory_use_is_limited(stage: Stage):
     for number in range(KEPT_BOUND + 1):
         await stage.tell(replace(FAILED, uid=str(number)))
     await stage.tell(replace(FAILED, uid="0"))
@@ -332,7 +313,6 @@ async def test_memory_is_bounded_whatever_is_recorded(stage: Stage):
 
 @given(st.lists(st.tuples(st.floats(-10, 60), st.booleans()), max_size=200))
 def test_a_bucket_never_gives_more_than_burst_and_refill(steps: list[tuple[float, bool]]):
-    """Whatever the clock does, going back included."""
     now = highest = START
     forward = timedelta()
     bucket, taken = Bucket(float(BURST), now), 0
@@ -361,8 +341,7 @@ async def real(server: Access) -> AsyncIterator[ApiCluster]:
     await client.close()
 
 
-async def test_a_real_server_takes_events_and_their_counts(server: Access, real: ApiCluster, api: Api, namespace: str):
-    """Whatever the validation of `events.k8s.io/v1` asks for, of a namespaced and of a cluster-scoped parent."""
+async def test_real_server_accepts_events_and_their_counts(server: Access, real: ApiCluster, api: Api, namespace: str):
     clock = Clock()
     recorder = Recorder(real, Metrics(), instance="copyhold-0", clock=clock)
     parent = replace(PARENT, namespace=namespace)

@@ -1,4 +1,4 @@
-"""The server of probes and metrics, asked over real sockets."""
+"""The server for probes and metrics, over real sockets."""
 
 import asyncio
 import threading
@@ -16,7 +16,7 @@ HOST = "127.0.0.1"
 
 @asynccontextmanager
 async def connection(port: int) -> AsyncIterator[tuple[asyncio.StreamReader, asyncio.StreamWriter]]:
-    """A connection to the server, closed whatever happens."""
+    """A connection to the server that is always closed afterwards."""
     reader, writer = await asyncio.open_connection(HOST, port)
     try:
         yield reader, writer
@@ -27,7 +27,7 @@ async def connection(port: int) -> AsyncIterator[tuple[asyncio.StreamReader, asy
 
 
 class Running:
-    """A server, what it lacks, and a way to send it bytes."""
+    """A running server, its unmet readiness checks, and a raw client."""
 
     def __init__(self) -> None:
         self.missing: list[str] = []
@@ -59,14 +59,12 @@ async def running() -> AsyncIterator[Running]:
     await it.health.stop(grace=0.1)
 
 
-async def test_alive_says_ok(running: Running):
-    """Liveness does not depend on readiness: a restart would not bring a missing watch."""
+async def test_liveness_does_not_depend_on_readiness(running: Running):
     running.missing = ["watch of namespaces"]
     assert await running.ask("/healthz") == (200, "ok\n")
 
 
-async def test_ready_says_what_is_missing(running: Running):
-    """Whoever curls the probe sees why."""
+async def test_readiness_response_names_what_is_missing(running: Running):
     assert await running.ask("/readyz") == (200, "ok\n")
     running.missing = ["watch of namespaces", "lease of shard 3"]
     assert await running.ask("/readyz") == (503, "watch of namespaces\nlease of shard 3\n")
@@ -111,33 +109,28 @@ async def test_head_has_the_length_and_no_body(running: Running):
         pytest.param(b"", 400, id="nothing"),
     ],
 )
-async def test_every_request_gets_the_status_of_its_fault(running: Running, request_line: bytes, status: int):
-    """And the connection is closed after it."""
+async def test_invalid_request_gets_the_matching_status_code(running: Running, request_line: bytes, status: int):
     answer = await running.send(request_line + b"\r\n\r\n")
     assert answer.startswith(f"HTTP/1.1 {status} ".encode())
     assert b"Connection: close\r\n" in answer
     assert (b"Allow: GET, HEAD\r\n" in answer) is (status == 405)
 
 
-async def test_a_request_without_end_is_cut_at_the_bound(running: Running):
-    """Nobody fills the memory with a header."""
+async def test_endless_request_is_cut_at_the_size_limit(running: Running):
     answer = await running.send(b"GET /healthz HTTP/1.1\r\nX: " + b"x" * (2 * HEAD_BOUND))
     assert answer.startswith(b"HTTP/1.1 431 ")
 
 
-async def test_a_silent_client_is_sent_away(running: Running):
-    """Nobody holds a connection open by saying nothing, or half of something."""
+async def test_silent_client_is_disconnected(running: Running):
     assert (await running.send(b"GET /healthz")).startswith(b"HTTP/1.1 408 ")
 
 
-async def test_a_client_that_leaves_early_disturbs_nobody(running: Running):
-    """A cut request has no answer, and the next one has."""
+async def test_client_that_disconnects_early_affects_no_other(running: Running):
     assert await running.send(b"GET /hea", end=True) == b""
     assert await running.ask("/healthz") == (200, "ok\n")
 
 
-async def test_connections_beyond_the_bound_are_turned_away():
-    """A flood of slow clients costs a bounded number of tasks; those that were first are served."""
+async def test_connections_beyond_the_limit_are_refused():
     it = Running()
     it.health = Health(list, Exposition(it.metrics.text, CONTENT_TYPE))
     it.port = await it.health.start(HOST, 0)
@@ -150,8 +143,7 @@ async def test_connections_beyond_the_bound_are_turned_away():
         await it.health.stop(grace=0)
 
 
-async def test_stopping_lets_an_answer_under_way_be_taken_and_then_listens_no_more():
-    """A scrape at the end of a rollout is not cut in half."""
+async def test_stopping_finishes_the_current_response_and_closes_the_port():
     asked, go_on = threading.Event(), threading.Event()
 
     def text() -> bytes:

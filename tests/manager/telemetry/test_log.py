@@ -1,4 +1,4 @@
-"""What reaches the log, and above all what does not."""
+"""The format of the log, and the values that it must never contain."""
 
 import io
 import json
@@ -22,15 +22,14 @@ CANARY = "c2VjcmV0"
 
 
 class Terminal(io.StringIO):
-    """A stream that says it is a terminal."""
+    """A stream that pretends to be a terminal."""
 
     def isatty(self) -> bool:
-        """Say so."""
         return True
 
 
 def written(event: str = "event", /, **fields: Any) -> str:
-    """Log one event as JSON and return what came out."""
+    """Log one event as JSON, and return the output."""
     stream = io.StringIO()
     configure("debug", json=True, stream=stream)
     structlog.get_logger().info(event, **fields)
@@ -44,7 +43,6 @@ def line(event: str = "event", /, **fields: Any) -> dict[str, Any]:
 
 
 def test_an_event_is_one_json_line_with_time_level_and_event_first():
-    """Whoever reads the raw lines finds the same three things at the same place."""
     text = written("applied", target="ConfigMap a/b")
     assert text.count("\n") == 1
     assert list(json.loads(text))[:3] == ["time", "level", "event"]
@@ -60,8 +58,7 @@ def test_an_event_is_one_json_line_with_time_level_and_event_first():
         pytest.param(io.StringIO, False, False, id="text in a pipe when asked for"),
     ],
 )
-def test_the_form_follows_the_stream_unless_it_is_chosen(stream: type[io.StringIO], wanted: bool | None, is_json: bool):
-    """JSON for machines, text for people, and a switch for both."""
+def test_format_depends_on_the_stream_unless_it_is_set(stream: type[io.StringIO], wanted: bool | None, is_json: bool):
     out = stream()
     configure(json=wanted, stream=out)
     structlog.get_logger().info("applied", target="x")
@@ -69,8 +66,7 @@ def test_the_form_follows_the_stream_unless_it_is_chosen(stream: type[io.StringI
     assert "applied" in out.getvalue()
 
 
-def test_what_is_below_the_level_is_not_written():
-    """`configure("warning")` silences information."""
+def test_events_below_the_level_are_not_written():
     out = io.StringIO()
     configure("warning", json=True, stream=out)
     structlog.get_logger().info("quiet")
@@ -79,14 +75,12 @@ def test_what_is_below_the_level_is_not_written():
 
 
 def test_an_unknown_level_is_refused_with_the_known_ones():
-    """A misspelled level does not silently become another one."""
     with pytest.raises(ValueError, match="debug, info, warning, error"):
         configure("verbose")
 
 
 @pytest.mark.parametrize("key", [*sorted(WITHHELD), "stringData", "string_data", "Authorization", "client-key-data"])
-def test_keys_of_content_and_credentials_never_pass(key: str):
-    """At the top and inside, whatever the spelling; the names of what was left out stay."""
+def test_values_under_content_and_credential_keys_are_never_logged(key: str):
     for fields in ({key: CANARY}, {"answer": {key: CANARY}}, {"answers": [{"deep": {key: CANARY}}]}, {"pair": ({key: CANARY},)}):
         text = written(**fields)
         assert CANARY not in text
@@ -102,8 +96,8 @@ def test_keys_of_content_and_credentials_never_pass(key: str):
         pytest.param(iter([CANARY]), id="an iterator"),
     ],
 )
-def test_a_value_that_is_not_plain_passes_only_as_its_type(value: Any):
-    """A repr could hold anything."""
+def test_complex_value_is_logged_only_as_its_type(value: Any):
+    """A repr could contain anything."""
     text = written(what=value)
     assert CANARY not in text
     assert json.loads(text)["what"].startswith("<")
@@ -125,12 +119,10 @@ def test_a_value_that_is_not_plain_passes_only_as_its_type(value: Any):
     ],
 )
 def test_identities_and_plain_values_are_readable(value: Any, shown: Any):
-    """What names an object is shown the way status messages show it."""
     assert line(what=value)["what"] == shown
 
 
 def test_a_line_break_in_a_value_forges_no_second_event():
-    """Names and messages come from users."""
     text = written("applied\n{}", name='x\n{"event":"forged"}\x1b[2J\u2028')
     assert text.count("\n") == 1
     assert "\x1b" not in text
@@ -142,7 +134,6 @@ def test_a_line_break_in_a_value_forges_no_second_event():
 
 
 def test_long_and_deep_values_are_cut():
-    """One event cannot fill the disk."""
     deep: dict[str, Any] = {}
     for _ in range(DEPTH_BOUND + 2):
         deep = {"in": deep}
@@ -153,8 +144,8 @@ def test_long_and_deep_values_are_cut():
 
 
 @pytest.mark.parametrize("as_json", [True, False])
-def test_an_exception_shows_type_and_place_but_no_foreign_text(as_json: bool):
-    """The text of a library's exception may quote its input; ours never does."""
+def test_exception_shows_its_type_and_position_but_no_library_message(as_json: bool):
+    """The message of a library's exception may quote its input."""
     out = io.StringIO()
     configure(json=as_json, stream=out)
     payload = {"password": CANARY}
@@ -171,8 +162,8 @@ def test_an_exception_shows_type_and_place_but_no_foreign_text(as_json: bool):
     assert out.getvalue().count("\n") == 1
 
 
-def test_libraries_speak_through_the_same_chain_from_warning_upwards():
-    """Their debug output may hold bodies; their arguments may hold anything."""
+def test_library_logs_use_the_same_filters_from_warning_upwards():
+    """Their debug output may contain request bodies, and their arguments may contain anything."""
     out = io.StringIO()
     configure("debug", json=True, stream=out)
     library = logging.getLogger("some.client")
@@ -194,7 +185,6 @@ JSONISH = st.recursive(
 @settings(max_examples=50, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.dictionaries(st.sampled_from(["a", "b", "data", "exc_info", "x y"]), JSONISH))
 def test_any_value_gives_exactly_one_line_of_json(fields: dict[str, Any]):
-    """Logging never raises and never breaks the stream, whatever it is given."""
     text = written("event", **fields)
     assert text.count("\n") == 1
     json.loads(text, parse_constant=lambda name: pytest.fail(f"{name} is not JSON"))

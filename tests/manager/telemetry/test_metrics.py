@@ -1,4 +1,4 @@
-"""What the manager counts, and that the number of series stays bounded."""
+"""The controller's metrics, and the limits on the number of series."""
 
 from hypothesis import given
 from hypothesis import strategies as st
@@ -20,15 +20,14 @@ def series(metrics: Metrics, name: str) -> int:
     return sum(line.startswith(f"{name}{{") for line in metrics.text().decode().splitlines())
 
 
-def test_two_managers_in_one_process_share_nothing():
-    """There is no global registry."""
+def test_two_controllers_in_one_process_share_no_metrics():
     one, other = Metrics(), Metrics()
     one.queue_depth.set(3)
     assert value(other, "copyhold_queue_depth") == 0
 
 
 def test_requests_are_counted_by_verb_resource_and_code():
-    """The histogram has the verb only: kinds times buckets would be thousands of series."""
+    """The histogram has only the verb label, because each kind would multiply the number of buckets."""
     metrics = Metrics()
     metrics.request("apply", "configmaps", "200", 0.004)
     metrics.request("apply", "configmaps", "timeout", 30)
@@ -38,8 +37,7 @@ def test_requests_are_counted_by_verb_resource_and_code():
     assert value(metrics, "copyhold_request_seconds_bucket", verb="apply", le="0.005") == 1
 
 
-def test_a_pass_that_failed_does_not_move_the_last_success():
-    """An alert on the age of the last success sees failures as silence."""
+def test_failed_reconcile_does_not_update_the_last_success():
     metrics = Metrics()
     metrics.reconciled("Tenant", "succeeded", 0.1, succeeded_at=1000.0)
     metrics.reconciled("Tenant", "failed", 0.1)
@@ -49,7 +47,6 @@ def test_a_pass_that_failed_does_not_move_the_last_success():
 
 
 def test_targets_of_all_parents_are_summed_by_kind_and_state():
-    """A second share of one parent replaces its first."""
     metrics = Metrics()
     metrics.parent(TENANT, Share(targets={("ConfigMap", "ready"): 2, ("Secret", "failed"): 1}))
     metrics.parent(GLOBAL, Share(targets={("ConfigMap", "ready"): 5}))
@@ -59,7 +56,6 @@ def test_targets_of_all_parents_are_summed_by_kind_and_state():
 
 
 def test_a_condition_is_one_while_it_is_true():
-    """Zero says that the condition is there and not True; a condition that is gone has no series."""
     metrics = Metrics()
     metrics.parent(TENANT, Share(conditions={"Ready": True, "Stalled": False}))
     metrics.parent(TENANT, Share(conditions={"Ready": False}))
@@ -68,8 +64,7 @@ def test_a_condition_is_one_while_it_is_true():
     assert value(metrics, "copyhold_parent_condition", **where, condition="Stalled") is None
 
 
-def test_nothing_of_a_forgotten_parent_stays():
-    """A deleted parent would otherwise alert for ever."""
+def test_deleted_parent_has_no_series():
     metrics = Metrics()
     metrics.parent(GLOBAL, Share(contested=1, blocked=2))
     metrics.parent(TENANT, Share({"Ready": True}, {("ConfigMap", "ready"): 2}, contested=3, blocked=4))
@@ -82,8 +77,7 @@ def test_nothing_of_a_forgotten_parent_stays():
     assert value(metrics, "copyhold_prune_blocked", kind="GlobalTenantResource") == 2
 
 
-def test_kinds_beyond_the_bound_are_counted_together():
-    """A template that renders a thousand kinds makes no thousand series."""
+def test_kinds_beyond_the_limit_are_counted_together():
     metrics = Metrics()
     metrics.parent(TENANT, Share(targets={(f"Kind{number}.example.org", "ready"): 1 for number in range(KINDS_BOUND + 50)}))
     assert series(metrics, "copyhold_targets") == KINDS_BOUND + 1
@@ -92,8 +86,7 @@ def test_kinds_beyond_the_bound_are_counted_together():
     assert series(metrics, "copyhold_targets") == 0
 
 
-def test_every_counter_that_an_operator_reads_is_in_the_text():
-    """The names are what dashboards and alerts are written against."""
+def test_every_metric_for_dashboards_and_alerts_is_exposed():
     metrics = Metrics()
     metrics.watches_open.inc()
     metrics.leases_held.set(4)
@@ -124,7 +117,6 @@ TEMPLATE = Ref("copyhold.dev", "v1alpha1", "GlobalResourcePermitTemplate", "", "
 
 
 def test_a_permit_is_in_one_phase():
-    """The one before has no series any more, and a permit that is gone has none."""
     metrics = Metrics()
     where = {"namespace": "solar", "name": "inc-1042"}
     metrics.permit(PERMIT, "")
@@ -138,8 +130,7 @@ def test_a_permit_is_in_one_phase():
     assert series(metrics, "copyhold_permit_phase") == 0
 
 
-def test_overdue_permits_are_counted_until_their_access_is_gone():
-    """Or the permit is: an alert ends with its cause."""
+def test_overdue_permits_are_counted_until_their_access_is_revoked():
     metrics = Metrics()
     other = Ref("copyhold.dev", "v1alpha1", "ResourcePermit", "lunar", "inc-7")
     counted = []
@@ -150,8 +141,7 @@ def test_overdue_permits_are_counted_until_their_access_is_gone():
     assert [*counted, value(metrics, "copyhold_overdue_permits")] == [1, 1, 2, 1, 1, 0]
 
 
-def test_permits_are_measured_from_review_to_approval_and_from_end_to_gone():
-    """People take hours, removals should take less than a second."""
+def test_approval_time_and_revocation_time_are_measured():
     metrics = Metrics()
     metrics.approved(7200)
     metrics.removed(0.2)
@@ -161,8 +151,7 @@ def test_permits_are_measured_from_review_to_approval_and_from_end_to_gone():
     assert value(metrics, "copyhold_clock_skew_seconds") == -1.5
 
 
-def test_a_template_is_ready_or_not_or_gone():
-    """As long as it is there, it has one series."""
+def test_template_has_one_readiness_series_until_it_is_deleted():
     metrics = Metrics()
     where = {"kind": "GlobalResourcePermitTemplate", "namespace": "", "name": "pods"}
     for ready in (True, False):
@@ -183,8 +172,7 @@ SHARES = st.builds(
 
 
 @given(st.lists(st.tuples(st.sampled_from([TENANT, GLOBAL]), st.none() | SHARES), max_size=12))
-def test_the_sums_are_those_of_the_last_shares(steps: list[tuple[Ref, Share | None]]):
-    """Whatever parents come, change and go, in whatever order."""
+def test_sums_equal_the_last_counts_of_each_parent(steps: list[tuple[Ref, Share | None]]):
     metrics = Metrics()
     last: dict[Ref, Share] = {}
     for parent, share in steps:

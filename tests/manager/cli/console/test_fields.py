@@ -33,14 +33,12 @@ VERBS = {"type": "array", "items": {"type": "string", "enum": ["get", "list"]}}
     ],
 )
 def test_an_input_submits_a_value_of_its_type(schema: dict, widget: str, texts: list[str], value: object) -> None:
-    """An empty input leaves the parameter out."""
     fields = fields_of({"properties": {"reason": schema}})
     assert fields[0].widget == widget
     assert read_params(fields, {"param.reason": texts}) == ({} if value is None else {"reason": value}, {})
 
 
 def test_each_wrong_input_has_its_own_error() -> None:
-    """An open-ended schema also takes other parameters."""
     properties = {"a": {"type": "string"}, "b": {"type": "integer"}, "c": VERBS}
     fields = fields_of({"required": ["a"], "properties": properties, "x-kubernetes-preserve-unknown-fields": True})
     assert read_params(fields, {"param.b": ["1.5"], "param.c": ["delete"], "params": ["d: 1"]}) == (
@@ -49,7 +47,7 @@ def test_each_wrong_input_has_its_own_error() -> None:
     )
 
 
-def test_the_start_is_in_utc() -> None:
+def test_start_time_is_in_utc() -> None:
     """The input has no time zone."""
     assert start_of("2027-01-31T09:00") == "2027-01-31T09:00:00Z"
     with pytest.raises(Invalid, match="write it as"):

@@ -28,8 +28,8 @@ EVERY_ROUTE = [(method, re.sub(r"{.*?}", "x", path)) for method, path, _ in ROUT
         ("Sec-Fetch-Site", "cross-site"),
     ],
 )
-async def test_every_route_refuses_a_foreign_request(served, header: str, value: str) -> None:
-    """One wrong header is enough. With DNS rebinding, the Origin agrees with the foreign Host."""
+async def test_every_route_refuses_a_cross_origin_request(served, header: str, value: str) -> None:
+    """With DNS rebinding, the Origin header matches the attacker's Host header, so both are checked."""
     port = served.client.base_url.port
     headers = {"Host": f"127.0.0.1:{port}"} | {header: value.format(port=port)}
     for method, path in EVERY_ROUTE:
@@ -45,7 +45,6 @@ async def test_a_write_needs_an_origin_and_no_other_user_can_be_selected(served)
 
 
 async def test_a_token_works_once(served) -> None:
-    """A used token only makes the terminal show one new address. The browser that used it may open it again."""
     client, (used,) = served.client, served.printed
     assert (await client.get(used)).status_code == 303
     client.cookies.clear()
@@ -60,8 +59,7 @@ async def test_a_token_works_once(served) -> None:
     assert new.split("=")[1] not in response.headers["Set-Cookie"]
 
 
-async def test_every_response_has_the_strict_policy(served) -> None:
-    """Errors and refusals have it too."""
+async def test_every_response_has_the_strict_content_security_policy(served) -> None:
     for path in (STATIC, "/missing", "/?token=wrong"):
         policy = (await served.client.get(path)).headers["Content-Security-Policy"]
         sources = dict(each.split(" ", 1) for each in policy.split("; "))
@@ -70,6 +68,5 @@ async def test_every_response_has_the_strict_policy(served) -> None:
 
 
 async def test_a_port_in_use_is_reported_with_the_remedy(served) -> None:
-    """There is no traceback."""
     with pytest.raises(Invalid, match="choose another --port"):
         await serving({}, print, served.client.base_url.port).__aenter__()

@@ -1,4 +1,4 @@
-"""What the users of one console share."""
+"""The cached objects that the users of one console share."""
 
 from copy import deepcopy
 from unittest.mock import Mock
@@ -9,7 +9,7 @@ READ = {"metadata": {"uid": "u", "resourceVersion": "1", "managedFields": []}, "
 
 
 async def test_only_equal_content_is_shared() -> None:
-    """A proxy before the API server may remove fields for some users."""
+    """A proxy in front of the API server may remove fields for some users."""
     first, function = interned(deepcopy(READ)), Mock(side_effect=lambda read: read["spec"])
     redacted = READ | {"spec": {}}
     assert interned(deepcopy(READ)) is first

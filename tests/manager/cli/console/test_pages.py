@@ -47,7 +47,6 @@ def serve_objects(served, objects: dict) -> None:
 @pytest.mark.e2e
 @pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 25)])
 async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(served, namespaces: int, cells: int) -> None:
-    """A user who may not read TargetRecords still sees the failure, and is told what is missing."""
     refs = [ref(f"item-{number // namespaces}", namespace=f"team-{number % namespaces}") for number in range(10_000)]
     records = {each.key: Record(each, "configmaps", False, each.namespace, "", ok=True, reason=Reason.SUCCEEDED) for each in refs}
     records[refs[-1].key] = replace(records[refs[-1].key], ok=False, reason=Reason.REFUSED, message=MARKUP)
@@ -93,7 +92,6 @@ async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(serv
     ],
 )
 async def test_a_rollout_shows_its_stage_and_the_command_that_it_waits_for(served, rollout, paused, texts) -> None:
-    """A pause also shows before the next change."""
     metadata = {"name": "wide", "uid": "uid", "resourceVersion": "1", "annotations": {PAUSE_ROLLOUT: paused}}
     status = {"rollout": {"phase": "Progressing", "waves": 3, "rendered": "c1"} | rollout}
     serve_objects(served, {"wide": {"metadata": metadata, "status": status}})
@@ -111,7 +109,6 @@ async def test_a_rollout_shows_its_stage_and_the_command_that_it_waits_for(serve
     ],
 )
 async def test_only_a_checked_and_intact_trail_is_called_verified(served, monkeypatch, forged, keys, verdict) -> None:
-    """A forged entry is also reported above the content."""
     permit = active()
     permit["metadata"]["resourceVersion"] = "1"
     permit["status"]["transitions"][1] |= {"message": "forged"} if forged else {}
@@ -126,7 +123,6 @@ async def test_only_a_checked_and_intact_trail_is_called_verified(served, monkey
     ("problem", "text"), [(Unavailable("no answer"), "no answer"), (Forbidden("Unauthorized"), "log in again")]
 )
 async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, monkeypatch, problem, text) -> None:
-    """The placeholder does not cancel the request. Without JavaScript, it opens an address that waits for the result."""
     answer = asyncio.get_running_loop().create_future()
     served.viewer.cluster.get_raw = lambda _path: answer
     monkeypatch.setattr(server, "LOADING_SECONDS", 0)
@@ -140,7 +136,7 @@ async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, m
 
 
 async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> None:
-    """An open page must not fill the audit log. After the permission is granted, one list and its watch serve all requests."""
+    """An open page must not fill the audit log."""
     viewer, allowed = served.viewer, Mock(wraps=served.viewer.cluster.pages)
     viewer.cluster.pages = denied = Mock(side_effect=Forbidden("no"))
     assert all([(await viewer.find(CONFIG_MAPS, "default")).gap for _ in range(3)])
@@ -151,7 +147,7 @@ async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> Non
 
 
 async def test_an_open_request_form_does_not_read_its_template_again(served, monkeypatch) -> None:
-    """Each read is the dry run of a create. A reload reads it again."""
+    """Each read is the dry run of a create."""
     catalog = AsyncMock(return_value=([{"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": {}}], []))
     monkeypatch.setattr(request_form, "_catalog", catalog)
     for headers, reads in (({}, 1), ({"Copyhold-Refresh": "1"}, 1), ({}, 2)):
@@ -160,7 +156,6 @@ async def test_an_open_request_form_does_not_read_its_template_again(served, mon
 
 
 async def test_the_template_pages_show_the_description_as_text_and_the_roles(served, monkeypatch) -> None:
-    """The catalog and the form."""
     spec = {"description": MARKUP, "approvals": {"autoIf": "true"}}
     template = {"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": spec, "roles": [{"name": "edit"}]}
     monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([template], [])))
@@ -171,7 +166,6 @@ async def test_the_template_pages_show_the_description_as_text_and_the_roles(ser
 
 
 async def test_a_waiting_request_shows_why_it_cannot_be_approved_and_an_equal_permit(served, monkeypatch) -> None:
-    """It is not in the list to review, whatever a dry run would answer."""
     permit = requested("mine", approvals={"autoIf": "false", "maxStartDelay": "2h"})
     permit["metadata"]["resourceVersion"] = "1"
     permit["status"] = with_ready(permit["status"], NOW, "False", "NotApprovable", "bob is no approver")
@@ -213,7 +207,6 @@ def waiting(served, monkeypatch) -> dict:
 )
 @pytest.mark.usefixtures("waiting")
 async def test_an_empty_list_says_what_was_read(served, monkeypatch, path: str, found: Found, title: str) -> None:
-    """If that is nothing, the page has no count, and asks for a namespace."""
     served.viewer.find = AsyncMock(return_value=found)
     monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([], [found.gap] if found.gap else [])))
     text = (await served.client.get(path)).text
@@ -223,7 +216,6 @@ async def test_an_empty_list_says_what_was_read(served, monkeypatch, path: str, 
 
 
 async def test_a_failed_dry_run_is_not_reported_as_nothing_to_review(served, waiting) -> None:
-    """The count is unknown too."""
     served.viewer.find = AsyncMock(return_value=Found([waiting]))
     review.client.refusal.side_effect = Unavailable("no webhook")
     text = (await served.client.get("/permits")).text
@@ -232,7 +224,6 @@ async def test_a_failed_dry_run_is_not_reported_as_nothing_to_review(served, wai
 
 
 async def test_the_warnings_come_before_the_buttons(served, waiting) -> None:
-    """A link with the UID of an earlier permit gets one too."""
     waiting["status"]["request"]["resources"][0]["policy"]["deletion"] = "Orphan"
     served.viewer.find = AsyncMock(return_value=Found([versioned(active("2999-01-01T00:00:00Z"))]))
     above, button, _ = (await served.client.get("/permits/shop/x?uid=earlier")).text.partition('id="approve"')
@@ -244,7 +235,6 @@ async def test_the_warnings_come_before_the_buttons(served, waiting) -> None:
 
 @pytest.mark.usefixtures("waiting")
 async def test_overlaps_are_computed_again_only_after_a_change(served, monkeypatch) -> None:
-    """The change of another permit counts."""
     monkeypatch.setattr(review, "overlap_warnings", compare := Mock(return_value=[]))
     for version, calls in (("1", 1), ("1", 1), ("2", 2)):
         served.viewer.find = AsyncMock(return_value=Found([versioned(active(), version)]))
@@ -254,7 +244,6 @@ async def test_overlaps_are_computed_again_only_after_a_change(served, monkeypat
 
 @pytest.mark.parametrize("shared", [False, True])
 async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, shared: bool) -> None:
-    """It shows no command for a rollout."""
     monkeypatch.setattr(Page, "is_shared", shared)
     metadata = {"name": "wide", "uid": "uid", "resourceVersion": "1", "annotations": {PAUSE_ROLLOUT: "true"}}
     serve_objects(served, {"wide": {"metadata": metadata, "status": {"rollout": {"phase": "Complete"}}}})
@@ -263,18 +252,15 @@ async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, sha
     assert 'aria-current="page">Resources' in text
 
 
-def test_an_address_may_break_at_its_dots_and_its_at_sign() -> None:
-    """Other words do not, and all of the text is escaped."""
+def test_email_address_may_wrap_at_its_dots_and_its_at_sign() -> None:
     assert breakable("v1.2 <a.b@c.d>") == "v1.2 &lt;a.<wbr>b<wbr>@c.<wbr>d&gt;"
 
 
 def test_characters_that_hide_or_reorder_text_are_replaced() -> None:
-    """Other scripts, their spaces and line breaks stay."""
     assert visible("a\u202eb\u200bc\x1b\ud800") == "a\ufffdb\ufffdc\ufffd\ufffd"
     assert visible(text := "障害\u3000対応\né\u00a0👩\u200d💻") == text
 
 
 def test_a_changed_list_is_compared_as_a_whole() -> None:
-    """The paths of its items become one hunk."""
     row = {"verb": "Adopt", "paths": [".users[1]", ".users[2]"]}
     assert list(diff_lines(row, {"users": ["a", "c"]}, {"users": ["a", "b", "c"]})) == ["@ .users", "  - a", "- - b", "  - c"]

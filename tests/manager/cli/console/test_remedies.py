@@ -27,15 +27,14 @@ def messages(path: Path) -> list[str]:
 
 
 def test_each_command_and_flag_in_a_message_is_rewritten() -> None:
-    """A new message of the webhook or of the controller that names one needs a row in the table."""
+    """A new message that names a command or a flag needs a row in the rewrite table."""
     found = [text for source in SOURCES for path in ROOT.glob(source) for text in messages(path) if COMMAND.search(text)]
     shown = [for_browser(text, shared=True) for text in found if not any(part in text for part in NOT_FOR_THE_USER)]
     assert len(shown) > 8
     assert list(filter(COMMAND.search, shown)) == []
 
 
-def test_only_the_user_who_started_the_console_is_told_its_flag() -> None:
-    """Other text stays."""
+def test_console_flag_is_shown_only_to_the_user_who_started_the_console() -> None:
     message = "no keys: name the controller's namespace with --keys-namespace"
     assert for_browser(message, shared=False) == message
     assert for_browser(message, shared=True).startswith("no keys: ask an administrator")

@@ -48,7 +48,6 @@ def has_session(browser: httpx.Client) -> bool:
 
 
 def test_a_link_from_another_site_leads_through_the_provider_to_its_page(shared) -> None:
-    """The cookie is opaque, and expires with the token."""
     browser = shared.browser()
     browser.headers.update({"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Dest": "document"})
     query = URL(browser.get(PAGE).headers["Location"]).query
@@ -79,7 +78,6 @@ def test_a_link_from_another_site_leads_through_the_provider_to_its_page(shared)
     ],
 )
 def test_a_token_with_a_wrong_claim_is_not_sent_to_the_api_server(shared, claims: dict, text: str) -> None:
-    """The page names the claim, and links to a new attempt for the same page."""
     shared.provider.claims = claims
     page = refused(shared)
     assert re.search(text, page)
@@ -88,7 +86,6 @@ def test_a_token_with_a_wrong_claim_is_not_sent_to_the_api_server(shared, claims
 
 
 def test_a_token_needs_the_signature_of_a_current_key(shared) -> None:
-    """A new key works at once, and a withdrawn one no longer does."""
     provider, old = shared.provider, shared.provider.key
     shared.signed_in("alice")
     provider.key = new_key()
@@ -106,7 +103,7 @@ def test_a_token_needs_the_signature_of_a_current_key(shared) -> None:
 
 
 def test_a_callback_works_once_in_time_and_only_in_its_browser(shared) -> None:
-    """Otherwise a link could sign a reviewer in as its author. PKCE refuses the code of another sign-in."""
+    """Otherwise a link could sign a reviewer in as the author of the link."""
     browser, other = shared.browser(), shared.browser()
     first, second, foreign = (URL(shared.callback(each, "alice")) for each in (browser, browser, other))
     for state in ("", "guess", "é", first.query["state"][:-8]):
@@ -132,14 +129,12 @@ def test_only_a_known_error_of_the_provider_is_shown(shared) -> None:
 
 @pytest.mark.parametrize("target", ["//evil.example", "https://evil.example", "/\\evil.example"])
 def test_a_sign_in_returns_only_to_a_local_path(shared, target: str) -> None:
-    """Also for a browser that is signed in already."""
     browser, start = shared.browser(), str(URL("/oidc/sign-in").with_query(next=target))
     assert browser.get(shared.callback(browser, "alice", start)).headers["Location"] == "/"
     assert browser.get(start).headers["Location"] == "/"
 
 
 def test_sessions_continue_while_the_provider_is_down(shared) -> None:
-    """A new user sees the cause, and signs in as soon as the provider is back."""
     alice, bob = shared.signed_in("alice"), shared.browser()
     for path in ("/token", "/keys"):
         shared.provider.down = (path,)
@@ -166,13 +161,12 @@ def test_sessions_continue_while_the_provider_is_down(shared) -> None:
     ],
 )
 def test_a_wrong_configuration_of_the_provider_starts_no_sign_in(shared, configuration: dict, text: str) -> None:
-    """The page says what is wrong."""
     shared.provider.configuration = configuration
     assert text in refused(shared, callback=PAGE)
 
 
 def test_a_rotated_secret_needs_no_restart(shared, tmp_path) -> None:
-    """This provider wants the secret in the form, and quotes the form in its error."""
+    """This provider expects the secret in the form, and quotes the form in its error."""
     shared.provider.secret, shared.provider.secret_in = "rotated", "form"
     page = refused(shared)
     assert "invalid_client); check --oidc-client-id and --oidc-client-secret-file" in page
@@ -182,7 +176,6 @@ def test_a_rotated_secret_needs_no_restart(shared, tmp_path) -> None:
 
 
 def test_the_access_token_can_be_sent_instead(embedded) -> None:
-    """The session ends with that token. An API server that wants the other token is reported, without a loop of redirects."""
     with sharing(embedded, forward="access", scopes=("api://kubernetes/user",)) as shared:
         assert URL(shared.browser().get("/").headers["Location"]).query["scope"] == "openid api://kubernetes/user"
         assert "API server does not accept the token" in refused(shared)
@@ -197,7 +190,6 @@ def test_the_access_token_can_be_sent_instead(embedded) -> None:
 
 
 def test_no_page_is_served_without_a_session(shared) -> None:
-    """Only a link or a typed address leads straight to the provider."""
     browser = shared.browser()
     browser.headers["Cookie"] = f"{SESSION_COOKIE}=guess"
     for method, path in EVERY_ROUTE:
@@ -207,8 +199,8 @@ def test_no_page_is_served_without_a_session(shared) -> None:
     assert shared.gateway.requests == []
 
 
-def test_every_route_refuses_a_foreign_request(shared) -> None:
-    """SameSite=Lax does not keep the cookie from a page of a sibling domain."""
+def test_every_route_refuses_a_cross_origin_request(shared) -> None:
+    """SameSite=Lax still sends the cookie from a page of a sibling domain."""
     browser = shared.signed_in("alice")
     for headers in (
         {"Host": "evil.example"},
@@ -228,7 +220,6 @@ def test_every_route_refuses_a_foreign_request(shared) -> None:
 
 
 def test_a_session_ends_by_sign_out_expiry_or_refusal(shared, monkeypatch) -> None:
-    """A copy of the cookie is of no use then."""
     monkeypatch.setattr("manager.cli.console.viewer.HEARTBEAT_SECONDS", 0)
     browser = shared.signed_in("alice")
     cookie = f"{SESSION_COOKIE}={browser.cookies[SESSION_COOKIE]}"
@@ -247,8 +238,7 @@ def test_a_session_ends_by_sign_out_expiry_or_refusal(shared, monkeypatch) -> No
     assert not has_session(browser)
 
 
-def test_the_least_recently_used_session_makes_way(embedded) -> None:
-    """Sign-ins that are not finished take no place."""
+def test_least_recently_used_session_is_evicted(embedded) -> None:
     with sharing(embedded, limit=2) as shared:
         alice, bob = shared.signed_in("alice"), shared.signed_in("bob")
         shared.callback(shared.browser(), "mallory")

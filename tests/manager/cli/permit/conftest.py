@@ -11,7 +11,7 @@ from tests.manager.cli.permit.fake_cluster import FakeCluster, Open
 
 @pytest.fixture
 def opened(monkeypatch: pytest.MonkeyPatch) -> Open:
-    """Let the commands find these objects."""
+    """Returns a function that connects the commands to a fake cluster with the given objects."""
 
     def open_(*objects: Manifest, **settings: Any) -> FakeCluster:
         bureau = FakeCluster(list(objects), **settings)

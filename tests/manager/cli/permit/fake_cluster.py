@@ -1,4 +1,4 @@
-"""A cluster for the commands of permits: templates, permits and keys in memory, and admission as the product does it."""
+"""An in-memory cluster for the permit commands, with templates, permits, keys and Copyhold's admission logic."""
 
 import asyncio
 import copy
@@ -75,12 +75,12 @@ GRANTS = [
 
 
 def sign(data: bytes) -> tuple[str, str]:
-    """The manager's signature."""
+    """Sign as the controller."""
     return KEY_ID, ed25519.sign(KEY, data)
 
 
 def permit(name: str = "incident-1042", **spec: Any) -> Manifest:
-    """A permit as admission lets it in."""
+    """A permit as it is stored after admission."""
     made: Manifest = {
         "apiVersion": "copyhold.dev/v1alpha1",
         "kind": "ResourcePermit",
@@ -114,7 +114,7 @@ def requested(name: str = "incident-1042", **request: Any) -> Manifest:
 
 
 def active(until: str = "2026-03-01T12:29:58Z") -> Manifest:
-    """A permit that gives access."""
+    """An Active permit."""
     made = requested()
     approval = {"reviewer": {"name": "bob", "type": "User"}, "time": "2026-03-01T12:00:00Z", "digest": digest(made)}
     made["status"] |= {"review": {"verdict": "Approved", "reviewer": approval["reviewer"], "approvals": [approval]}}
@@ -141,7 +141,7 @@ def keys(namespace: str = "copyhold-system") -> Manifest:
 
 
 def template(schema: Manifest | None = None, *, name: str = "pod-reader", namespace: str = PLACE) -> Manifest:
-    """A template; a global one without a namespace."""
+    """A permit template, which is global if `namespace` is empty."""
     kind = "ResourcePermitTemplate" if namespace else "GlobalResourcePermitTemplate"
     return {
         "apiVersion": "copyhold.dev/v1alpha1",
@@ -153,7 +153,7 @@ def template(schema: Manifest | None = None, *, name: str = "pod-reader", namesp
 
 @dataclass
 class FakeCluster:
-    """What is stored, who asks, and what becomes of a permit after it was made. `refused` is the answer to reading a kind."""
+    """The stored objects, the current user, and the later states of a new permit. `refused` has the errors for reading a kind."""
 
     objects: list[Manifest] = field(default_factory=list)
     user: str = "bob"
@@ -163,7 +163,7 @@ class FakeCluster:
     patches: list[Manifest] = field(default_factory=list)
     before_patch: Manifest | None = None
     admission: bool = True
-    offered: Sequence[Manifest] | None = None  # what the webhook lists; None: it knows nothing of listing
+    offered: Sequence[Manifest] | None = None  # the templates that the webhook lists; None if it cannot list
     refuse_create: Problem | None = None
     forbidden: tuple[str, ...] = ()  # the subresources that RBAC does not let the user patch; "" is the permit itself
     controller: Callable[[Manifest, Manifest], Sequence[Manifest]] = lambda _annotated, changed: [changed]
@@ -171,20 +171,19 @@ class FakeCluster:
 
     @property
     def client(self) -> "FakeCluster":
-        """There are no connections that could rest."""
+        """The fake is its own client."""
         return self
 
     def forget_idle(self) -> None:
-        """Nothing rests."""
+        """The fake has no idle connections."""
 
     @asynccontextmanager
     async def connect(self, access: Access) -> AsyncIterator[Session]:
-        """In the place of `Access.connect`."""
+        """Replaces `Access.connect`."""
         self.user, self.groups = access.user or self.user, access.groups
         yield Session(self, access.namespace or PLACE, lambda: NOW)  # type: ignore[arg-type]
 
     async def user_info(self) -> Manifest:
-        """The authenticated user."""
         return {"username": self.user}
 
     async def resource(self, api_version: str, kind: str) -> Resource:
@@ -193,7 +192,6 @@ class FakeCluster:
         return Resource(group, version, kind, f"{kind.lower()}s", not kind.startswith("Global"))
 
     async def get(self, resource: Resource, namespace: str, name: str, **_: Any) -> Manifest | None:
-        """One object."""
         if resource.kind in self.refused:
             raise self.refused[resource.kind]
         return copy.deepcopy(self._find(resource, namespace, name))
@@ -208,7 +206,7 @@ class FakeCluster:
         return Listing(copy.deepcopy(found), "1")
 
     async def watch(self, resource: Resource, namespace: str = "", *, since: str, **_: Any) -> AsyncIterator[Event]:
-        """What becomes of the permit; the last one is deleted when it says so."""
+        """The later states of the permit, and optionally its deletion."""
         self.watched_since = since
         for one in self.later:
             gone = bool(one["metadata"].get("deletionTimestamp"))
@@ -218,7 +216,7 @@ class FakeCluster:
         raise AssertionError("the command should have ended")
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
-        """Store it, with the name and the UID that a server gives."""
+        """Store the object with a generated name and UID."""
         metadata = {**manifest["metadata"]}
         if self.refuse_create is not None:
             raise self.refuse_create
@@ -244,7 +242,7 @@ class FakeCluster:
         subresource: str = "",
         dry_run: bool = False,
     ) -> Manifest:
-        """What admission makes of a status or an annotation that somebody writes."""
+        """Apply the admission logic to a patch of the status or of an annotation."""
         if subresource in self.forbidden:
             raise Forbidden(f"cannot patch resourcepermits/{subresource}")
         self.patches.append(patch)

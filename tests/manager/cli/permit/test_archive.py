@@ -25,7 +25,6 @@ def names(output: str) -> list[str]:
 
 
 def test_an_export_has_one_line_for_each_permit_and_verifies_from_standard_input(opened: Open) -> None:
-    """A reason with a line separator or a terminal control character stays on its line, escaped."""
     odd = permit("odd", reason="a\u2028b\x85c\x9b2J\nü")
     elsewhere = permit("elsewhere")
     elsewhere["metadata"]["namespace"] = "other"
@@ -50,19 +49,17 @@ def test_an_export_has_one_line_for_each_permit_and_verifies_from_standard_input
         pytest.param(permit(), 1, True, id="no transition yet"),
     ],
 )
-def test_since_selects_recent_transitions_and_remaining_access(one: Manifest, days: int, *, selected: bool) -> None:
-    """With `--since 30d`, this many days after the last transition."""
+def test_since_selects_permits_with_recent_transitions_or_remaining_access(one: Manifest, days: int, *, selected: bool) -> None:
     assert is_recent(one, 30 * 86400, NOW + timedelta(days=days)) is selected
 
 
 def test_the_last_notification_of_a_permit_is_read_as_its_export(opened: Open) -> None:
-    """An archive can store the request body as it is."""
     opened(permit(), keys())
     message = {"type": "permit.expired", "data": {"export": json.loads(call("export", "incident-1042").stdout)}}
     assert call("verify", "-", "--keys", "-", stdin=json.dumps(message)).exit_code == 0
 
 
-def test_an_export_of_nothing_is_empty_and_proves_nothing(opened: Open) -> None:
+def test_empty_export_does_not_verify(opened: Open) -> None:
     """`--since` leaves out the only permit, which is an hour old."""
     opened(permit(), keys())
     assert names(call("export", "--since", "2h").stdout) == ["incident-1042"]
@@ -73,7 +70,6 @@ def test_an_export_of_nothing_is_empty_and_proves_nothing(opened: Open) -> None:
 
 @pytest.mark.parametrize("words", [["-A"], ["--since", "1d"]])
 def test_a_name_excludes_the_options_for_many_permits(words: list[str]) -> None:
-    """It is wrong usage."""
     assert call("export", "incident-1042", *words).exit_code == 2
 
 
@@ -90,7 +86,6 @@ def test_a_name_excludes_the_options_for_many_permits(words: list[str]) -> None:
     ],
 )
 def test_one_bad_line_fails_the_file(number: int, spoil: Callable[[str], str], says: str) -> None:
-    """The error has its number, and the other lines are still checked."""
     text = "\n".join(spoil(line) if at == number else line for at, line in enumerate(LINES, 1))
     result = call("verify", "-", "--keys", "-", stdin=text)
     assert result.exit_code == 1
@@ -112,7 +107,6 @@ def test_one_bad_line_fails_the_file(number: int, spoil: Callable[[str], str], s
     ],
 )
 def test_a_file_from_windows_verifies(text: str, encoding: str, tmp_path: Path) -> None:
-    """With CRLF, and with or without a byte order mark."""
     path = tmp_path / "export"
     path.write_text(text, encoding=encoding, newline="\r\n")
     result = call("verify", str(path), "--keys", str(path))

@@ -1,4 +1,4 @@
-"""What is shown of a permit, from nothing but the object: times, phases, and what may be missing."""
+"""The description of a permit, built only from the object: times, phases and missing fields."""
 
 from datetime import timedelta
 from typing import Any
@@ -38,8 +38,7 @@ def texts(one: Manifest) -> list[str]:
         (86430, "1d"),
     ],
 )
-def test_a_span_has_its_two_largest_units(seconds: float, text: str) -> None:
-    """Whole seconds that are left."""
+def test_duration_is_shown_with_its_two_largest_units(seconds: float, text: str) -> None:
     assert span(timedelta(seconds=seconds)) == text
 
 
@@ -65,13 +64,11 @@ def of_phase(phase: Phase, **status: Any) -> Manifest:
         pytest.param(permit(), "", id="new"),
     ],
 )
-def test_the_time_that_is_left_is_that_of_the_phase(one: Manifest, text: str) -> None:
-    """By the clock that is given."""
+def test_remaining_time_depends_on_the_phase(one: Manifest, text: str) -> None:
     assert time_left(one, NOW) == text
 
 
 def test_only_approvals_of_the_present_snapshot_count() -> None:
-    """Those of an earlier one are shown, and are void."""
     one = active()
     one["status"]["review"]["approvals"].append(
         {"reviewer": {"name": "carol", "type": "User"}, "time": "2026-03-01T11:30:00Z", "digest": "sha256:old", "message": "ok"}
@@ -80,8 +77,7 @@ def test_only_approvals_of_the_present_snapshot_count() -> None:
     assert "  2026-03-01T11:30:00Z carol: ok (for an earlier digest)" in texts(one)
 
 
-def test_the_preview_names_fields_and_who_stands_against_them() -> None:
-    """A conflict is not the same as a field that is taken over."""
+def test_preview_names_the_fields_and_the_conflicting_field_managers() -> None:
     one = requested()
     place = {"kind": "ConfigMap", "namespace": "a", "name": "b"}
     one["status"]["preview"] = [
@@ -95,16 +91,14 @@ def test_the_preview_names_fields_and_who_stands_against_them() -> None:
     assert "  forbidden Node n: not yours" in shown
 
 
-def test_a_snapshot_without_rights_says_so() -> None:
-    """What is absent could also be unknown."""
+def test_snapshot_without_grants_is_described_as_such() -> None:
     one = requested()
     one["status"]["grants"] = []
     assert "  no permissions" in texts(one)
     assert "grants" not in texts(permit())
 
 
-def test_what_is_unresolved_counts_as_everything() -> None:
-    """And is seen at once."""
+def test_unresolved_role_counts_as_all_permissions() -> None:
     one = requested()
     one["status"]["grants"] = [{"subject": "User/alice", "unresolved": "ClusterRole x is not there", "via": "RoleBinding a/b"}]
     line = next(line for line in whole(one, NOW) if "ClusterRole x" in line.text)
@@ -112,8 +106,7 @@ def test_what_is_unresolved_counts_as_everything() -> None:
     assert line.style == "bold red"
 
 
-def test_a_failure_says_where_a_retry_leads() -> None:
-    """While it is one."""
+def test_failure_shows_the_phase_after_a_retry() -> None:
     failure = {"stage": "Activation", "retryPhase": "Approved", "reason": "ResourceApplyFailed", "message": "no"}
     one = of_phase(Phase.FAILED, failure=failure)
     assert "  Activation: ResourceApplyFailed: no" in texts(one)
@@ -121,8 +114,7 @@ def test_a_failure_says_where_a_retry_leads() -> None:
     assert "failure" not in texts(of_phase(Phase.ACTIVE, failure=failure))
 
 
-def test_a_denial_and_automatic_approval_are_told() -> None:
-    """With who decided, where somebody did."""
+def test_denial_and_automatic_approval_are_shown() -> None:
     one = of_phase(Phase.DENIED)
     one["status"]["review"] = {"verdict": "Denied", "reviewer": {"name": "bob", "type": "User"}, "message": "not today"}
     assert "  denied by bob: not today" in texts(one)
@@ -134,8 +126,8 @@ PARTS = ("request", "review", "preview", "grants", "conditions", "active", "fail
 
 
 @given(st.sets(st.sampled_from(PARTS)), st.sampled_from(list(Phase)))
-def test_whatever_is_missing_it_is_shown(without: set[str], phase: Phase) -> None:
-    """A status is written by others, and by versions that are not ours."""
+def test_permit_with_missing_fields_is_still_shown(without: set[str], phase: Phase) -> None:
+    """Other clients and other versions can write the status."""
     one = active()
     one["status"] = {part: value for part, value in one["status"].items() if part not in without}
     if "phase" not in without:
@@ -147,16 +139,14 @@ def test_whatever_is_missing_it_is_shown(without: set[str], phase: Phase) -> Non
     Console(file=None, quiet=True).print(board(one, NOW))
 
 
-def test_a_stuck_permit_tells_what_it_waits_for() -> None:
-    """While it is merely being prepared, there is nothing to tell."""
+def test_stuck_permit_shows_what_it_waits_for() -> None:
     one = went(permit(), Transition(Phase.CREATED, SYSTEM, "CreatedByUser"))
     assert len(list(story(one))) == 1
     one["status"]["conditions"][0] |= {"reason": "TemplateRenderingFailed", "message": "params.user is not defined"}
     assert list(story(one))[-1].text == "not ready: TemplateRenderingFailed: params.user is not defined"
 
 
-def test_columns_are_as_wide_as_what_stands_in_them() -> None:
-    """On a terminal, where some letters take two columns."""
+def test_column_width_accounts_for_wide_characters() -> None:
     rows = list(table([permit("a", reason="\u65e5\u672c"), permit("much-longer", reason="x" * 100)], NOW, namespaces=False))
     assert rows[1].index("alice") == rows[2].index("alice") == rows[0].index("REQUESTER")
     assert rows[2].endswith("x" * 59 + "\u2026")

@@ -1,4 +1,4 @@
-"""Grants as lines for people."""
+"""The text that describes the grants of a permit."""
 
 import pytest
 
@@ -52,21 +52,18 @@ RBAC = {"apiGroups": ["rbac.authorization.k8s.io"]}
         ),
     ],
 )
-def test_a_rule_is_a_sentence(row: Manifest, expected: str) -> None:
-    """Who, what, where, and by which object."""
+def test_rule_is_described_in_one_sentence(row: Manifest, expected: str) -> None:
     assert line(ALICE | row) == expected
 
 
-def test_what_is_not_known_says_why() -> None:
-    """Also where nobody can say who gets it."""
+def test_unresolved_grant_shows_the_reason() -> None:
     assert lines([unresolved("Group/sre", "Role solar/x is not there", namespace="solar"), unresolved("*", "501 more")]) == [
         "Group/sre may do anything in solar, as far as Copyhold can tell: Role solar/x is not there",
         "unknown subjects may do anything in the whole cluster, as far as Copyhold can tell: 501 more",
     ]
 
 
-def test_names_cannot_write_to_the_terminal() -> None:
-    """A subject comes from a template, and may hold anything."""
+def test_names_cannot_send_terminal_escapes() -> None:
     text = line(
         {"subject": "User/a\x1b[2J\nroot", "verbs": ["g\u202eet"], "apiGroups": [""], "resources": ["pods"], "via": "x\r"}
     )

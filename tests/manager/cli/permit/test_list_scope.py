@@ -1,4 +1,4 @@
-"""`-A` for a user who may list permits only in some namespaces, and dry runs that give no answer."""
+"""`-A` for a user who may list permits only in some namespaces, and inconclusive dry runs."""
 
 import json
 from collections.abc import Callable, Sequence
@@ -56,7 +56,6 @@ def bind(opened: Open, monkeypatch: pytest.MonkeyPatch) -> Bind:
 def test_a_personal_list_reads_the_permitted_namespaces(
     bind: Bind, words: list[str], namespaces: list[str] | None, given: list[str], scope: str
 ) -> None:
-    """Standard error says which namespaces were read, and standard output stays a document."""
     bind([PLACE, "shop"], namespaces)
     result = call("list", "-A", *words, *given, "-o", "json")
     assert (result.exit_code, len(json.loads(result.stdout)["items"])) == (0, 1)
@@ -64,7 +63,6 @@ def test_a_personal_list_reads_the_permitted_namespaces(
 
 
 def test_an_empty_partial_list_names_its_namespaces(bind: Bind) -> None:
-    """The request waits in a namespace that was not read."""
     bind(["shop"], None)
     result = call("list", "-A", "--to-review", "-n", "shop")
     assert (result.exit_code, result.stderr.splitlines()[-1]) == (0, "no matching permits in namespace shop")
@@ -85,7 +83,6 @@ def test_a_personal_list_fails_if_no_namespace_can_be_read(bind: Bind, namespace
     "words", [["list"], ["list", "--phase", "Requested"], ["export"], ["expire", "--user", "alice", "--yes"]]
 )
 def test_other_commands_do_not_act_on_a_part_of_the_cluster(bind: Bind, words: list[str]) -> None:
-    """They fail with a remedy."""
     bind([PLACE], [PLACE])
     result = call(*words, "-A")
     assert (result.exit_code, result.stdout) == (1, "")
@@ -94,7 +91,6 @@ def test_other_commands_do_not_act_on_a_part_of_the_cluster(bind: Bind, words: l
 
 @pytest.mark.parametrize("words", [[], ["--to-review"]])
 def test_refused_credentials_are_not_reported_as_a_missing_role(opened: Open, words: list[str]) -> None:
-    """Another namespace would not help."""
     opened(refused={"ResourcePermit": answer(401, "Unauthorized")})
     result = call("list", "-A", *words)
     assert (result.exit_code, result.stderr) == (1, "copyhold: ResourcePermit: Unauthorized\n")
@@ -114,8 +110,6 @@ def test_refused_credentials_are_not_reported_as_a_missing_role(opened: Open, wo
 def test_to_review_fails_if_a_dry_run_decides_nothing(
     opened: Open, monkeypatch: pytest.MonkeyPatch, code: int, message: str, exit_code: int
 ) -> None:
-    """Only a refusal, or the deletion of the permit, means that the user has nothing to review."""
-
     async def fail(*_: Any, **__: Any) -> Manifest:
         raise answer(code, message)
 

@@ -1,4 +1,4 @@
-"""`copyhold permit ...` as somebody types it: what is sent, what is shown, and the exit codes."""
+"""The `copyhold permit` commands: requests, output and exit codes."""
 
 import copy
 import json
@@ -48,8 +48,7 @@ SCHEMA: Manifest = {
 # request
 
 
-def test_a_request_is_typed_by_the_schema_of_its_template(opened: Open) -> None:
-    """And nothing that was not given stands in it."""
+def test_request_parameters_get_their_types_from_the_template_schema(opened: Open) -> None:
     bureau = opened(template(SCHEMA))
     words = (
         "--param user=007 --param level=read --param days=2 --param urgent=true --duration 30m --start 2026-03-01T14:00:00+01:00"
@@ -71,8 +70,7 @@ def test_a_request_is_typed_by_the_schema_of_its_template(opened: Open) -> None:
     )
 
 
-def test_a_global_template_is_asked_for_by_an_option(opened: Open) -> None:
-    """It is another kind, and may have no parameters at all."""
+def test_option_selects_a_global_template(opened: Open) -> None:
     bureau = opened(template(namespace="", name="break-glass"))
     result = call("request", "break-glass", "--global", "-n", "solar-dev", "--name", "mine")
     assert result.exit_code == 0
@@ -80,8 +78,7 @@ def test_a_global_template_is_asked_for_by_an_option(opened: Open) -> None:
     assert bureau.objects[-1]["spec"] == {"template": {"kind": "GlobalResourcePermitTemplate", "name": "break-glass"}}
 
 
-def test_a_dry_run_prints_what_would_be_made(opened: Open) -> None:
-    """For a repository, say; nothing is stored."""
+def test_dry_run_prints_the_permit_and_stores_nothing(opened: Open) -> None:
     bureau = opened(template(SCHEMA))
     words = ["request", "pod-reader", "--name", "mine", "--param", "user=a", "--param", "level=read", "--dry-run"]
     shown = yaml.safe_load(call(*words).stdout)
@@ -91,8 +88,7 @@ def test_a_dry_run_prints_what_would_be_made(opened: Open) -> None:
     assert len(bureau.objects) == 1
 
 
-def test_parameters_come_from_a_file_too(opened: Open, tmp_path: Path) -> None:
-    """What is given by --param goes before it."""
+def test_param_option_overrides_the_parameter_file(opened: Open, tmp_path: Path) -> None:
     bureau = opened(template(SCHEMA))
     (tmp_path / "params.yaml").write_text("user: alice\nlevel: read\n")
     assert call("request", "pod-reader", "--params", str(tmp_path / "params.yaml"), "--param", "level=write").exit_code == 0
@@ -119,8 +115,7 @@ def test_parameters_come_from_a_file_too(opened: Open, tmp_path: Path) -> None:
         pytest.param(["--wait", "--dry-run"], "cannot be combined with -o or --dry-run", id="waiting for nothing"),
     ],
 )
-def test_a_request_that_cannot_be_meant_is_wrong_usage(opened: Open, words: list[str], says: str) -> None:
-    """Nothing is sent."""
+def test_invalid_request_is_a_usage_error(opened: Open, words: list[str], says: str) -> None:
     bureau = opened(template(SCHEMA))
     result = call("request", "pod-reader", *words)
     assert result.exit_code == 2
@@ -128,8 +123,7 @@ def test_a_request_that_cannot_be_meant_is_wrong_usage(opened: Open, words: list
     assert len(bureau.objects) == 1
 
 
-def test_missing_parameters_are_asked_for_on_a_terminal(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An enum as a choice, again until it fits; what has a default is not asked for."""
+def test_missing_parameters_are_prompted_for_on_a_terminal(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
     bureau = opened(template(SCHEMA))
     monkeypatch.setattr(request, "at_terminal", lambda: True)
     result = call("request", "pod-reader", stdin="alice\nadmin\nwrite\n")
@@ -139,8 +133,7 @@ def test_missing_parameters_are_asked_for_on_a_terminal(opened: Open, monkeypatc
     assert "read, write" in result.stderr
 
 
-def test_a_template_that_is_not_there_is_3(opened: Open) -> None:
-    """The message names the command that lists the templates."""
+def test_missing_template_exits_with_3(opened: Open) -> None:
     opened()
     result = call("request", "pod-reader")
     assert result.exit_code == 3
@@ -148,8 +141,7 @@ def test_a_template_that_is_not_there_is_3(opened: Open) -> None:
     assert f"copyhold permit templates -n {PLACE}" in result.stderr
 
 
-def test_who_may_not_read_the_template_can_still_ask(opened: Open) -> None:
-    """The server checks the parameters; they are read as YAML."""
+def test_user_who_cannot_read_the_template_can_still_request(opened: Open) -> None:
     bureau = opened(refused={"ResourcePermitTemplate": Forbidden("ResourcePermitTemplate x: not yours")})
     result = call("request", "pod-reader", "--param", "user=alice", "--param", "days=2")
     assert result.exit_code == 0
@@ -161,7 +153,7 @@ def test_who_may_not_read_the_template_can_still_ask(opened: Open) -> None:
 
 
 def of_request(one: Manifest) -> Manifest:
-    """The same permit, as the one that `request` makes."""
+    """The same permit with the identity of the one that `request` creates."""
     metadata = {**one["metadata"], "name": "mine", "uid": "uid-mine"}
     return {**copy.deepcopy(one), "metadata": metadata}
 
@@ -176,8 +168,7 @@ ENDS = [
 
 
 @pytest.mark.parametrize(("later", "code"), ENDS)
-def test_waiting_ends_with_a_code_for_each_end(opened: Open, later: list[Manifest], code: int) -> None:
-    """In a pipe each transition is a line, and said once."""
+def test_wait_has_an_exit_code_for_each_outcome(opened: Open, later: list[Manifest], code: int) -> None:
     opened(template(), later=[of_request(one) for one in later])
     result = call("request", "pod-reader", "--name", "mine", "--wait")
     assert result.exit_code == code
@@ -187,15 +178,13 @@ def test_waiting_ends_with_a_code_for_each_end(opened: Open, later: list[Manifes
     assert len(set(lines)) == len(lines)
 
 
-def test_waiting_tells_what_it_waits_for(opened: Open) -> None:
-    """How many of whom must approve."""
+def test_wait_shows_the_required_approvals(opened: Open) -> None:
     opened(template(), later=[of_request(requested()), of_request(active())])
     said = call("request", "pod-reader", "--name", "mine", "--wait").stdout
     assert "waiting for reviewers: 0 of 1 approvals, by User bob\n" in said
 
 
-def test_on_a_terminal_the_wait_is_a_view(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
-    """How the permit stands, and what happened; it stays when the wait is over."""
+def test_wait_shows_a_live_view_on_a_terminal(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("FORCE_COLOR", "1")
     opened(template(), later=[of_request(requested()), of_request(active())])
     result = call("request", "pod-reader", "--name", "mine", "--wait")
@@ -205,8 +194,7 @@ def test_on_a_terminal_the_wait_is_a_view(opened: Open, monkeypatch: pytest.Monk
     assert "\x1b[" in result.stdout
 
 
-def test_waiting_for_a_permit_that_is_deleted_is_3(opened: Open) -> None:
-    """It will never be decided."""
+def test_wait_for_a_deleted_permit_exits_with_3(opened: Open) -> None:
     gone = of_request(requested())
     gone["metadata"]["deletionTimestamp"] = "2026-03-01T12:00:00Z"
     opened(template(), later=[gone])
@@ -218,8 +206,7 @@ def test_waiting_for_a_permit_that_is_deleted_is_3(opened: Open) -> None:
 # list
 
 
-def test_the_list_is_a_table(opened: Open) -> None:
-    """With the time that is left, by the clock of the server."""
+def test_list_prints_a_table_with_the_remaining_time(opened: Open) -> None:
     opened(active(), requested("another"), permit("new"))
     assert (
         call("list").stdout.splitlines()
@@ -233,8 +220,7 @@ def test_the_list_is_a_table(opened: Open) -> None:
     )
 
 
-def test_the_list_can_be_had_by_phase_and_of_all_namespaces(opened: Open) -> None:
-    """And as objects."""
+def test_list_filters_by_phase_and_covers_all_namespaces(opened: Open) -> None:
     opened(active(), requested("another"))
     assert [line.split()[0] for line in call("list", "--phase", "active").stdout.splitlines()] == ["NAME", "incident-1042"]
     assert call("list", "-A").stdout.startswith("NAMESPACE")
@@ -244,8 +230,7 @@ def test_the_list_can_be_had_by_phase_and_of_all_namespaces(opened: Open) -> Non
     assert (empty.exit_code, empty.stdout, empty.stderr) == (0, "", "no permits in namespace elsewhere\n")
 
 
-def test_who_may_not_list_is_told_so(opened: Open) -> None:
-    """In the words of the server."""
+def test_forbidden_list_shows_the_server_error(opened: Open) -> None:
     opened(refused={"ResourcePermit": Forbidden('User "bob" cannot list resource "resourcepermits"')})
     result = call("list")
     assert (result.exit_code, result.stderr) == (1, 'copyhold: User "bob" cannot list resource "resourcepermits"\n')
@@ -254,8 +239,7 @@ def test_who_may_not_list_is_told_so(opened: Open) -> None:
 # show
 
 
-def test_show_has_all_that_a_reviewer_wants_to_know(opened: Open) -> None:
-    """Who, why, what, for how long, which rights, who approved; and the trail, proved."""
+def test_show_prints_all_facts_for_a_review(opened: Open) -> None:
     opened(active(), keys())
     result = call("show", "incident-1042")
     assert result.exit_code == 0
@@ -287,24 +271,21 @@ def test_show_has_all_that_a_reviewer_wants_to_know(opened: Open) -> None:
         assert words in result.stdout, words
 
 
-def test_a_trail_without_keys_is_not_checked(opened: Open) -> None:
-    """And says why."""
+def test_audit_trail_is_not_verified_without_keys(opened: Open) -> None:
     opened(requested())
     shown = call("show", "incident-1042").stdout
     assert "  0   not checked 2026-03-01T12:00:00Z Created by alice" in shown
     assert "not checked: ConfigMap copyhold-system/copyhold-permit-keys, with the public keys" in shown
 
 
-def test_show_obeys_no_escape_sequence(opened: Open) -> None:
-    """Whoever asks writes the reason, and the template the manifests."""
+def test_show_neutralizes_escape_sequences(opened: Open) -> None:
     opened(permit(reason="please\x1b[2J\nphase Active"))
     shown = call("show", "incident-1042").stdout
     assert "\x1b" not in shown
     assert "  reason     please\ufffd[2J phase Active\n" in shown
 
 
-def test_what_is_not_there_is_3(opened: Open) -> None:
-    """Whatever is to be done with it."""
+def test_missing_permit_exits_with_3(opened: Open) -> None:
     opened()
     for words in (["show"], ["approve", "--yes"], ["deny"], ["expire"], ["retry"], ["verify"], ["export"]):
         result = call(words[0], "absent", *words[1:])
@@ -316,7 +297,6 @@ def test_what_is_not_there_is_3(opened: Open) -> None:
 
 
 def test_an_approval_names_the_digest_that_was_shown(opened: Open) -> None:
-    """And is recorded by admission as that of the authenticated user."""
     bureau = opened(requested(), keys())
     result = call("approve", "incident-1042", "--yes", "--message", "go", "--as", "bob", "--as-group", "sre")
     assert (result.exit_code, result.stderr) == (0, "")
@@ -327,8 +307,7 @@ def test_an_approval_names_the_digest_that_was_shown(opened: Open) -> None:
     assert (last["type"], last["actor"]) == ("Approved", {"name": "bob", "type": "User", "groups": ["sre"]})
 
 
-def test_an_approval_can_change_what_may_be_changed(opened: Open) -> None:
-    """Duration, retention and start; the digest is that of what was shown."""
+def test_approval_can_change_the_duration_retention_and_start(opened: Open) -> None:
     bureau = opened(requested())
     words = "--yes --duration 10m --keep-for 90d --start 2026-03-01T13:00:00Z"
     result = call("approve", "incident-1042", *words.split())
@@ -339,8 +318,7 @@ def test_an_approval_can_change_what_may_be_changed(opened: Open) -> None:
     assert bureau.patches[0]["status"]["review"]["digest"] == digest(requested())
 
 
-def test_one_of_two_approvals_is_recorded(opened: Open) -> None:
-    """The phase stays, and the answer says how many are needed."""
+def test_first_of_two_approvals_is_recorded_and_the_phase_stays(opened: Open) -> None:
     rules = {"required": 2, "approvers": [{"kind": "User", "name": "bob"}, {"kind": "User", "name": "carol"}]}
     opened(requested(approvals=rules))
     first = call("approve", "incident-1042", "--yes", "--as", "bob")
@@ -349,32 +327,28 @@ def test_one_of_two_approvals_is_recorded(opened: Open) -> None:
     assert call("approve", "incident-1042", "--yes", "--as", "carol").stdout.endswith(": Approved\n")
 
 
-def test_nobody_approves_without_being_asked(opened: Open) -> None:
-    """Without a terminal and without --yes nothing is sent."""
+def test_approval_needs_a_terminal_or_the_yes_flag(opened: Open) -> None:
     bureau = opened(requested())
     result = call("approve", "incident-1042")
     assert (result.exit_code, bureau.patches) == (2, [])
     assert "not confirmed" in result.stderr
 
 
-def test_another_digest_is_not_approved(opened: Open) -> None:
-    """Neither one that was given and is not what is there ..."""
+def test_approval_with_a_wrong_digest_is_refused(opened: Open) -> None:
     bureau = opened(requested())
     result = call("approve", "incident-1042", "--yes", "--digest", "sha256:old")
     assert (result.exit_code, bureau.patches) == (1, [])
     assert f"status.request.digest is now {digest(requested())}, not sha256:old" in result.stderr
 
 
-def test_what_changes_while_it_is_read_is_not_approved(opened: Open) -> None:
-    """... nor one that is there only after it was shown."""
+def test_permit_that_changes_after_it_is_shown_is_not_approved(opened: Open) -> None:
     opened(requested(), before_patch=requested(duration="8h"))
     result = call("approve", "incident-1042", "--yes")
     assert result.exit_code == 1
     assert "the permit has changed since your review" in result.stderr
 
 
-def test_a_snapshot_that_is_not_what_its_digest_says_is_not_approved(opened: Open) -> None:
-    """The digest that is sent is that of what was shown, not one that stands beside it."""
+def test_snapshot_that_does_not_match_its_digest_is_not_approved(opened: Open) -> None:
     forged = requested()
     forged["status"]["request"]["resources"][0]["targets"].pop()
     bureau = opened(forged)
@@ -383,8 +357,7 @@ def test_a_snapshot_that_is_not_what_its_digest_says_is_not_approved(opened: Ope
     assert "the snapshot was changed" in result.stderr
 
 
-def test_only_what_is_requested_is_approved(opened: Open) -> None:
-    """What is active needs no approval, and what was never prepared has nothing to approve."""
+def test_only_a_requested_permit_can_be_approved(opened: Open) -> None:
     for one, phase in ((active(), "Active"), (permit(), "empty")):
         opened(one)
         result = call("approve", "incident-1042", "--yes")
@@ -392,8 +365,7 @@ def test_only_what_is_requested_is_approved(opened: Open) -> None:
         assert f"status.phase is {phase}: only a Requested permit can be approved" in result.stderr
 
 
-def test_a_refusal_is_in_the_words_of_the_server(opened: Open) -> None:
-    """Object, field and remedy."""
+def test_refusal_shows_the_message_of_the_server(opened: Open) -> None:
     opened(requested())
     result = call("approve", "incident-1042", "--yes", "--as", "alice")
     assert result.exit_code == 1
@@ -411,8 +383,7 @@ def test_a_refusal_is_in_the_words_of_the_server(opened: Open) -> None:
         ),
     ],
 )
-def test_a_transition_is_asked_for_by_its_phase(opened: Open, command: str, one: Manifest, phase: str) -> None:
-    """With what there is to say about it."""
+def test_transition_is_requested_by_writing_its_phase(opened: Open, command: str, one: Manifest, phase: str) -> None:
     one["status"]["failure"] = {**FAILURE, "stage": "Activation", "retryPhase": "Approved"}
     bureau = opened(copy.deepcopy(one))
     result = call(command, "incident-1042", "-m", "because")
@@ -421,8 +392,7 @@ def test_a_transition_is_asked_for_by_its_phase(opened: Open, command: str, one:
     assert bureau.objects[0]["status"]["transitions"][-1]["message"] == "because"
 
 
-def test_a_reviewer_can_wait_too(opened: Open) -> None:
-    """Until the access is there, or is not; the approval itself has succeeded."""
+def test_reviewer_can_wait_for_the_activation(opened: Open) -> None:
     opened(requested(), later=[active()])
     result = call("approve", "incident-1042", "--yes", "--wait")
     assert result.exit_code == 0
@@ -436,15 +406,14 @@ def test_a_reviewer_can_wait_too(opened: Open) -> None:
 
 
 def test_an_illegal_transition_is_refused(opened: Open) -> None:
-    """By the server."""
     opened(active())
     result = call("retry", "incident-1042")
     assert result.exit_code == 1
     assert "invalid ResourcePermit transition: can only retry a failed request" in result.stderr
 
 
-def test_a_phase_without_a_transition_is_no_success(opened: Open) -> None:
-    """Where admission is not in force, a written phase moves nobody."""
+def test_phase_write_without_a_recorded_transition_fails(opened: Open) -> None:
+    """Without the webhook, writing the phase causes no transition."""
     opened(requested(), admission=False)
     result = call("deny", "incident-1042")
     assert result.exit_code == 1
@@ -456,13 +425,12 @@ def test_a_phase_without_a_transition_is_no_success(opened: Open) -> None:
 
 
 def test_an_export_is_verified_without_a_cluster(opened: Open, tmp_path: Path) -> None:
-    """A List of the permit and of the keys, which are used when they are named."""
     opened(active(), keys())
     exported = call("export", "incident-1042")
     assert exported.exit_code == 0
     path = tmp_path / "permit.json"
     path.write_text(exported.stdout)
-    opened()  # nothing is there any more
+    opened()  # the cluster is empty now
     result = call("verify", str(path), "--keys", str(path))
     assert (result.exit_code, result.stderr) == (0, "")
     assert "proved: 4 transitions" in result.stdout
@@ -472,7 +440,6 @@ def test_an_export_is_verified_without_a_cluster(opened: Open, tmp_path: Path) -
 
 
 def test_a_permit_is_verified_in_the_cluster(opened: Open, tmp_path: Path) -> None:
-    """By name, or a file with the keys of the cluster; also as kubectl writes it, in YAML."""
     opened(active(), keys("elsewhere"))
     assert call("verify", "incident-1042", "--keys-namespace", "elsewhere").exit_code == 0
     path = tmp_path / "permit.yaml"
@@ -483,7 +450,7 @@ def test_a_permit_is_verified_in_the_cluster(opened: Open, tmp_path: Path) -> No
 
 
 def altered(change: Callable[[Manifest], object]) -> Manifest:
-    """The permit as somebody would rather have had it."""
+    """The permit after a forged change."""
     one = copy.deepcopy(active())
     change(one)
     return one
@@ -499,8 +466,7 @@ FORGERIES = [
 
 
 @pytest.mark.parametrize(("change", "says"), FORGERIES)
-def test_a_forgery_is_found_and_named(opened: Open, change: Callable[[Manifest], object], says: str) -> None:
-    """The first broken link, with the permit, and 1."""
+def test_forgery_is_detected_and_the_entry_is_named(opened: Open, change: Callable[[Manifest], object], says: str) -> None:
     opened(altered(change), keys())
     result = call("verify", "incident-1042")
     assert result.exit_code == 1
@@ -508,16 +474,14 @@ def test_a_forgery_is_found_and_named(opened: Open, change: Callable[[Manifest],
     assert says in result.stderr
 
 
-def test_a_broken_link_is_shown_where_it_is(opened: Open) -> None:
-    """What stands before it holds, and what comes after it proves nothing."""
+def test_broken_entry_is_marked_in_the_audit_trail(opened: Open) -> None:
     opened(altered(lambda one: one["status"]["transitions"][2].update(reason="x")), keys())
     trail = call("show", "incident-1042").stdout.partition("\naudit trail\n")[2].splitlines()
     words = [line.split()[1] for line in trail[:4]]
     assert words == ["ok", "ok", "BROKEN", "-"]
 
 
-def test_a_cut_tail_shows_against_a_hash_that_was_noted(opened: Open) -> None:
-    """Events and logs have it."""
+def test_truncated_audit_trail_is_detected_with_a_known_hash(opened: Open) -> None:
     whole = active()
     known = whole["status"]["transitions"][-1]["hash"]
     opened(whole, keys())
@@ -540,8 +504,7 @@ def test_a_cut_tail_shows_against_a_hash_that_was_noted(opened: Open) -> None:
         pytest.param(json.dumps(keys()), 1, "holds 0 ResourcePermits", id="something else"),
     ],
 )
-def test_a_file_that_is_no_permit_is_named(opened: Open, tmp_path: Path, text: str | None, code: int, says: str) -> None:
-    """With what it should hold."""
+def test_file_without_a_permit_is_reported(opened: Open, tmp_path: Path, text: str | None, code: int, says: str) -> None:
     opened(keys())
     path = tmp_path / "file"
     if text is not None:
@@ -552,8 +515,7 @@ def test_a_file_that_is_no_permit_is_named(opened: Open, tmp_path: Path, text: s
     assert says in result.stderr
 
 
-def test_keys_that_are_none_are_refused(opened: Open, tmp_path: Path) -> None:
-    """A key under another id is no key."""
+def test_invalid_keys_are_refused(opened: Open, tmp_path: Path) -> None:
     opened(active())
     forged = keys()
     forged["data"] = {"0" * 16: forged["data"][KEY_ID]}
@@ -563,11 +525,10 @@ def test_keys_that_are_none_are_refused(opened: Open, tmp_path: Path) -> None:
     assert "holds no public keys" in result.stderr
 
 
-# The group.
+# The command group.
 
 
 def test_every_command_documents_its_exit_codes() -> None:
-    """And has the options that all have."""
     for name, command in group.commands.items():
         shown = call(name, "--help").stdout
         assert "4  with --wait: the permit was denied or has expired" in shown, name
@@ -576,8 +537,7 @@ def test_every_command_documents_its_exit_codes() -> None:
         assert isinstance(command, click.Command)
 
 
-def test_kubectl_runs_the_same_commands(opened: Open) -> None:
-    """Under its own name."""
+def test_kubectl_plugin_runs_the_same_commands(opened: Open) -> None:
     opened(template())
     result = CliRunner().invoke(group, ["request", "pod-reader"], prog_name="kubectl permit")
     assert result.exit_code == 0

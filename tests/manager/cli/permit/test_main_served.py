@@ -1,4 +1,4 @@
-"""`copyhold permit ...` on a server: what it stores is what was signed, and what it says is what is shown."""
+"""The `copyhold permit` commands against an API server."""
 
 import json
 import subprocess
@@ -39,7 +39,7 @@ def call(server: Access, namespace: str, crds: tuple[Kind, ...], tmp_path: Path)
 
 
 def stored(api: Api, namespace: str, wanted: Manifest) -> Manifest:
-    """The permit with its status, sealed and signed for what the server makes of it."""
+    """Store the permit with its status, signed for the object that the server has stored."""
     made = {**wanted, "metadata": {"namespace": namespace, "name": wanted["metadata"]["name"]}}
     made["spec"] = {**made["spec"], "requester": {**ALICE, "groups": ROOT}}
     key, signature = sign(seal_text(made))
@@ -58,7 +58,7 @@ def _step(transition: Manifest, requester: Manifest) -> Transition:
 
 
 def written(api: Api, one: Manifest) -> Manifest:
-    """Write a status as the manager does."""
+    """Write a status as the controller does."""
     manager = api.as_user("manager", groups=ROOT, extra={PARENT_EXTRA: [one["metadata"]["uid"]]})
     body: Manifest = manager.merge_patch(one, {"status": one["status"]}, subresource="status").expect(200).body
     return body
@@ -66,7 +66,7 @@ def written(api: Api, one: Manifest) -> Manifest:
 
 @contextmanager
 def meanwhile(work: Callable[[], object]) -> Iterator[None]:
-    """Do something beside the block; what goes wrong in it is raised at the end."""
+    """Run `work` concurrently with the block, and raise its exception at the end."""
     with ThreadPoolExecutor(1) as pool:
         doing = pool.submit(work)
         yield
@@ -74,8 +74,8 @@ def meanwhile(work: Callable[[], object]) -> Iterator[None]:
 
 
 @pytest.mark.essential
-def test_what_the_server_stores_is_what_was_signed(api: Api, namespace: str, call: Call, tmp_path: Path) -> None:
-    """It defaults, prunes and orders: shown, verified and exported, the permit is still proved."""
+def test_permit_still_verifies_after_the_server_has_stored_it(api: Api, namespace: str, call: Call, tmp_path: Path) -> None:
+    """The server adds defaults, prunes fields and reorders keys."""
     one = requested()
     one["status"]["transitions"][0]["actor"] = {**ALICE, "groups": ROOT}
     stored(api, namespace, one)
@@ -96,8 +96,7 @@ def test_what_the_server_stores_is_what_was_signed(api: Api, namespace: str, cal
     assert "managedFields" not in exported.stdout
 
 
-def test_what_the_server_refuses_is_in_its_words(api: Api, namespace: str, call: Call) -> None:
-    """Somebody without rights, by --as; and what is not there."""
+def test_refusal_shows_the_message_of_the_server(api: Api, namespace: str, call: Call) -> None:
     outsider = fresh("outsider")
     result = call("list", "--as", outsider, "--as-group", "nobodies")
     assert result.exit_code == 1
@@ -108,8 +107,7 @@ def test_what_the_server_refuses_is_in_its_words(api: Api, namespace: str, call:
     assert f"ResourcePermit {namespace}/absent" in absent.stderr
 
 
-def test_a_request_waits_for_its_end(api: Api, namespace: str, call: Call) -> None:
-    """It follows the permit that it made, and no other."""
+def test_request_waits_for_the_outcome_of_its_own_permit(api: Api, namespace: str, call: Call) -> None:
     api.create(template(namespace=namespace)).expect(201)
 
     def decided() -> None:
@@ -128,8 +126,7 @@ def test_a_request_waits_for_its_end(api: Api, namespace: str, call: Call) -> No
     assert result.stdout.endswith("Denied by copyhold (System): DeniedByReviewer: not today\n")
 
 
-def test_a_permit_is_asked_for_under_a_name_of_the_server(api: Api, namespace: str, call: Call) -> None:
-    """Made of the template's name; the object is what was meant."""
+def test_server_generates_the_permit_name_from_the_template_name(api: Api, namespace: str, call: Call) -> None:
     schema = {"type": "object", "required": ["pods"], "properties": {"pods": {"type": "array", "items": {"type": "string"}}}}
     api.create(template(schema, namespace=namespace)).expect(201)
     result = call("request", "pod-reader", "--param", "pods=[a]", "-o", "json")
@@ -139,10 +136,7 @@ def test_a_permit_is_asked_for_under_a_name_of_the_server(api: Api, namespace: s
     assert api.get(made).expect(200).body["spec"]["params"] == {"pods": ["a"]}
 
 
-def test_kubectl_finds_the_commands(
-    server: Access, kubectl: Path, namespace: str, crds: tuple[Kind, ...], tmp_path: Path
-) -> None:
-    """As every plugin: a program `kubectl-permit` on the path."""
+def test_kubectl_finds_the_plugin(server: Access, kubectl: Path, namespace: str, crds: tuple[Kind, ...], tmp_path: Path) -> None:
     plugin = tmp_path / "kubectl-permit"
     plugin.write_text(f"#!{sys.executable}\nfrom manager.cli.permit.main import kubectl\nkubectl()\n")
     plugin.chmod(0o755)

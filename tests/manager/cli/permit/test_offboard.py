@@ -41,7 +41,6 @@ def answering(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], bool]],
 
 
 def test_the_permits_are_listed_and_ended_in_order(opened: Open) -> None:
-    """The output names the other grantees, and the permits that may reach the user through a group."""
     shared, group = granting("shared", "User/alice", "User/dave"), granting("team", "Group/dev")
     cluster = opened(named(active(), "first"), named(requested(), "next", extends="first"), shared, group)
     result = call(*EXPIRE, "--yes", "-m", "left")
@@ -59,7 +58,6 @@ def test_the_permits_are_listed_and_ended_in_order(opened: Open) -> None:
 
 @pytest.mark.parametrize(("words", "left"), [([], ["far"]), (["-A"], [])])
 def test_other_namespaces_need_the_flag(opened: Open, words: list[str], left: list[str]) -> None:
-    """Each permit is ended in its own namespace."""
     far = named(active(), "far")
     far["metadata"]["namespace"] = "other"
     cluster = opened(active(), far)
@@ -71,13 +69,11 @@ def test_other_namespaces_need_the_flag(opened: Open, words: list[str], left: li
     [EXPIRE, ["expire"], [*EXPIRE, "incident-1042", "--yes"], ["expire", "incident-1042", "-A"], ["expire", "--user", ""]],
 )
 def test_nothing_is_ended_without_a_terminal_or_with_wrong_usage(opened: Open, words: list[str]) -> None:
-    """A piped answer does not count."""
     cluster = opened(active())
     assert (call(*words, stdin="y\n").exit_code, cluster.patches) == (2, [])
 
 
 def test_a_failure_does_not_stop_the_rest(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The command fails, and names the permit and the cause."""
     cluster, patch = opened(named(active(), "a"), named(active(), "b")), FakeCluster.merge_patch
 
     async def failing(self: FakeCluster, resource: Any, namespace: str, name: str, *rest: Any, **options: Any) -> Manifest:
@@ -92,8 +88,7 @@ def test_a_failure_does_not_stop_the_rest(opened: Open, monkeypatch: pytest.Monk
 
 
 @pytest.mark.parametrize(("second", "code", "left"), [(True, 0, []), (False, 1, ["late"])])
-def test_a_permit_that_appears_during_the_question_is_shown_too(opened: Open, answering, second, code, left) -> None:
-    """It needs its own confirmation."""
+def test_permit_created_during_the_prompt_needs_its_own_confirmation(opened: Open, answering, second, code, left) -> None:
     cluster = opened(active())
 
     def answer() -> bool:
@@ -110,7 +105,6 @@ def test_a_permit_that_appears_during_the_question_is_shown_too(opened: Open, an
 
 
 def test_another_permit_with_a_confirmed_name_is_not_ended(opened: Open, answering) -> None:
-    """It has replaced the permit that was shown."""
     cluster, other = opened(named(active(), "a"), named(active(), "b")), granting("a", "User/carol")
     other["metadata"]["uid"] = "another"
     answering(lambda: not cluster.objects.__setitem__(slice(None), [other]))
@@ -118,7 +112,6 @@ def test_another_permit_with_a_confirmed_name_is_not_ended(opened: Open, answeri
 
 
 def test_a_user_who_keeps_requesting_is_reported(opened: Open, answering) -> None:
-    """The command ends."""
     cluster, numbers = opened(active()), count()
     answering(lambda: not cluster.objects.append(named(requested(), f"new-{next(numbers)}")))
     result = call(*EXPIRE)
@@ -128,7 +121,6 @@ def test_a_user_who_keeps_requesting_is_reported(opened: Open, answering) -> Non
 
 @pytest.mark.parametrize("revoked", [True, False])
 def test_success_needs_the_targets_to_be_deleted(opened: Open, monkeypatch: pytest.MonkeyPatch, *, revoked: bool) -> None:
-    """Also those of a permit that had ended before."""
     ended = went(active(), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem"))
     stuck = with_ready(ended["status"], NOW, "False", "RevocationIncomplete", "a finalizer") | {"processedItems": [{}]}
     opened(ended | {"status": stuck}, later=[ended] if revoked else [])

@@ -18,7 +18,6 @@ OTHER = {"kind": "GlobalResourcePermitTemplate", "name": "other"}
 @pytest.mark.parametrize(("ended", "other"), [("first", "next"), ("next", "first")])
 @pytest.mark.parametrize("spec", [{}, {"extends": "first"}, {"template": OTHER}], ids=["equal", "follow-up", "other template"])
 def test_expire_names_a_permit_that_still_grants_the_access(opened: Open, ended: str, other: str, spec: Manifest) -> None:
-    """The command in the warning ends it."""
     opened(named(active(), "first"), named(active(), "next", **spec))
     result = call("expire", ended)
     assert (result.exit_code, result.stdout) == (0, f"ResourcePermit {PLACE}/{ended}: Expired\n")
@@ -26,8 +25,7 @@ def test_expire_names_a_permit_that_still_grants_the_access(opened: Open, ended:
     assert call(*result.stderr.split("`")[1].split()[2:]).output == f"ResourcePermit {PLACE}/{other}: Expired\n"
 
 
-def test_expire_says_that_it_could_not_check(opened: Open) -> None:
-    """The permit is ended nevertheless."""
+def test_expire_warns_if_it_cannot_check_for_overlaps(opened: Open) -> None:
     opened(active(), refused={"ResourcePermit": Forbidden("cannot list")})
     result = call("expire", "incident-1042")
     assert result.exit_code == 0
@@ -36,7 +34,6 @@ def test_expire_says_that_it_could_not_check(opened: Open) -> None:
 
 @pytest.mark.parametrize("words", [[], ["-o", "json"]])
 def test_a_request_is_compared_by_its_grants_once_it_is_rendered(opened: Open, words: list[str]) -> None:
-    """The Active permit has another template."""
     opened(template(), named(active(), "old", template=OTHER), later=[named(requested(), "new")])
     result = call("request", "pod-reader", "--name", "new", *words)
     assert (result.exit_code, "Warning" in result.stdout) == (0, False)
@@ -44,8 +41,6 @@ def test_a_request_is_compared_by_its_grants_once_it_is_rendered(opened: Open, w
 
 
 def test_a_warning_that_the_server_has_sent_is_not_repeated(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The controller does not render the request in time. The kubectl plugin names itself in the command."""
-
     async def create(*_: Any, **__: Any) -> Manifest:
         for warning in overlap.overlap_warnings(permit("new"), [active()], NOW):
             options.warn_once(warning)

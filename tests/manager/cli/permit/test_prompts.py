@@ -1,4 +1,4 @@
-"""Texts of the command line as values of a schema, and what must be asked for."""
+"""Parsing command line values by their schema, and prompting for missing parameters."""
 
 from typing import Any
 
@@ -53,8 +53,7 @@ def one(type_: str, **more: Any) -> SchemaProperty:
         ("", "two", "two"),
     ],
 )
-def test_a_text_is_read_by_its_type(type_: str, text: str, value: Any) -> None:
-    """Without a type, as YAML."""
+def test_value_is_parsed_by_its_type(type_: str, text: str, value: Any) -> None:
     found = parse_value(one(type_), text)
     assert (found, type(found)) == (value, type(value))
 
@@ -73,27 +72,23 @@ def test_a_text_is_read_by_its_type(type_: str, text: str, value: Any) -> None:
         ("", "a: [b"),
     ],
 )
-def test_what_is_no_value_is_refused(type_: str, text: str) -> None:
-    """And says what would be one."""
+def test_invalid_value_is_refused(type_: str, text: str) -> None:
     with pytest.raises(InvalidValue):
         parse_value(one(type_), text)
 
 
-def test_an_int_or_string_is_either() -> None:
-    """By what it looks like."""
+def test_int_or_string_accepts_both_types() -> None:
     either = one("", **{"x-kubernetes-int-or-string": True})
     assert (parse_value(either, "8080"), parse_value(either, "http")) == (8080, "http")
 
 
 @given(st.text(), st.text(alphabet=st.characters(blacklist_characters="="), min_size=1))
-def test_a_string_is_taken_as_it_is(text: str, name: str) -> None:
-    """Whatever it looks like, and with every character in it."""
+def test_string_is_not_parsed(text: str, name: str) -> None:
     schema = {"properties": {name: {"type": "string"}}}
     assert parse_assignments([f"{name}={text}"], schema) == {name: text}
 
 
 def test_required_parameters_come_first_and_those_with_a_default_are_not_missing() -> None:
-    """In the order of the schema."""
     known = parameters(SCHEMA)
     assert [each.name for each in known] == ["name", "count", "size", "note"]
     lacking = missing(known, {"name": "a"})
@@ -103,7 +98,6 @@ def test_required_parameters_come_first_and_those_with_a_default_are_not_missing
 
 
 def test_a_template_without_parameters_takes_none() -> None:
-    """One whose schema is open takes any."""
     with pytest.raises(click.UsageError, match="the template has no such parameter: it has none"):
         parse_assignments(["a=1"], {})
     assert parse_assignments(["a=1"], {"additionalProperties": {"type": "integer"}}) == {"a": 1}
@@ -112,10 +106,8 @@ def test_a_template_without_parameters_takes_none() -> None:
 
 
 def test_the_last_assignment_wins() -> None:
-    """As with every option."""
     assert parse_assignments(["note=a", "note=b"], SCHEMA) == {"note": "b"}
 
 
-def test_values_are_written_as_they_are_typed() -> None:
-    """Choices of booleans too."""
+def test_values_are_formatted_as_a_user_types_them() -> None:
     assert [format_value(each) for each in (True, False, 1, "a")] == ["true", "false", "1", "a"]

@@ -63,7 +63,6 @@ def deleted(one: Manifest) -> Manifest:
 
 
 def test_templates_shows_parameters_durations_and_approvers(opened: Open) -> None:
-    """A global template that a local one hides needs --global."""
     spec = {"description": "Read the logs.\n\nNot in [b]prod[/b].\n", "approvals": {"auto": True}}
     offered = [DEBUG, {"kind": LOCAL, "metadata": {"name": "debug"}, "spec": spec, "roles": [{"kind": "Role", "name": "logs"}]}]
     opened(offered=offered)
@@ -108,7 +107,6 @@ def test_templates_and_show_explain_auto_if_and_max_start_delay(opened: Open, ru
 
 
 def test_a_user_who_may_not_request_sees_the_templates_that_they_can_list(opened: Open) -> None:
-    """Only those that are Ready and select the namespace. Standard error says what is left out."""
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
     templates = [
         template() | {"status": ready},
@@ -140,7 +138,6 @@ def test_a_user_who_may_not_request_sees_the_templates_that_they_can_list(opened
 def test_a_template_cannot_send_terminal_escapes(
     opened: Open, monkeypatch: pytest.MonkeyPatch, words: list[str], *, terminal: bool
 ) -> None:
-    """Not in a listing, a prompt or an error."""
     evil = "\x1b]0;x\x07\x9b2J\u202e"
     properties = {f"a{evil}": {"enum": [evil, "ok"], "description": evil}, f"b{evil}": {"type": "boolean"}, f"c{evil}": {}}
     spec = {"paramSchema": {"required": list(properties), "properties": properties}, "approvals": {"conditions": [evil]}}
@@ -153,7 +150,6 @@ def test_a_template_cannot_send_terminal_escapes(
 
 
 def test_escaped_yaml_reads_back_unchanged(opened: Open) -> None:
-    """A character that reorders text is escaped, and not replaced."""
     offered = [DEBUG | {"spec": {"description": "a\u202eb\nc\u00a0é"}}]
     opened(offered=offered)
     assert yaml.safe_load(call("templates", "-o", "yaml").stdout)["items"] == offered
@@ -164,7 +160,6 @@ def test_escaped_yaml_reads_back_unchanged(opened: Open) -> None:
 
 @pytest.mark.parametrize("words", [["--global"], []])
 def test_a_global_template_that_the_user_cannot_read_types_the_parameters(opened: Open, words: list[str]) -> None:
-    """Without --global too, because no local template has the name."""
     cluster = opened(offered=[DEBUG], refused=NO_GLOBALS)
     result = call("request", "debug", *words, "--param", "ticket=4711", "--param", "lines=5")
     assert (result.exit_code, result.stderr) == (0, "")
@@ -179,15 +174,13 @@ def test_a_local_template_hides_a_global_one(opened: Open) -> None:
 
 
 @pytest.mark.parametrize("offered", [[DEBUG], None], ids=["listed", "not listed"])
-def test_a_template_that_is_not_offered_is_3(opened: Open, offered: list[Manifest] | None) -> None:
-    """Also if the webhook does not list templates."""
+def test_template_that_is_not_offered_exits_with_3(opened: Open, offered: list[Manifest] | None) -> None:
     opened(offered=offered, refused=NO_GLOBALS)
     assert call("request", "typo").exit_code == 3
 
 
 @pytest.mark.parametrize("words", [["request", "pod-reader"], ["extend", "incident-1042", "--duration", "1h"]])
 def test_a_dry_run_fails_with_the_refusal_of_the_server(opened: Open, words: list[str]) -> None:
-    """It prints no manifest that a pipe could create."""
     opened(template(), active(), refuse_create=Blocked(Reason.REFUSED, "spec.reason is required"))
     result = call(*words, "--dry-run")
     assert (result.exit_code, result.stdout, result.stderr) == (1, "", "copyhold: spec.reason is required\n")
@@ -203,7 +196,6 @@ def test_waiting_reports_a_denied_permit_that_is_deleted_at_once(opened: Open) -
 
 @pytest.mark.parametrize(("words", "reason"), [([], "INC-1042"), (["--reason", "longer"], "longer")])
 def test_a_follow_up_has_the_template_and_parameters_of_its_predecessor(opened: Open, words: list[str], reason: str) -> None:
-    """It has neither its requester nor its start."""
     cluster = opened(named(active(), "first", params={"user": "alice"}, startTime="2026-03-01T11:00:00Z"))
     assert call("extend", "first", "--duration", "1h", *words).exit_code == 0
     assert cluster.objects[-1]["spec"] == {
@@ -216,7 +208,6 @@ def test_a_follow_up_has_the_template_and_parameters_of_its_predecessor(opened: 
 
 
 def test_waiting_for_a_follow_up_ends_with_its_approval(opened: Open) -> None:
-    """The last line says when it starts, and `show` names its predecessor."""
     approved = went(requested(startTime="2026-03-01T12:29:58Z"), Transition(Phase.APPROVED, CAROL, "ApprovedByUser"))
     follow_up = named(approved, "next", extends="incident-1042")
     opened(active(), later=[follow_up])
@@ -248,7 +239,6 @@ def test_waiting_for_a_follow_up_ends_with_its_approval(opened: Open) -> None:
     ],
 )
 def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, words: list[str], says: str) -> None:
-    """The command reports the transition that the controller records, even if the permit is then deleted."""
     opened(one, keys(), forbidden=("status",), controller=lambda _, changed: [deleted(changed)])
     result = call(*words, "incident-1042")
     assert (result.exit_code, result.stderr, result.stdout.splitlines()[-1]) == (0, "", f"{TITLE}: {says}")
@@ -263,8 +253,7 @@ def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, 
         pytest.param({"controller": lambda one, _: [deleted(one)]}, 3, "no longer exists", id="deleted"),
     ],
 )
-def test_a_transition_that_does_not_happen_is_no_success(opened: Open, settings: Manifest, code: int, says: str) -> None:
-    """Another reviewer's denial is not reported as this user's."""
+def test_transition_that_does_not_happen_is_a_failure(opened: Open, settings: Manifest, code: int, says: str) -> None:
     opened(requested(), **{"forbidden": ("status",)} | settings)
     result = call("deny", "incident-1042")
     assert (result.exit_code, result.stdout) == (code, "")
@@ -272,8 +261,6 @@ def test_a_transition_that_does_not_happen_is_no_success(opened: Open, settings:
 
 
 def test_a_controller_that_does_not_record_the_transition_is_reported(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The request stays stored."""
-
     async def silent(*_: Any, **__: Any) -> AsyncIterator[Event]:
         yield await asyncio.Future[Event]()
 
@@ -307,7 +294,6 @@ def test_a_refusal_by_the_webhook_is_not_repeated_by_annotation(opened: Open) ->
     ],
 )
 def test_list_filters_combine(opened: Open, words: list[str], listed: list[str], forbidden: tuple[str, ...]) -> None:
-    """`--to-review` changes nothing, and leaves out what the user has approved already."""
     cluster = opened(
         active(),
         permit("new"),
@@ -323,8 +309,7 @@ def test_list_filters_combine(opened: Open, words: list[str], listed: list[str],
     assert ([each["metadata"]["name"] for each in items], json.dumps(cluster.objects)) == (listed, before)
 
 
-def test_a_request_that_cannot_be_approved_says_why_and_is_not_to_review(opened: Open) -> None:
-    """`--wait` continues, because the template may be corrected."""
+def test_request_that_cannot_be_approved_shows_why_and_is_not_listed_to_review(opened: Open) -> None:
     waiting = named(requested(), "mine")
     blocked = waiting | {"status": with_ready(waiting["status"], NOW, "False", "NotApprovable", "bob is no approver")}
     opened(blocked, keys())

@@ -1,4 +1,4 @@
-"""What is served, as clients read it."""
+"""The discovery documents of the embedded API server."""
 
 from dataclasses import replace
 
@@ -28,19 +28,17 @@ GADGET = Served(
 
 
 def discovery() -> tuple[Registry, DiscoveryDocuments]:
-    """A registry and what is told of it."""
+    """A registry and its discovery documents."""
     registry = Registry(openapi.builtin())
     return registry, DiscoveryDocuments(registry, lambda served: {"kinds": [each.kind for each in served]})
 
 
 def test_versions_are_ordered_as_kubernetes_orders_them() -> None:
-    """Stable before beta before alpha, newer before older, others last."""
     ordered = ["v10", "v2", "v1", "v11beta2", "v10beta3", "v3beta1", "v12alpha1", "foo1", "foo10"]
     assert sorted(set(ordered), key=priority) == ordered
 
 
-def test_a_definition_comes_and_goes() -> None:
-    """With the registry, its group is there and is not."""
+def test_group_of_a_crd_is_added_and_removed() -> None:
     registry, told = discovery()
     assert told.group("core.example") is None
     registry.define(GADGET.definition, [GADGET])
@@ -53,7 +51,6 @@ def test_a_definition_comes_and_goes() -> None:
 
 
 def test_a_custom_resource_is_listed_with_its_subresources() -> None:
-    """As the real server lists it, by group and aggregated."""
     registry, told = discovery()
     registry.define(GADGET.definition, [GADGET])
     listed = orjson.loads(told.resources("core.example", "v1") or b"")
@@ -88,15 +85,13 @@ def test_the_hash_of_a_document_changes_with_it() -> None:
 
 
 @pytest.mark.parametrize("path", ["/api", "/apis"])
-def test_discovery_is_aggregated_for_those_who_ask(path: str) -> None:
-    """One request tells everything; without the wish, the older form is answered."""
+def test_discovery_is_aggregated_on_request(path: str) -> None:
     call = Caller()
     assert call("GET", path, accept=f"{AGGREGATED},application/json").body["kind"] == "APIGroupDiscoveryList"
     assert call("GET", path).body["kind"] in ("APIVersions", "APIGroupList")
 
 
 def test_documents_are_served_under_the_paths_of_the_index() -> None:
-    """Each of them, with or without the hash."""
     call = Caller()
     index = call("GET", "/openapi/v3").body["paths"]
     assert {"api/v1", "apis/apps/v1", "apis/rbac.authorization.k8s.io/v1"} <= set(index)

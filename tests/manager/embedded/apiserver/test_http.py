@@ -1,4 +1,4 @@
-"""The HTTP face and the cluster around it, over real connections."""
+"""The HTTP layer of the embedded cluster, over real connections."""
 
 import asyncio
 import base64
@@ -36,7 +36,6 @@ async def client(cluster: Embedded, *, token: str | None = None) -> AsyncIterato
 
 
 async def test_a_cluster_answers_and_writes_its_kubeconfig(tmp_path: Path) -> None:
-    """What is in the file is enough to get in; nobody else may read it."""
     async with Embedded(users={"alice": ()}) as cluster:
         path = cluster.kubeconfig(tmp_path / "deep" / "kubeconfig", user="alice")
         assert stat.S_IMODE(path.stat().st_mode) == 0o600
@@ -50,15 +49,13 @@ async def test_a_cluster_answers_and_writes_its_kubeconfig(tmp_path: Path) -> No
             assert (await http.get(CONFIG_MAPS)).json()["kind"] == "ConfigMapList"
 
 
-async def test_a_port_that_is_taken_is_told() -> None:
-    """As what the operating system says."""
+async def test_port_in_use_is_reported() -> None:
     async with Embedded() as cluster:
         with pytest.raises(OSError, match="address already in use"):
             await Embedded(port=int(cluster.url.rpartition(":")[2])).__aenter__()
 
 
 async def test_a_watch_is_a_stream() -> None:
-    """Lines come as they happen, and the stream ends when the client said."""
     async with Embedded() as cluster, client(cluster) as http:
         query = {"watch": "1", "timeoutSeconds": "1", "fieldSelector": "metadata.name=x"}
         async with http.stream("GET", CONFIG_MAPS, params=query) as answer:
@@ -68,8 +65,7 @@ async def test_a_watch_is_a_stream() -> None:
     assert seen == ["ADDED", "DELETED"]
 
 
-async def test_an_ended_watch_is_forgotten() -> None:
-    """A client that goes leaves no listener behind."""
+async def test_ended_watch_leaves_no_listener() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         before = len(cluster.store._listeners.get("secrets", []))
         async with http.stream("GET", "/api/v1/secrets", params={"watch": "1"}) as answer:
@@ -82,8 +78,7 @@ async def test_an_ended_watch_is_forgotten() -> None:
         assert len(cluster.store._listeners["secrets"]) == before
 
 
-async def test_a_large_answer_is_compressed_for_those_who_ask() -> None:
-    """And a small one is not."""
+async def test_large_response_is_compressed_on_request() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         big = config_map("big") | {"data": {"a": "x" * 200_000}}
         await http.post(CONFIG_MAPS, json=big)
@@ -93,14 +88,12 @@ async def test_a_large_answer_is_compressed_for_those_who_ask() -> None:
 
 
 async def test_warnings_are_headers() -> None:
-    """In the form that kubectl reads."""
     async with Embedded() as cluster, client(cluster) as http:
         made = await http.post(CONFIG_MAPS, json=config_map("x") | {"x": 1})
         assert made.headers["warning"] == '299 - "unknown field \\"x\\""'
 
 
-async def test_what_is_no_http_is_refused() -> None:
-    """400, and the connection ends; the server goes on."""
+async def test_invalid_http_is_refused() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         port = int(cluster.url.rpartition(":")[2])
         trust = ssl.create_default_context(cadata=cluster.ca)
@@ -111,8 +104,7 @@ async def test_what_is_no_http_is_refused() -> None:
         assert (await http.get("/version")).status_code == 200
 
 
-async def test_requests_in_a_row_are_answered_in_order() -> None:
-    """A client may send the next before it has read the answer."""
+async def test_pipelined_requests_are_answered_in_order() -> None:
     async with Embedded() as cluster:
         port = int(cluster.url.rpartition(":")[2])
         reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=ssl.create_default_context(cadata=cluster.ca))
@@ -122,8 +114,7 @@ async def test_requests_in_a_row_are_answered_in_order() -> None:
     assert re.findall(rb"HTTP/1.1 (\d+)", answer) == [b"200", b"401", b"200"]
 
 
-async def test_a_defect_is_a_500_and_told_without_content(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The server goes on, and whoever runs it hears of it."""
+async def test_internal_error_is_a_500_and_is_reported_without_content(monkeypatch: pytest.MonkeyPatch) -> None:
     told: list[dict[str, Any]] = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: told.append(context))
     async with Embedded() as cluster, client(cluster) as http:
@@ -134,23 +125,20 @@ async def test_a_defect_is_a_500_and_told_without_content(monkeypatch: pytest.Mo
 
 
 class Instead(Fault):
-    """Answers by itself."""
+    """Responds in place of the server."""
 
     async def before(self, request: Request) -> Reply | None:
-        """Say so."""
         return Reply(429, b"{}", headers={"Retry-After": "1"})
 
 
 class CutAfter(Fault):
-    """Does the work and says nothing."""
+    """Cuts the connection after the request is processed."""
 
     async def after(self, request: Request, answer: Answer) -> Answer:
-        """Cut the connection."""
         raise Cut
 
 
-async def test_faults_stand_before_and_after_a_request() -> None:
-    """An answer instead, and an answer that is lost although the write was done."""
+async def test_faults_run_before_and_after_a_request() -> None:
     faults: list[Fault | None] = [Instead(), CutAfter(), None]
     async with Embedded(intercept=lambda request: faults.pop(0)) as cluster, client(cluster) as http:
         assert (await http.post(CONFIG_MAPS, json=config_map("x"))).headers["retry-after"] == "1"
@@ -159,8 +147,7 @@ async def test_faults_stand_before_and_after_a_request() -> None:
         assert (await http.post(CONFIG_MAPS, json=config_map("x"))).status_code == 409
 
 
-async def test_a_cluster_with_data_is_the_same_one_again(tmp_path: Path) -> None:
-    """Objects, revisions, tokens and the CA; a watch from before is expired."""
+async def test_persistent_cluster_keeps_its_state_across_a_restart(tmp_path: Path) -> None:
     async with Embedded(data=tmp_path) as cluster, client(cluster) as http:
         made = (await http.post(CONFIG_MAPS, json=config_map("x"))).json()
         first = (cluster.token, cluster.ca)
@@ -174,8 +161,8 @@ async def test_a_cluster_with_data_is_the_same_one_again(tmp_path: Path) -> None
             assert [json.loads(line)["object"]["code"] async for line in answer.aiter_lines()] == [410]
 
 
-async def test_a_watch_on_a_cluster_with_data_sees_what_controllers_do(tmp_path: Path) -> None:
-    """They write without a request that would wait for the disk."""
+async def test_watch_on_a_persistent_cluster_sees_the_writes_of_controllers(tmp_path: Path) -> None:
+    """Controllers write without a request that would wait for the disk."""
     async with Embedded(data=tmp_path) as cluster, client(cluster) as http:
         query = {"watch": "1", "timeoutSeconds": "2"}
         async with http.stream("GET", "/api/v1/namespaces/new/serviceaccounts", params=query) as answer:
@@ -187,8 +174,7 @@ async def test_a_watch_on_a_cluster_with_data_sees_what_controllers_do(tmp_path:
                 pytest.fail("the account was never told")
 
 
-async def test_answers_tell_the_time_of_the_cluster() -> None:
-    """Whoever lives by the server's clock reads it there: a refusal and a watch say it too, and not the host's time."""
+async def test_responses_have_the_time_of_the_cluster_clock() -> None:
     moment = datetime(2031, 5, 4, 3, 2, 1, 999_999, UTC)
     async with Embedded(clock=lambda: moment) as cluster, client(cluster) as http:
         answers = [await http.get("/version"), await http.get("/none")]

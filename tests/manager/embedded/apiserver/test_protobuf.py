@@ -1,4 +1,4 @@
-"""Bodies in protobuf become what their JSON would be."""
+"""Protobuf request bodies decode to the same objects as JSON."""
 
 import struct
 
@@ -16,13 +16,13 @@ def varint(value: int) -> bytes:
 
 
 def inner(number: int, content: bytes | str) -> bytes:
-    """A field with a length: text, bytes or a message."""
+    """A length-delimited field: a string, bytes or a message."""
     data = content.encode() if isinstance(content, str) else content
     return varint(number << 3 | 2) + varint(len(data)) + data
 
 
 def number(field: int, value: int) -> bytes:
-    """A field that is a number."""
+    """A varint field."""
     return varint(field << 3) + varint(value & (1 << 64) - 1)
 
 
@@ -31,8 +31,7 @@ def body(api_version: str, kind: str, raw: bytes) -> bytes:
     return MAGIC + inner(1, inner(1, api_version) + inner(2, kind)) + inner(2, raw)
 
 
-def test_a_config_map() -> None:
-    """Metadata, a map of texts, a map of bytes."""
+def test_config_map_is_decoded() -> None:
     metadata = inner(1, "x") + inner(3, "default") + inner(8, b"") + inner(11, inner(1, "l") + inner(2, "1"))
     raw = inner(1, metadata) + inner(2, inner(1, "a") + inner(2, "b")) + inner(3, inner(1, "bin") + inner(2, b"\xff"))
     assert read(body("v1", "ConfigMap", raw)) == {
@@ -44,8 +43,7 @@ def test_a_config_map() -> None:
     }
 
 
-def test_times_quantities_and_numbers() -> None:
-    """A time is seconds, a quantity a message around text, a port a number or text; negative numbers have ten bytes."""
+def test_times_quantities_and_numbers_are_decoded() -> None:
     pod = inner(2, inner(3, "Always") + number(4, -5))
     assert read(body("v1", "Pod", pod))["spec"]["terminationGracePeriodSeconds"] == -5
     quota = inner(2, inner(1, inner(1, "cpu") + inner(2, inner(1, "500m"))))
@@ -69,7 +67,6 @@ def test_times_quantities_and_numbers() -> None:
         MAGIC + b"\xff" * 11,
     ],
 )
-def test_what_is_no_message_is_refused(wrong: bytes) -> None:
-    """Whatever the bytes are, the answer is a refusal and no crash."""
+def test_invalid_protobuf_is_refused(wrong: bytes) -> None:
     with pytest.raises(Malformed):
         read(wrong)

@@ -23,22 +23,20 @@ NAMESPACES = "/api/v1/namespaces"
 
 @pytest.fixture
 def call() -> Caller:
-    """A server of the test's own."""
+    """A new server for one test."""
     return Caller()
 
 
-# Who asks.
+# Authentication and authorization.
 
 
-def test_nobody_gets_in_without_a_token(call: Caller) -> None:
-    """Not even discovery is told; only health is."""
+def test_request_without_a_token_is_refused(call: Caller) -> None:
     assert call("GET", CONFIG_MAPS, token="wrong").status == 401
     assert call("GET", "/api", token="wrong").status == 401
     assert call("GET", "/readyz", token="wrong").status == 200
 
 
-def test_what_rbac_does_not_allow_is_403(call: Caller) -> None:
-    """In the words of the real server; a list of one name is judged as that name."""
+def test_request_without_rbac_permission_is_403(call: Caller) -> None:
     refused = call("GET", CONFIG_MAPS, token="alice-token")
     said = 'configmaps is forbidden: User "alice" cannot list resource "configmaps" in API group "" in the namespace "default"'
     assert (refused.status, refused.body["message"]) == (403, said)
@@ -56,23 +54,20 @@ def test_what_rbac_does_not_allow_is_403(call: Caller) -> None:
 # Writing.
 
 
-def test_an_object_is_created_once(call: Caller) -> None:
-    """201, then 409."""
+def test_second_create_is_a_conflict(call: Caller) -> None:
     made = call("POST", CONFIG_MAPS, config_map("x"))
     assert made.status == 201
     assert made.body["metadata"]["creationTimestamp"] == "2030-01-01T00:00:00Z"
     assert call("POST", CONFIG_MAPS, config_map("x")).body["reason"] == "AlreadyExists"
 
 
-def test_a_name_can_be_made_up(call: Caller) -> None:
-    """`generateName` is the beginning of it."""
+def test_generate_name_produces_a_name(call: Caller) -> None:
     made = call("POST", CONFIG_MAPS, {"metadata": {"generateName": "gen-"}})
     assert made.body["metadata"]["name"].startswith("gen-")
     assert len(made.body["metadata"]["name"]) == len("gen-") + 5
 
 
 def test_an_apply_with_resource_version_1_only_creates(call: Caller) -> None:
-    """201 when the object is absent, 409 when it is there; "0" and "" apply to what is there."""
     assert call.apply(config_map("x", resourceVersion="1")).status == 201
     assert call.apply(config_map("x", resourceVersion="1")).status == 409
     assert call.apply(config_map("x", resourceVersion="0")).status == 200
@@ -80,21 +75,18 @@ def test_an_apply_with_resource_version_1_only_creates(call: Caller) -> None:
 
 
 def test_an_apply_with_a_uid_only_updates(call: Caller) -> None:
-    """409 when nothing is there."""
     refused = call.apply(config_map("x", uid="abc"))
     assert refused.status == 409
     assert "uid mismatch: the provided object specified uid abc" in refused.body["message"]
 
 
 def test_a_repeated_apply_changes_nothing(call: Caller) -> None:
-    """The resourceVersion stays, and nobody who watches hears of it."""
     first = call.apply(config_map("x"))
     call.later(60)
     assert call.apply(config_map("x")).body == first.body
 
 
 def test_a_stale_write_is_409(call: Caller) -> None:
-    """By the resourceVersion, in a PUT and in a patch, and by the uid."""
     call("POST", CONFIG_MAPS, config_map("x"))
     assert call("PUT", f"{CONFIG_MAPS}/x", config_map("x", resourceVersion="5")).status == 409
     stale = {"metadata": {"resourceVersion": "5"}}
@@ -102,8 +94,8 @@ def test_a_stale_write_is_409(call: Caller) -> None:
     assert call("PUT", f"{CONFIG_MAPS}/x", config_map("x", uid="other")).status == 409
 
 
-def test_a_failed_test_of_a_patch_is_422(call: Caller) -> None:
-    """In the words that the manager decides by."""
+def test_failed_json_patch_test_is_422(call: Caller) -> None:
+    """The controller depends on the text of this message."""
     call("POST", CONFIG_MAPS, config_map("x"))
     failed = call("PATCH", f"{CONFIG_MAPS}/x", [{"op": "test", "path": "/data/a", "value": "9"}], content_type=JSON_PATCH)
     assert failed.body["message"] == "the server rejected our request due to an error in our request"
@@ -111,7 +103,6 @@ def test_a_failed_test_of_a_patch_is_422(call: Caller) -> None:
 
 
 def test_a_dry_run_stores_nothing(call: Caller) -> None:
-    """It answers what would be, and no watcher sees it."""
     before = call.store.revision
     assert call("POST", CONFIG_MAPS, config_map("x"), dryRun="All").status == 201
     assert call.apply(config_map("y"), dryRun="All").status == 201
@@ -128,14 +119,14 @@ def test_a_dry_run_stores_nothing(call: Caller) -> None:
     ("validation", "status", "warnings"),
     [("Strict", 400, ()), ("Warn", 201, ('unknown field "x"',)), ("", 201, ('unknown field "x"',)), ("Ignore", 201, ())],
 )
-def test_unknown_fields_are_judged_as_asked(call: Caller, validation: str, status: int, warnings: tuple[str, ...]) -> None:
-    """Refused, told in a Warning header, or dropped without a word."""
+def test_unknown_fields_are_handled_by_the_field_validation_option(
+    call: Caller, validation: str, status: int, warnings: tuple[str, ...]
+) -> None:
     made = call("POST", CONFIG_MAPS, config_map("x") | {"x": 1}, fieldValidation=validation)
     assert (made.status, made.response.warnings) == (status, warnings)
 
 
-def test_a_key_twice_is_told(call: Caller) -> None:
-    """JSON takes the last one; strict validation names the path."""
+def test_duplicate_key_is_reported(call: Caller) -> None:
     body = b'{"metadata": {"name": "x"}, "data": {"a": "1", "a": "2"}}'
     assert call("POST", CONFIG_MAPS, body).response.warnings == ('duplicate field "data.a"',)
     assert (
@@ -145,7 +136,6 @@ def test_a_key_twice_is_told(call: Caller) -> None:
 
 
 def test_a_body_may_be_yaml(call: Caller) -> None:
-    """Dates in it are text, as in the real server."""
     body = b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {day: 2021-01-01}\n"
     made = call("POST", CONFIG_MAPS, body, content_type="application/yaml")
     assert made.body["data"] == {"day": "2021-01-01"}
@@ -153,7 +143,6 @@ def test_a_body_may_be_yaml(call: Caller) -> None:
 
 
 def test_a_body_that_is_too_large_is_413(call: Caller) -> None:
-    """Three MiB, as the real server has it."""
     assert call("POST", CONFIG_MAPS, b"x" * (3 * 1024 * 1024 + 1)).status == 413
 
 
@@ -161,7 +150,6 @@ def test_a_body_that_is_too_large_is_413(call: Caller) -> None:
 
 
 def test_preconditions_guard_a_deletion(call: Caller) -> None:
-    """409 that names both values."""
     made = call("POST", CONFIG_MAPS, config_map("x"))
     refused = call("DELETE", f"{CONFIG_MAPS}/x", {"preconditions": {"uid": "other"}})
     assert refused.status == 409
@@ -171,8 +159,7 @@ def test_preconditions_guard_a_deletion(call: Caller) -> None:
     assert call("DELETE", f"{CONFIG_MAPS}/x", {"preconditions": right}).status == 200
 
 
-def test_a_finalizer_holds_an_object(call: Caller) -> None:
-    """It stays with a deletionTimestamp, until an update takes the last finalizer."""
+def test_finalizer_blocks_the_deletion_of_an_object(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("x", finalizers=["tests.example/held"]))
     held = call("DELETE", f"{CONFIG_MAPS}/x")
     assert held.body["metadata"]["deletionTimestamp"] == "2030-01-01T00:00:00Z"
@@ -184,7 +171,6 @@ def test_a_finalizer_holds_an_object(call: Caller) -> None:
 
 
 def test_a_collection_is_deleted_by_its_selector(call: Caller) -> None:
-    """The answer lists what was deleted."""
     for name, labels in (("x", {"l": "1"}), ("y", {"l": "2"})):
         call("POST", CONFIG_MAPS, config_map(name, labels=labels))
     gone = call("DELETE", CONFIG_MAPS, labelSelector="l=1")
@@ -193,13 +179,11 @@ def test_a_collection_is_deleted_by_its_selector(call: Caller) -> None:
 
 
 @pytest.mark.parametrize("name", ["default", "kube-system", "kube-public"])
-def test_some_namespaces_stay(call: Caller, name: str) -> None:
-    """403: without them nothing works."""
+def test_system_namespaces_cannot_be_deleted(call: Caller, name: str) -> None:
     assert call("DELETE", f"{NAMESPACES}/{name}").status == 403
 
 
-def test_an_absent_namespace_is_told_by_name(call: Caller) -> None:
-    """404 that names the namespace, not the object."""
+def test_missing_namespace_is_named_in_the_404(call: Caller) -> None:
     refused = call("POST", f"{NAMESPACES}/nowhere/configmaps", config_map("x"))
     assert (refused.status, refused.body["details"]) == (404, {"name": "nowhere", "kind": "namespaces"})
 
@@ -212,8 +196,7 @@ def names(answer: Answer) -> list[str]:
     return [item["metadata"]["name"] for item in answer.body["items"]]
 
 
-def test_a_list_is_read_page_by_page_as_it_was(call: Caller) -> None:
-    """Objects that come or go between pages do not: each page is of the first one's moment."""
+def test_pages_of_a_list_come_from_one_snapshot(call: Caller) -> None:
     for name in "abcde":
         call("POST", CONFIG_MAPS, config_map(name, labels={"p": "1"}))
     first = call("GET", CONFIG_MAPS, limit=2)
@@ -228,8 +211,7 @@ def test_a_list_is_read_page_by_page_as_it_was(call: Caller) -> None:
     assert found == ["a", "b", "c", "d", "e", "kube-root-ca.crt"]
 
 
-def test_no_one_counts_what_a_selector_leaves(call: Caller) -> None:
-    """`remainingItemCount` is absent then."""
+def test_list_with_a_selector_has_no_remaining_item_count(call: Caller) -> None:
     for name in "ab":
         call("POST", CONFIG_MAPS, config_map(name, labels={"p": "1"}))
     page = call("GET", CONFIG_MAPS, limit=1, labelSelector="p")
@@ -237,8 +219,7 @@ def test_no_one_counts_what_a_selector_leaves(call: Caller) -> None:
     assert "remainingItemCount" not in page.body["metadata"]
 
 
-def test_a_page_of_the_forgotten_is_410(call: Caller) -> None:
-    """The list has to begin anew."""
+def test_expired_continue_token_is_410(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     token = call("GET", CONFIG_MAPS, limit=1).body["metadata"]["continue"]
     call("POST", CONFIG_MAPS, config_map("b"))
@@ -246,8 +227,7 @@ def test_a_page_of_the_forgotten_is_410(call: Caller) -> None:
     assert call("GET", CONFIG_MAPS, limit=1, **{"continue": token}).body["reason"] == "Expired"
 
 
-def test_a_revision_can_be_asked_for_exactly(call: Caller) -> None:
-    """Exact is that moment, NotOlderThan is now, and the future is a timeout."""
+def test_list_honours_resource_version_match(call: Caller) -> None:
     then = call("POST", CONFIG_MAPS, config_map("a")).version
     call("POST", CONFIG_MAPS, config_map("b"))
     assert names(call("GET", CONFIG_MAPS, resourceVersion=then, resourceVersionMatch="Exact")) == ["a", "kube-root-ca.crt"]
@@ -267,16 +247,14 @@ def test_a_revision_can_be_asked_for_exactly(call: Caller) -> None:
         ({"limit": "-1"}, 200),
     ],
 )
-def test_a_query_that_makes_no_sense_is_refused(call: Caller, query: dict[str, str], status: int) -> None:
-    """As by the real server."""
+def test_invalid_query_is_refused(call: Caller, query: dict[str, str], status: int) -> None:
     assert call("GET", CONFIG_MAPS, **query).status == status
 
 
 # Watches.
 
 
-def test_a_watch_without_a_version_begins_with_what_is_there(call: Caller) -> None:
-    """ADDED for each object, then the changes."""
+def test_watch_without_a_version_starts_with_the_existing_objects(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     watch = call.watch(CONFIG_MAPS, fieldSelector="metadata.name=a")
     call("PATCH", f"{CONFIG_MAPS}/a", {"data": {"a": "2"}}, content_type=MERGE)
@@ -284,8 +262,7 @@ def test_a_watch_without_a_version_begins_with_what_is_there(call: Caller) -> No
     assert list(events(watch)) == [("ADDED", "a"), ("MODIFIED", "a"), ("DELETED", "a")]
 
 
-def test_a_watch_goes_on_where_a_list_ended(call: Caller) -> None:
-    """Nothing between the two is missed or told twice."""
+def test_watch_continues_where_a_list_ended(call: Caller) -> None:
     listed = call("GET", CONFIG_MAPS)
     call("POST", CONFIG_MAPS, config_map("a"))
     watch = call.watch(CONFIG_MAPS, resourceVersion=listed.version)
@@ -293,8 +270,7 @@ def test_a_watch_goes_on_where_a_list_ended(call: Caller) -> None:
     assert list(events(watch)) == [("ADDED", "a"), ("ADDED", "b")]
 
 
-def test_a_selector_makes_objects_come_and_go(call: Caller) -> None:
-    """DELETED when the label goes, with the last state that matched; ADDED when it comes."""
+def test_watch_with_a_selector_reports_label_changes_as_added_and_deleted(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a", labels={"l": "1"}))
     watch = call.watch(CONFIG_MAPS, labelSelector="l")
     for labels in ({"l": None}, {"other": "1"}, {"l": "2"}):
@@ -303,7 +279,6 @@ def test_a_selector_makes_objects_come_and_go(call: Caller) -> None:
 
 
 def test_an_expired_version_ends_a_watch_with_an_error(call: Caller) -> None:
-    """The request itself succeeds, as with the real server."""
     then = call.store.revision
     call("POST", CONFIG_MAPS, config_map("a"))
     call.store.forget()
@@ -315,14 +290,13 @@ def test_an_expired_version_ends_a_watch_with_an_error(call: Caller) -> None:
 
 
 def test_initial_events_end_with_a_bookmark(call: Caller) -> None:
-    """By its annotation `kubectl wait` knows that it has seen everything."""
+    """`kubectl wait` needs the annotation on the bookmark."""
     watch = call.watch(CONFIG_MAPS, sendInitialEvents="true", allowWatchBookmarks="true", resourceVersionMatch="NotOlderThan")
     *_, last = watch.take(call.store.revision)
     assert b'"annotations":{"k8s.io/initial-events-end":"true"}' in last
 
 
-def test_a_bookmark_says_how_far_a_watch_is(call: Caller) -> None:
-    """Also when nothing happened in its own collection."""
+def test_bookmark_has_the_current_resource_version(call: Caller) -> None:
     watch = call.watch(CONFIG_MAPS)
     list(events(watch))
     call("POST", f"{NAMESPACES}/kube-system/configmaps", config_map("a"))
@@ -331,8 +305,7 @@ def test_a_bookmark_says_how_far_a_watch_is(call: Caller) -> None:
     assert f'"resourceVersion":"{now}"'.encode() in watch.bookmark(now)
 
 
-def test_a_watch_tells_nothing_that_is_not_on_disk(call: Caller) -> None:
-    """Lines come up to the revision that is durable."""
+def test_watch_delivers_only_durable_changes(call: Caller) -> None:
     watch = call.watch(CONFIG_MAPS, resourceVersion=call.store.revision)
     durable = call.store.revision
     call("POST", CONFIG_MAPS, config_map("a"))
@@ -343,8 +316,7 @@ def test_a_watch_tells_nothing_that_is_not_on_disk(call: Caller) -> None:
 # Views.
 
 
-def test_metadata_alone_can_be_asked_for(call: Caller) -> None:
-    """Of one object, of a list (whose emptiness is null), of a watch."""
+def test_partial_object_metadata_can_be_requested(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     one = call("GET", f"{CONFIG_MAPS}/a", accept=METADATA)
     assert (one.body["kind"], "data" in one.body) == ("PartialObjectMetadata", False)
@@ -355,7 +327,6 @@ def test_metadata_alone_can_be_asked_for(call: Caller) -> None:
 
 
 def test_a_table_has_columns_and_rows(call: Caller) -> None:
-    """What `kubectl get` shows; only the first table of a watch repeats the columns."""
     call("POST", CONFIG_MAPS, config_map("a"))
     call.later(90)
     table = call("GET", CONFIG_MAPS, accept=f"{TABLE},application/json", fieldSelector="metadata.name=a")
@@ -366,8 +337,7 @@ def test_a_table_has_columns_and_rows(call: Caller) -> None:
     assert none.body["rows"][0]["object"] is None
 
 
-def test_yaml_can_be_asked_for(call: Caller) -> None:
-    """With its own content type."""
+def test_yaml_can_be_requested(call: Caller) -> None:
     answer = call("GET", f"{CONFIG_MAPS}/kube-root-ca.crt", accept="application/yaml")
     assert answer.response.content_type == "application/yaml"
     assert answer.body.startswith(b"apiVersion: v1\n")
@@ -385,8 +355,7 @@ def test_yaml_can_be_asked_for(call: Caller) -> None:
         ("application/json;as=Table;v=v9;g=meta.k8s.io,application/json", 200),
     ],
 )
-def test_the_first_spoken_media_type_is_taken(call: Caller, accept: str, status: int) -> None:
-    """Protobuf is not spoken, and every client has a second choice."""
+def test_first_supported_media_type_is_used(call: Caller, accept: str, status: int) -> None:
     assert call("GET", CONFIG_MAPS, accept=accept).status == status
 
 
@@ -411,8 +380,7 @@ def test_the_first_spoken_media_type_is_taken(call: Caller, accept: str, status:
         ("GET", "/api/", 200),
     ],
 )
-def test_a_path_or_verb_that_is_not_served_is_told_so(call: Caller, method: str, path: str, status: int) -> None:
-    """404 for the path, 405 for the verb."""
+def test_unknown_path_is_404_and_unknown_verb_is_405(call: Caller, method: str, path: str, status: int) -> None:
     assert call(method, path, {} if method != "GET" else None).status == status
 
 
@@ -422,14 +390,12 @@ DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 
 
 def deployment(name: str) -> dict[str, Any]:
-    """A Deployment."""
     labels = {"app": name}
     pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
     return {"metadata": {"name": name}, "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": pod}}
 
 
 def test_a_scale_is_read_and_written(call: Caller) -> None:
-    """It is the object's replicas; the object's generation counts it."""
     call("POST", DEPLOYMENTS, deployment("d"))
     scale = call("GET", f"{DEPLOYMENTS}/d/scale")
     assert (scale.body["kind"], scale.body["spec"], scale.body["status"]["selector"]) == ("Scale", {"replicas": 2}, "app=d")
@@ -440,8 +406,7 @@ def test_a_scale_is_read_and_written(call: Caller) -> None:
     assert call("PATCH", f"{DEPLOYMENTS}/d/scale", {"spec": {"replicas": -1}}, content_type=MERGE).status == 422
 
 
-def test_a_status_is_written_apart(call: Caller) -> None:
-    """A write of the object leaves the status, and the other way round."""
+def test_status_is_written_only_through_its_subresource(call: Caller) -> None:
     made = call("POST", DEPLOYMENTS, deployment("d") | {"status": {"replicas": 9}})
     assert made.body["status"].get("replicas") is None
     change = {"status": {"replicas": 1}, "spec": {"replicas": 7}}
@@ -449,8 +414,7 @@ def test_a_status_is_written_apart(call: Caller) -> None:
     assert (written["status"]["replicas"], written["spec"]["replicas"]) == (1, 2)
 
 
-def test_a_token_lets_an_account_in(call: Caller) -> None:
-    """The token of an account is the account, as long as that is there."""
+def test_service_account_token_authenticates(call: Caller) -> None:
     path = f"{NAMESPACES}/default/serviceaccounts/default/token"
     made = call("POST", path, {"spec": {"expirationSeconds": 3600}})
     token = made.body["status"]["token"]
@@ -464,15 +428,13 @@ def test_a_token_lets_an_account_in(call: Caller) -> None:
 
 
 def test_a_pod_can_be_evicted(call: Caller) -> None:
-    """It is gone at once, since no node runs it."""
     pods = f"{NAMESPACES}/default/pods"
     call("POST", pods, {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
     assert call("POST", f"{pods}/p/eviction", {"metadata": {"name": "p"}}).status == 201
     assert call("GET", f"{pods}/p").status == 404
 
 
-def test_events_have_two_faces(call: Caller) -> None:
-    """v1 and events.k8s.io/v1 are one store: what one writes, the other reads under its own names."""
+def test_core_events_and_events_k8s_io_share_one_store(call: Caller) -> None:
     event = {
         "metadata": {"name": "e"},
         "involvedObject": {"kind": "Pod", "name": "p", "namespace": "default"},

@@ -1,4 +1,4 @@
-"""The way of an object from a body to the store, for kinds that differ in it."""
+"""The per-kind strategies that turn a request body into a stored object."""
 
 from datetime import UTC, datetime
 from functools import cache
@@ -63,7 +63,6 @@ def test_every_row_of_the_table_is_a_served_kind():
 
 
 def test_every_served_kind_can_be_read_and_has_as_many_cells_as_columns():
-    """All have a Go type; those that are listed have rows."""
     for served in builtin():
         own = strategy(served)
         obj = own.default(own.decode({"metadata": {"name": "x"}})[0])
@@ -75,32 +74,28 @@ def _row(own: Strategy, obj: Manifest) -> list[Any]:
     try:
         return own.row(obj, NOW)
     except TypeError:
-        # Required lists are null in an object without a spec; validation never lets it come so far.
+        # Required lists are null in an object without a spec, which validation would refuse.
         return ["", ""]
 
 
 def test_a_body_needs_no_kind():
-    """The path says what it is."""
     decoded, _ = of("ConfigMap").decode({"metadata": {"name": "x"}})
     assert (decoded["apiVersion"], decoded["kind"]) == ("v1", "ConfigMap")
 
 
 @pytest.mark.parametrize(("validation", "told"), [("Ignore", []), ("Warn", ['unknown field "foo"'])])
-def test_unknown_fields_are_told_when_asked_for(validation: str, told: list[str]):
-    """They are left out in any case."""
+def test_unknown_fields_are_reported_on_request(validation: str, told: list[str]):
     assert of("ConfigMap").decode(body("ConfigMap", foo=1), field_validation=validation)[1] == told
 
 
 def test_unknown_fields_are_refused_when_strict():
-    """All of them in one answer."""
     with pytest.raises(StatusError) as raised:
         of("ConfigMap").decode(body("ConfigMap", foo=1, bar={}), field_validation="Strict")
     said = 'strict decoding error: unknown field "foo", unknown field "bar"'
     assert raised.value.message == f'ConfigMap in version "v1" cannot be handled as a ConfigMap: {said}'
 
 
-def test_inputs_stay_as_they_are():
-    """Stored objects are shared: nobody may change one."""
+def test_inputs_are_not_mutated():
     own, text = of("Service"), body("Service", spec={"ports": [{"port": 80}]})
     decoded, _ = own.decode(text)
     before = str(decoded)
@@ -112,15 +107,13 @@ def test_inputs_stay_as_they_are():
     assert (str(decoded), str(live)) == (before, kept)
 
 
-def test_texts_of_a_secret_become_data():
-    """And win over data of the same name."""
+def test_string_data_of_a_secret_becomes_data():
     decoded, _ = of("Secret").decode(body("Secret", stringData={"a": "x"}, data={"a": "eQ==", "b": "eg=="}))
     assert decoded["data"] == {"a": "eA==", "b": "eg=="}
     assert "stringData" not in decoded
 
 
-def test_a_status_is_not_created():
-    """Its subresource writes it."""
+def test_create_ignores_the_status():
     spec = {"selector": {"matchLabels": {"a": "b"}}, "template": {"metadata": {"labels": {"a": "b"}}, "spec": {}}}
     assert made(of("Deployment"), {"spec": spec, "status": {"replicas": 3}})["status"] == {}
 
@@ -134,8 +127,8 @@ def test_a_status_is_not_created():
         ({"status": {"replicas": 5}}, 1),
     ],
 )
-def test_a_change_of_what_is_counted_raises_the_generation(change: Manifest, generation: int):
-    """Of a Deployment, annotations are counted, too."""
+def test_spec_change_increases_the_generation(change: Manifest, generation: int):
+    """For a Deployment, a change of the annotations does too."""
     own = of("Deployment")
     spec = {"selector": {"matchLabels": {"a": "b"}}, "template": {"metadata": {"labels": {"a": "b"}}, "spec": {}}}
     live = made(own, {"spec": spec})
@@ -144,8 +137,7 @@ def test_a_change_of_what_is_counted_raises_the_generation(change: Manifest, gen
     assert (changed["metadata"]["generation"], changed["status"]) == (generation, live["status"])
 
 
-def test_a_write_to_the_status_leaves_the_rest():
-    """The spec, and of a Deployment the labels."""
+def test_status_write_leaves_the_other_fields():
     own = of("Deployment")
     spec = {"selector": {"matchLabels": {"a": "b"}}, "template": {"metadata": {"labels": {"a": "b"}}, "spec": {}}}
     live = made(own, {"spec": spec})
@@ -156,7 +148,6 @@ def test_a_write_to_the_status_leaves_the_rest():
 
 
 def test_system_fields_are_never_changed_by_a_client():
-    """Creation time, deletion and generation are those of the live object."""
     own = of("ConfigMap")
     live = made(own, body("ConfigMap"), creationTimestamp="2026-01-01T00:00:00Z", deletionTimestamp="2026-01-02T00:00:00Z")
     metadata = {"name": "x", "namespace": "default", "creationTimestamp": "2020-01-01T00:00:00Z", "generation": 7}
@@ -167,22 +158,19 @@ def test_system_fields_are_never_changed_by_a_client():
 
 
 def test_reset_fields_are_those_that_a_write_does_not_own():
-    """The status for the object, the spec for its status; a Deployment's status leaves labels, too."""
     assert of("Deployment").reset["status"].fields_v1() == {"f:metadata": {"f:labels": {}}, "f:spec": {}}
     assert of("Deployment").reset[""].fields_v1() == {"f:status": {}}
     assert of("ConfigMap").reset == {}
 
 
-def test_a_namespace_is_named_by_a_label_and_held_by_its_finalizer():
-    """Both are the server's."""
+def test_namespace_gets_its_name_label_and_its_finalizer():
     made_ = made(of("Namespace"), body("Namespace", status={"phase": "Terminating"}))
     assert made_["spec"] == {"finalizers": ["kubernetes"]}
     assert made_["metadata"]["labels"] == {"kubernetes.io/metadata.name": "x"}
     assert made_["status"] == {"phase": "Active"}
 
 
-def test_metadata_is_checked_in_full():
-    """Each complaint once, at its field."""
+def test_metadata_is_fully_validated():
     own = of("ConfigMap")
     bad = made(own, body("ConfigMap"), name="A_b", labels={"a b": "c/d"}, finalizers=["x"])
     fields = [cause.field for cause in own.validate(bad)]
@@ -190,7 +178,6 @@ def test_metadata_is_checked_in_full():
 
 
 def test_an_empty_list_can_be_owned_and_is_null_when_it_is_stored():
-    """`rules: []` of a Role is a field of who sent it, and no list afterwards."""
     decoded, _ = of("Role").decode({"metadata": {"name": "x"}, "rules": []})
     assert decoded["rules"] == []
     assert made(of("Role"), {"metadata": {}, "rules": []})["rules"] is None
@@ -198,20 +185,17 @@ def test_an_empty_list_can_be_owned_and_is_null_when_it_is_stored():
 
 @pytest.mark.parametrize(("own", "kept"), [(of("ConfigMap"), True), (custom(), False)])
 def test_an_empty_list_of_managed_fields_clears_those_of_built_in_kinds(own: Strategy, kept: bool):
-    """Of custom kinds it is as if it was not there."""
     decoded, _ = own.decode({"metadata": {"name": "x", "managedFields": []}})
     assert ("managedFields" in decoded["metadata"]) is kept
 
 
-def test_a_merged_custom_object_keeps_its_nulls():
-    """Server-side apply does not drop them, and they are refused."""
+def test_applied_custom_object_keeps_its_nulls():
     own = custom()
     assert own.finish({"metadata": {"name": "x"}, "spec": {"size": None}})["spec"]["size"] is None
     assert "size" not in own.default({"metadata": {"name": "x"}, "spec": {"size": None}})["spec"]
 
 
-def test_a_deep_object_is_no_stack_overflow():
-    """Numbers are looked for without recursion."""
+def test_deeply_nested_object_causes_no_stack_overflow():
     deep: Any = 1.0
     for _ in range(2000):
         deep = {"a": deep}
@@ -222,31 +206,27 @@ def test_a_deep_object_is_no_stack_overflow():
 
 
 def test_numbers_of_custom_resources_are_stored_as_go_writes_them():
-    """1.0 is 1, but a float until it is stored."""
     decoded, _ = custom().decode({"metadata": {"name": "x"}, "spec": {"size": 1.0}})
     assert repr(decoded["spec"]["size"]) == "1.0"
     assert repr(whole_numbers(decoded)["spec"]["size"]) == "1"
 
 
-# Kinds of definitions
+# Custom resources
 
 
 def test_a_custom_resource_is_pruned_and_gets_its_defaults():
-    """By its schema."""
     own = custom()
     decoded, warnings = own.decode({"metadata": {"name": "x"}, "spec": {"size": 1, "odd": 2}}, field_validation="Warn")
     assert own.default(decoded)["spec"] == {"size": 1, "mode": "slow"}
     assert warnings == ['unknown field "spec.odd"']
 
 
-def test_metadata_of_a_custom_resource_is_that_of_every_object():
-    """Wrong types in it are refused in the same words."""
+def test_custom_resource_has_the_standard_metadata_validation():
     with pytest.raises(StatusError, match=r"Go struct field ObjectMeta\.labels of type string"):
         custom().decode({"metadata": {"name": "x", "labels": {"a": 5}}})
 
 
 def test_a_custom_status_is_dropped_only_where_it_is_a_subresource():
-    """Without the subresource it is a field like any other, and counted."""
     given = {"metadata": {"name": "x"}, "spec": {}, "status": {"a": 1}}
     with_status, without = custom(subresources=frozenset(("status",))), custom()
     assert "status" not in made(with_status, given)
@@ -255,15 +235,13 @@ def test_a_custom_status_is_dropped_only_where_it_is_a_subresource():
     assert without.prepare_update(live | {"status": {"a": 2}}, live)["metadata"]["generation"] == 2
 
 
-def test_a_custom_status_write_changes_the_status_alone():
-    """Not even labels."""
+def test_custom_status_write_changes_only_the_status():
     own = custom(subresources=frozenset(("status",)))
     live = made(own, {"metadata": {"name": "x"}, "spec": {"size": 1}})
     new = live | {"spec": {"size": 2}, "status": {"a": 1}, "metadata": live["metadata"] | {"labels": {"a": "b"}}}
     assert own.prepare_status(new, live) == live | {"status": {"a": 1}}
 
 
-def test_a_custom_row_shows_the_columns_of_its_definition():
-    """The first one is the name."""
+def test_custom_row_shows_the_columns_of_its_crd():
     own = custom(columns=(TableColumn("Name"), TableColumn("Size", "integer", ".spec.size")))
     assert own.row({"metadata": {"name": "x"}, "spec": {"size": 3}}, NOW) == ["x", 3]

@@ -1,4 +1,4 @@
-"""Builders for what the tests of auth and of policies keep in a store: roles, bindings, accounts, policies."""
+"""Builders of roles, bindings, ServiceAccounts and policies for the auth and policy tests."""
 
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -27,17 +27,15 @@ PLACES = {
 
 
 class Clock:
-    """A clock that stands until it is moved."""
+    """A clock that changes only when it is advanced."""
 
     def __init__(self) -> None:
         self.now = datetime(2026, 1, 1, tzinfo=UTC)
 
     def __call__(self) -> datetime:
-        """The moment that it shows."""
         return self.now
 
     def advance(self, **span: float) -> None:
-        """Move it on."""
         self.now += timedelta(**span)
 
 
@@ -61,7 +59,7 @@ def named(kind: str, name: str, namespace: str = "", api_version: str = "v1", **
 
 
 def rule(resources: str = "", verbs: str = "*", groups: str = "", **rest: Any) -> Manifest:
-    """A rule; lists are written with spaces, no group is the core group."""
+    """A rule. Lists are separated by spaces, and the default group is the core group."""
     return {"apiGroups": groups.split() or [""], "resources": resources.split(), "verbs": verbs.split()} | rest
 
 
@@ -87,6 +85,6 @@ def _subject(text: str) -> Manifest:
 
 
 def asks(verb: str, resource: str, user: User = ALICE, **more: str) -> RequestAttributes:
-    """A question about a resource of the core group, `pods/log` with its subresource."""
+    """The attributes of a request for a core resource, such as `pods` or `pods/log`."""
     plural, _, subresource = resource.partition("/")
     return RequestAttributes(user, verb, resource=plural, subresource=subresource, **more)

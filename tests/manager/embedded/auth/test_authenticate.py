@@ -1,4 +1,4 @@
-"""Who sends a request: tokens of the server and of ServiceAccounts."""
+"""Authentication with static tokens and ServiceAccount tokens."""
 
 import pytest
 
@@ -14,7 +14,7 @@ KEY = b"k" * 32
 
 
 class AuthFixture:
-    """A store with one account, and what knows its tokens."""
+    """A store with one ServiceAccount, and its authenticator."""
 
     def __init__(self) -> None:
         self.clock = Clock()
@@ -24,13 +24,13 @@ class AuthFixture:
         self.authenticator = Authenticator({"secret": ADMIN}, self.tokens)
 
     def token(self, seconds: int = 3600, **rest: object) -> str:
-        """A token of the account."""
+        """A token of the ServiceAccount."""
         account = self.store.read(StoreKey("serviceaccounts", "blue", "robot"))
         assert account is not None
         return self.tokens.issue(account, seconds=seconds, **{"audiences": ["https://kubernetes.default.svc"], **rest})  # type: ignore[arg-type]
 
     def knows(self, token: str) -> bool:
-        """Is the sender of this token known?"""
+        """Whether the token authenticates."""
         try:
             self.authenticator.authenticate([("Authorization", f"Bearer {token}")])
         except StatusError:
@@ -40,12 +40,10 @@ class AuthFixture:
 
 @pytest.fixture
 def auth() -> AuthFixture:
-    """An authenticator of the test's own."""
     return AuthFixture()
 
 
-def test_a_token_of_the_server_is_its_owner(auth: AuthFixture) -> None:
-    """The owner is in system:authenticated without saying so."""
+def test_static_token_authenticates_its_user(auth: AuthFixture) -> None:
     user = auth.authenticator.authenticate([("authorization", "bearer  secret")])
     assert user == User("admin", groups=(MASTERS, AUTHENTICATED))
 
@@ -61,23 +59,21 @@ def test_a_token_of_the_server_is_its_owner(auth: AuthFixture) -> None:
         pytest.param([("Authorization", "Bearer ü")], id="what is no ASCII"),
     ],
 )
-def test_without_a_token_there_is_nobody(auth: AuthFixture, headers: list[tuple[str, str]]) -> None:
-    """There are no anonymous requests."""
+def test_request_without_a_token_is_not_authenticated(auth: AuthFixture, headers: list[tuple[str, str]]) -> None:
     with pytest.raises(StatusError) as refused:
         auth.authenticator.authenticate(headers)
     assert (refused.value.code, refused.value.message) == (401, "Unauthorized")
 
 
-def test_an_account_is_known_by_its_token(auth: AuthFixture) -> None:
-    """Name, uid, groups and the mark of the token are those of the real server."""
+def test_service_account_token_authenticates(auth: AuthFixture) -> None:
     user, _ = auth.authenticator.identify(auth.token())
     assert (user.name, user.uid) == ("system:serviceaccount:blue:robot", "uid-100")
     assert user.groups == ("system:serviceaccounts", "system:serviceaccounts:blue", AUTHENTICATED)
     assert user.extra["authentication.kubernetes.io/credential-id"][0].startswith("JTI=")
 
 
-def test_a_token_of_an_account_ends(auth: AuthFixture) -> None:
-    """It is good for the time that was asked for, and a minute for clocks that differ."""
+def test_service_account_token_expires(auth: AuthFixture) -> None:
+    """The server tolerates one minute of clock skew."""
     token = auth.token(600)
     auth.clock.advance(minutes=10)
     assert auth.knows(token)
@@ -85,8 +81,7 @@ def test_a_token_of_an_account_ends(auth: AuthFixture) -> None:
     assert not auth.knows(token)
 
 
-def test_a_token_dies_with_its_account(auth: AuthFixture) -> None:
-    """An account that is made anew under the same name is another one."""
+def test_token_is_invalid_after_its_service_account_is_deleted(auth: AuthFixture) -> None:
     token = auth.token()
     drop(auth.store, "ServiceAccount", "robot", "blue")
     assert not auth.knows(token)
@@ -94,8 +89,7 @@ def test_a_token_dies_with_its_account(auth: AuthFixture) -> None:
     assert not auth.knows(token)
 
 
-def test_a_token_of_an_account_that_is_leaving_is_good_for_a_minute(auth: AuthFixture) -> None:
-    """Finalizers may keep an account; its tokens end all the same."""
+def test_token_of_a_terminating_service_account_is_valid_for_a_minute(auth: AuthFixture) -> None:
     token = auth.token()
     leaving = named("ServiceAccount", "robot", "blue")
     leaving["metadata"] |= {"uid": "uid-100", "deletionTimestamp": "2026-01-01T00:00:00Z"}
@@ -105,8 +99,7 @@ def test_a_token_of_an_account_that_is_leaving_is_good_for_a_minute(auth: AuthFi
     assert not auth.knows(token)
 
 
-def test_a_token_dies_with_what_it_is_bound_to(auth: AuthFixture) -> None:
-    """The token of a Pod ends with the Pod, and says which one it is."""
+def test_token_is_invalid_after_its_bound_object_is_deleted(auth: AuthFixture) -> None:
     put(auth.store, named("Pod", "p", "blue"))
     token = auth.token(bound=BoundObject("pods", "p", "uid-101"))
     user, _ = auth.authenticator.identify(token)
@@ -115,8 +108,7 @@ def test_a_token_dies_with_what_it_is_bound_to(auth: AuthFixture) -> None:
     assert not auth.knows(token)
 
 
-def test_a_token_for_others_is_none_for_the_server(auth: AuthFixture) -> None:
-    """The audience of a token is who may take it."""
+def test_token_for_another_audience_is_rejected(auth: AuthFixture) -> None:
     token = auth.token(audiences=["vault", "bank"])
     assert not auth.knows(token)
     assert auth.authenticator.identify(token, ["bank", "shop"])[1] == ("bank",)
@@ -124,8 +116,7 @@ def test_a_token_for_others_is_none_for_the_server(auth: AuthFixture) -> None:
         auth.authenticator.identify(token, ["shop"])
 
 
-def test_a_token_of_another_key_is_none(auth: AuthFixture) -> None:
-    """Whoever has not this server's key makes no tokens, nor changes one."""
+def test_token_signed_with_another_key_is_rejected(auth: AuthFixture) -> None:
     other = Tokens(b"o" * 32, auth.store, auth.clock)
     account = auth.store.read(StoreKey("serviceaccounts", "blue", "robot"))
     assert account is not None

@@ -1,4 +1,4 @@
-"""Who may give rights away. The rows beside the real server are in tests/contract/test_rbac.py; here is what moves them."""
+"""RBAC escalation prevention. tests/contract/test_rbac.py compares it with the real server."""
 
 import pytest
 from hypothesis import given
@@ -17,7 +17,7 @@ PODS = rule("pods", "get list")
 
 
 def attempt(store: Store, new: Manifest, old: Manifest | None = None, user: User = ALICE) -> str:
-    """What the user hears who writes `new` over `old`; nothing when it passes."""
+    """The error for a user who writes `new` over `old`, or an empty string if the write is allowed."""
     plural = new["kind"].lower() + "s"
     namespace = new["metadata"].get("namespace", "")
     name = new["metadata"]["name"] if old else ""
@@ -30,19 +30,17 @@ def attempt(store: Store, new: Manifest, old: Manifest | None = None, user: User
 
 
 def holding(*rules: Manifest, namespace: str = "blue") -> Store:
-    """A store in which alice holds these rules in the namespace."""
+    """A store in which alice has these rules in the namespace."""
     store = Store()
     put(store, role("own", *rules, namespace=namespace), binding("own", "Role/own", "User/alice", namespace=namespace))
     return store
 
 
-def test_what_one_holds_can_be_given() -> None:
-    """A part of a wider rule is held, too."""
+def test_user_can_grant_her_own_permissions() -> None:
     assert attempt(holding(rule("*", "get")), role("r", rule("pods pods/log", "get"), namespace="blue")) == ""
 
 
-def test_the_refusal_lists_what_is_missing() -> None:
-    """Rules that differ in their verb are told in one, sorted."""
+def test_refusal_lists_the_missing_permissions() -> None:
     said = attempt(holding(rule("pods", "get")), role("r", rule("secrets pods", "get list watch"), namespace="blue"))
     assert said == (
         'roles.rbac.authorization.k8s.io "r" is forbidden: user "alice" (groups=["system:authenticated"])'
@@ -53,7 +51,6 @@ def test_the_refusal_lists_what_is_missing() -> None:
 
 
 def test_the_refusal_ends_with_roles_that_are_missing() -> None:
-    """A right may be missing because a bound role is."""
     store = Store()
     put(store, binding("b", "ClusterRole/gone", "User/alice"))
     said = attempt(store, role("r", PODS, namespace="blue"))
@@ -68,19 +65,16 @@ def test_the_refusal_ends_with_roles_that_are_missing() -> None:
         pytest.param(binding("b", "ClusterRole/cluster-admin", "User/alice"), None, id="a binding"),
     ],
 )
-def test_masters_give_what_they_like(new: Manifest, old: Manifest | None) -> None:
-    """Whoever may everything is asked nothing."""
+def test_system_masters_can_grant_anything(new: Manifest, old: Manifest | None) -> None:
     assert attempt(Store(), new, old, User("root", groups=(MASTERS, AUTHENTICATED))) == ""
 
 
-def test_other_kinds_are_no_matter() -> None:
-    """A ConfigMap gives no rights."""
+def test_other_kinds_are_not_checked() -> None:
     asked = RequestAttributes(ALICE, "create", "", "v1", "configmaps", namespace="blue")
     check_escalation(asked, named("ConfigMap", "c", "blue"), None, RbacAuthorizer(Store()))
 
 
-def test_the_garbage_collector_needs_no_rights() -> None:
-    """Finalizers and owner references of a role may be changed by whoever may update it."""
+def test_changing_finalizers_or_owner_references_is_no_escalation() -> None:
     old = role("r", PODS, namespace="blue")
     new = old | {"metadata": old["metadata"] | {"finalizers": ["a/b"], "managedFields": [{}]}}
     assert attempt(Store(), new, old) == ""
@@ -88,7 +82,6 @@ def test_the_garbage_collector_needs_no_rights() -> None:
 
 
 def test_a_binding_to_a_role_that_is_missing_is_not_found() -> None:
-    """The answer names the binding's kind and the role's name, as the real server's does."""
     said = attempt(Store(), binding("b", "Role/gone", "User/bob", namespace="blue"))
     assert said == 'rolebindings.rbac.authorization.k8s.io "gone" not found'
 
@@ -100,13 +93,11 @@ _RULES = st.builds(RbacRule, _WORDS, _WORDS, _WORDS, _NAMES)
 
 @given(_RULES)
 def test_a_rule_covers_its_own_parts(one: RbacRule) -> None:
-    """Nobody is refused what he has."""
     assert all(one.covers(part) for part in one.parts())
 
 
 @given(_RULES, _RULES, st.sampled_from(["a", "b"]), st.sampled_from(["", "x"]), st.sampled_from(["", "n", "o"]))
-def test_what_is_covered_gives_nothing_new(one: RbacRule, other: RbacRule, word: str, subresource: str, name: str) -> None:
-    """Whatever a covered rule allows, the covering one allows."""
+def test_covered_rule_allows_nothing_more(one: RbacRule, other: RbacRule, word: str, subresource: str, name: str) -> None:
     asked = RequestAttributes(ALICE, word, word, "v1", word, subresource, name=name)
     if all(one.covers(part) for part in other.parts()) and other.allows(asked):
         assert one.allows(asked)

@@ -1,4 +1,4 @@
-"""As whom a request acts. What each header needs is judged beside the real server in tests/contract/test_rbac.py."""
+"""Impersonation headers. tests/contract/test_rbac.py compares their permissions with the real server."""
 
 import pytest
 
@@ -15,26 +15,24 @@ ASKED = asks("list", "configmaps", namespace="blue")
 
 
 def impersonation(*rules: object) -> Impersonation:
-    """Alice holds these rules in the whole cluster."""
+    """Impersonation in a cluster where alice has these rules."""
     store = Store()
     put(store, role("r", *rules), binding("b", "ClusterRole/r", "User/alice"))  # type: ignore[arg-type]
     return Impersonation(RbacAuthorizer(store))
 
 
 def refusal(subject: Impersonation, *headers: tuple[str, str]) -> str:
-    """The words of a refused impersonation."""
+    """The message of a refused impersonation."""
     with pytest.raises(StatusError) as refused:
         subject.acting(ASKED, headers)
     return refused.value.message
 
 
 def test_a_request_without_headers_acts_as_its_sender() -> None:
-    """Other headers mean nothing."""
     assert impersonation().acting(ASKED, [("Accept", "*/*")]) is ALICE
 
 
-def test_all_headers_make_the_user() -> None:
-    """Name, uid, groups in their order and extras, whose keys are percent-encoded and in lower case."""
+def test_headers_set_the_name_uid_groups_and_extras() -> None:
     subject = impersonation(
         rule("users groups", "impersonate"), rule("uids userextras/copyhold.dev/parent", "impersonate", IDENTITY)
     )
@@ -50,15 +48,13 @@ def test_all_headers_make_the_user() -> None:
     assert acting == User("zoe", "z-1", ("b", "a", AUTHENTICATED), {"copyhold.dev/parent": ("x", "y")})
 
 
-def test_an_account_gets_its_groups_from_the_server() -> None:
-    """Who impersonates a ServiceAccount need not know its groups."""
+def test_service_account_gets_its_groups_from_the_server() -> None:
     subject = impersonation(rule("serviceaccounts", "impersonate"))
     acting = subject.acting(ASKED, [("Impersonate-User", "system:serviceaccount:blue:robot")])
     assert acting.groups == ("system:serviceaccounts", "system:serviceaccounts:blue", AUTHENTICATED)
 
 
 def test_a_refusal_names_the_first_mode_that_fits() -> None:
-    """Without any right, the answer is about the constrained way and the request itself."""
     said = refusal(impersonation(), ("Impersonate-User", "zoe"))
     assert said == (
         'configmaps is forbidden: User "alice" cannot impersonate-on:user-info:list resource "configmaps"'
@@ -67,7 +63,6 @@ def test_a_refusal_names_the_first_mode_that_fits() -> None:
 
 
 def test_a_refusal_names_the_mode_that_worked_before() -> None:
-    """Who has impersonated the old way before hears what is missing there."""
     subject = impersonation(rule("users", "impersonate", resourceNames=["zoe"]))
     subject.acting(ASKED, [("Impersonate-User", "zoe")])
     said = refusal(subject, ("Impersonate-User", "zed"))
@@ -76,15 +71,14 @@ def test_a_refusal_names_the_mode_that_worked_before() -> None:
     )
 
 
-def test_the_extra_of_a_parent_needs_its_own_right() -> None:
-    """Who may impersonate accounts cannot pose as the manager."""
+def test_parent_extra_needs_its_own_permission() -> None:
+    """Otherwise anyone who may impersonate ServiceAccounts could pose as the controller."""
     subject = impersonation(rule("serviceaccounts", "impersonate"))
     said = refusal(subject, ("Impersonate-User", "system:serviceaccount:blue:robot"), (PARENT, "x"))
     assert 'cannot impersonate resource "userextras/copyhold.dev/parent" in API group "authentication.k8s.io"' in said
 
 
 def test_a_group_needs_a_user() -> None:
-    """A header that only makes sense beside a user is refused, in the words of the real server."""
     said = refusal(impersonation(), ("Impersonate-Group", "a"))
     assert said == (
         'requested &user.DefaultInfo{Name:"", UID:"", Groups:[]string{"a"}, Extra:map[string][]string(nil)}'
@@ -92,8 +86,7 @@ def test_a_group_needs_a_user() -> None:
     )
 
 
-def test_an_associated_node_is_impersonated_by_its_own_account_alone() -> None:
-    """The token of an account that runs on a node opens the node's name, and no other one."""
+def test_associated_node_can_be_impersonated_only_by_a_service_account_on_it() -> None:
     extra = {"authentication.kubernetes.io/node-name": ("n1",)}
     agent = User("system:serviceaccount:blue:agent", groups=(AUTHENTICATED,), extra=extra)
     store = Store()

@@ -1,4 +1,4 @@
-"""Who may: RBAC over stored roles and bindings."""
+"""RBAC authorization with stored roles and bindings."""
 
 import pytest
 
@@ -13,7 +13,7 @@ ROBOT = User("system:serviceaccount:blue:robot")
 
 
 def allowed(*rules: object, asked: RequestAttributes) -> bool:
-    """Is it allowed to whom these rules are bound in the whole cluster?"""
+    """Whether a user with these cluster-wide rules may send the request."""
     store = Store()
     put(store, role("r", *rules), binding("b", "ClusterRole/r", f"User/{asked.user.name}"))  # type: ignore[arg-type]
     return RbacAuthorizer(store).decide(asked).allowed
@@ -47,8 +47,7 @@ def allowed(*rules: object, asked: RequestAttributes) -> bool:
         pytest.param(rule("*", "*", "*"), RequestAttributes(ALICE, "get", path="/x"), False, id="a resource is no path"),
     ],
 )
-def test_a_rule_allows_what_it_says(granted: object, asked: RequestAttributes, verdict: bool) -> None:
-    """Verbs, groups, resources, names and paths are matched as the real server does."""
+def test_rules_match_as_in_the_real_server(granted: object, asked: RequestAttributes, verdict: bool) -> None:
     assert allowed(granted, asked=asked) is verdict
 
 
@@ -65,15 +64,13 @@ def test_a_rule_allows_what_it_says(granted: object, asked: RequestAttributes, v
         pytest.param("User/system:serviceaccount:blue:robot", ROBOT, True, id="an account as user"),
     ],
 )
-def test_a_binding_means_its_subjects(subject: str, user: User, verdict: bool) -> None:
-    """Users, groups and ServiceAccounts, whose namespace a RoleBinding may leave out."""
+def test_binding_applies_to_its_subjects(subject: str, user: User, verdict: bool) -> None:
     store = Store()
     put(store, role("r", rule("pods", "get"), namespace="blue"), binding("b", "Role/r", subject, namespace="blue"))
     assert RbacAuthorizer(store).decide(asks("get", "pods", user, namespace="blue")).allowed is verdict
 
 
-def test_a_binding_in_a_namespace_gives_nothing_elsewhere() -> None:
-    """A ClusterRole that a RoleBinding gives counts in its namespace alone."""
+def test_role_binding_grants_nothing_in_other_namespaces() -> None:
     store = Store()
     put(store, role("r", rule("pods", "get")), binding("b", "ClusterRole/r", "User/alice", namespace="blue"))
     decide = RbacAuthorizer(store).decide
@@ -83,7 +80,6 @@ def test_a_binding_in_a_namespace_gives_nothing_elsewhere() -> None:
 
 
 def test_the_reason_names_the_binding() -> None:
-    """Who is allowed learns by which binding, role and subject."""
     store = Store()
     put(
         store,
@@ -95,7 +91,6 @@ def test_the_reason_names_the_binding() -> None:
 
 
 def test_a_refusal_names_roles_that_are_missing() -> None:
-    """A 403 ends with the bound roles that do not exist, each once."""
     store = Store()
     put(store, binding("b", "ClusterRole/gone", "User/alice"), binding("c", "ClusterRole/gone", "User/alice"))
     with pytest.raises(StatusError) as refused:
@@ -106,13 +101,11 @@ def test_a_refusal_names_roles_that_are_missing() -> None:
     )
 
 
-def test_masters_may_everything() -> None:
-    """Members of system:masters need no role."""
+def test_system_masters_are_allowed_everything() -> None:
     assert RbacAuthorizer(Store()).decide(asks("escalate", "anything", User("root", groups=(MASTERS,)))).allowed
 
 
-def test_an_answer_follows_the_objects() -> None:
-    """What is stored, changed or deleted counts from the next question on."""
+def test_decision_follows_changes_of_roles_and_bindings() -> None:
     store = Store()
     decide = RbacAuthorizer(store).decide
     asked = asks("get", "pods", namespace="blue")
@@ -143,14 +136,12 @@ def test_an_answer_follows_the_objects() -> None:
     ],
 )
 def test_a_refusal_is_worded_as_by_the_real_server(asked: RequestAttributes, message: str) -> None:
-    """Scope, subresource and masked markup are those of Kubernetes."""
     with pytest.raises(StatusError) as refused:
         RbacAuthorizer(Store()).require(asked)
     assert (refused.value.code, refused.value.message) == (403, message)
 
 
 def test_a_refusal_about_a_path_has_empty_details() -> None:
-    """As the real server's: there is no resource to tell of."""
     with pytest.raises(StatusError) as refused:
         RbacAuthorizer(Store()).require(RequestAttributes(ALICE, "get", path="/foo"))
     assert refused.value.manifest()["details"] == {}

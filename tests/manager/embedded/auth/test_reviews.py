@@ -1,4 +1,4 @@
-"""What clients ask about users and rights."""
+"""Access reviews, token reviews and token requests."""
 
 import pytest
 
@@ -18,7 +18,7 @@ REASON = 'RBAC: allowed by RoleBinding "b/blue" of Role "r" to User "alice"'
 
 @pytest.fixture
 def reviews() -> Reviews:
-    """A server where alice may get pods in the namespace blue, which has an account."""
+    """A server where alice may get Pods in the namespace blue, which has a ServiceAccount."""
     store, clock = Store(), Clock()
     put(store, role("r", rule("pods", "get"), namespace="blue"), binding("b", "Role/r", "User/alice", namespace="blue"))
     put(store, named("ServiceAccount", "robot", "blue"))
@@ -57,8 +57,7 @@ def review(kind: str, group: str = "authorization.k8s.io", **spec: object) -> Ma
         ),
     ],
 )
-def test_a_review_says_whether_somebody_may(reviews: Reviews, body: Manifest, status: Manifest) -> None:
-    """The question comes back with its answer."""
+def test_access_review_returns_the_decision(reviews: Reviews, body: Manifest, status: Manifest) -> None:
     answer = reviews.answer(body, ALICE, "blue")
     assert answer["status"] == status
     assert answer["spec"] == body["spec"]
@@ -94,16 +93,14 @@ EITHER = "exactly one of nonResourceAttributes or resourceAttributes must be spe
         ),
     ],
 )
-def test_a_review_that_asks_nothing_is_invalid(reviews: Reviews, body: Manifest, message: str) -> None:
-    """422 in the words of the real server."""
+def test_access_review_without_attributes_is_invalid(reviews: Reviews, body: Manifest, message: str) -> None:
     with pytest.raises(StatusError) as refused:
         reviews.answer(body, ALICE, "blue")
     assert refused.value.code == 422
     assert refused.value.message == f'.authorization.k8s.io "" is invalid: {message}'
 
 
-def test_rules_are_listed(reviews: Reviews) -> None:
-    """What one may in a namespace, resources and paths apart."""
+def test_rules_review_lists_the_rules(reviews: Reviews) -> None:
     status = reviews.answer(review("SelfSubjectRulesReview", namespace="blue"), ALICE)["status"]
     resources = [{"verbs": ["get"], "apiGroups": [""], "resources": ["pods"]}]
     assert status == {"resourceRules": resources, "nonResourceRules": [], "incomplete": False}
@@ -111,23 +108,20 @@ def test_rules_are_listed(reviews: Reviews) -> None:
         reviews.answer(review("SelfSubjectRulesReview"), ALICE)
 
 
-def test_one_is_told_who_one_is(reviews: Reviews) -> None:
-    """`kubectl auth whoami`."""
+def test_self_subject_review_returns_the_user(reviews: Reviews) -> None:
     user = User("zoe", "z", (AUTHENTICATED,), {"a.b/c": ("d",)})
     status = reviews.answer(review("SelfSubjectReview", "authentication.k8s.io"), user)["status"]
     assert status["userInfo"] == {"username": "zoe", "uid": "z", "groups": [AUTHENTICATED], "extra": {"a.b/c": ["d"]}}
 
 
-def test_a_token_is_told_apart(reviews: Reviews) -> None:
-    """A token has an owner, or an error."""
+def test_token_review_returns_the_user_or_an_error(reviews: Reviews) -> None:
     known = reviews.answer(review("TokenReview", "authentication.k8s.io", token="secret"), ALICE)["status"]
     assert known["user"]["username"] == "admin"
     unknown = reviews.answer(review("TokenReview", "authentication.k8s.io", token="other"), ALICE)["status"]
     assert unknown == {"user": {}, "error": "invalid bearer token"}
 
 
-def test_an_account_gets_a_token(reviews: Reviews) -> None:
-    """TokenRequest: for an hour when nothing is said, for this server, and it opens."""
+def test_token_request_issues_a_service_account_token(reviews: Reviews) -> None:
     answer = reviews.request_token(review("TokenRequest", "authentication.k8s.io"), "blue", "robot")
     assert answer["spec"]["expirationSeconds"] == 3600
     assert answer["status"]["expirationTimestamp"] == "2026-01-01T01:00:00Z"
@@ -165,8 +159,7 @@ def test_an_account_gets_a_token(reviews: Reviews) -> None:
         ),
     ],
 )
-def test_a_token_that_cannot_be_is_refused(reviews: Reviews, body: Manifest, name: str, code: int, message: str) -> None:
-    """Codes and words are those of the real server."""
+def test_invalid_token_request_is_refused(reviews: Reviews, body: Manifest, name: str, code: int, message: str) -> None:
     with pytest.raises(StatusError) as refused:
         reviews.request_token(body, "blue", name)
     assert refused.value.code == code

@@ -1,4 +1,4 @@
-"""Definitions: what is wrong with them (beside a server), their names, defaults, and what is served and published for them."""
+"""Validation, names, defaults and OpenAPI documents of CRDs, compared with a real server."""
 
 from copy import deepcopy
 from typing import Any
@@ -21,41 +21,39 @@ OURS = ("globaltenantresources", "targetrecords", "tenantresources", "tenants")
 
 
 def judged(definition: Manifest, old: Manifest | None = None) -> list[tuple[str, str, str]]:
-    """Why it is refused, in an order of its own."""
+    """The sorted causes for which the CRD is refused."""
     causes = definitions.validate_crd(definitions.default_crd(definition), old and definitions.default_crd(old))
     return sorted((cause.reason, cause.field, cause.message) for cause in causes)
 
 
 def of_metadata(field: str, message: str) -> bool:
-    """Is the cause one of the checks that all objects' metadata pass through?"""
+    """Whether the cause comes from the generic validation of metadata."""
     return field == "metadata.name" and "RFC 1123" in message
 
 
 @pytest.mark.parametrize("case", hostile.HOSTILE)
-def test_a_server_judges_a_definition_as_we_do(api: Api, case: str) -> None:
-    """The same causes in the same words."""
+def test_crd_validation_matches_the_real_server(api: Api, case: str) -> None:
     reply = api.create(hostile.HOSTILE[case], dryRun="All").expect(422)
     causes = sorted((cause["reason"], cause["field"], cause["message"]) for cause in reply.causes)
     assert judged(hostile.HOSTILE[case]) == [cause for cause in causes if not of_metadata(*cause[1:])]
 
 
 @pytest.mark.parametrize("case", hostile.MISTAKEN_RULES)
-def test_a_server_finds_the_mistake_in_a_rule_where_we_do(api: Api, case: str) -> None:
-    """The words of the compilers differ."""
+def test_invalid_rule_is_reported_at_the_same_field_as_by_the_real_server(api: Api, case: str) -> None:
+    """The messages of the two CEL compilers differ."""
     reply = api.create(hostile.MISTAKEN_RULES[case], dryRun="All").expect(422)
     causes = sorted((cause["reason"], cause["field"]) for cause in reply.causes)
     assert [cause[:2] for cause in judged(hostile.MISTAKEN_RULES[case])] == causes
 
 
 @pytest.mark.parametrize("case", hostile.FAULTLESS)
-def test_a_server_lets_a_definition_pass_as_we_do(api: Api, case: str) -> None:
-    """What looks wrong and is not."""
+def test_unusual_valid_crd_is_accepted_as_by_the_real_server(api: Api, case: str) -> None:
     api.create(hostile.FAULTLESS[case], dryRun="All").expect(201)
     assert judged(hostile.FAULTLESS[case]) == []
 
 
 def changed(definition: Manifest, **spec: Any) -> Manifest:
-    """A definition with another spec."""
+    """A CRD with another spec."""
     return definition | {"spec": definition["spec"] | spec}
 
 
@@ -73,8 +71,7 @@ CHANGES: dict[str, Manifest] = {
 
 
 @pytest.mark.parametrize("case", CHANGES)
-def test_a_server_judges_a_changed_definition_as_we_do(api: Api, case: str) -> None:
-    """Names are for ever, and so is a version in which something is stored."""
+def test_crd_update_validation_matches_the_real_server(api: Api, case: str) -> None:
     group = f"{fresh('changed')}.example.com"
     before = hostile.definition(group)
     after = deepcopy(CHANGES[case])
@@ -95,13 +92,12 @@ def test_a_server_judges_a_changed_definition_as_we_do(api: Api, case: str) -> N
 
 
 def taken(api: Api, definition: Manifest) -> Manifest | None:
-    """The definition, once the server has taken it."""
+    """The CRD, once the server has accepted it."""
     live: Manifest = api.get(definition).expect(200).body
     return live if established(live) else None
 
 
-def test_our_own_definitions_are_faultless_and_served() -> None:
-    """What `copyhold crds` prints is accepted here as it is by a real server."""
+def test_copyhold_crds_are_valid_and_served() -> None:
     for plural in OURS:
         with open(f"deploy/crds/copyhold.dev_{plural}.yaml") as file:
             definition = yaml.load(file, yaml.CSafeLoader)
@@ -111,22 +107,19 @@ def test_our_own_definitions_are_faultless_and_served() -> None:
         assert served.schema.properties["metadata"].properties["labels"].additional is not None
 
 
-def test_a_definition_without_columns_shows_the_age() -> None:
-    """As `kubectl get` does."""
+def test_crd_without_columns_shows_the_age() -> None:
     [served] = definitions.served_of(definitions.default_crd(hostile.definition()))
     assert [column.name for column in served.columns] == ["Name", "Age"]
 
 
-def test_defaults_are_the_servers(api: Api) -> None:
-    """Singular, listKind, conversion and the stored version."""
+def test_crd_gets_the_defaults_of_the_real_server(api: Api) -> None:
     sparse = hostile.definition(f"{fresh('sparse')}.example.com", names={"kind": "Thing", "plural": "things"})
     stored = api.create(sparse, dryRun="All").expect(201).body
     assert definitions.default_crd(sparse)["spec"] == stored["spec"]
     assert definitions.stored_versions(sparse) == stored["status"]["storedVersions"]
 
 
-def test_a_name_belongs_to_whom_it_was_given_first() -> None:
-    """A second definition of the group with the same kind and short name gets the rest."""
+def test_name_belongs_to_the_first_crd_that_claimed_it() -> None:
     first = hostile.definition(names={"kind": "Thing", "listKind": "ThingList", "plural": "things", "singular": "thing"})
     first["status"] = {"acceptedNames": first["spec"]["names"] | {"shortNames": ["t"]}}
     second = hostile.definition(
@@ -138,8 +131,7 @@ def test_a_name_belongs_to_whom_it_was_given_first() -> None:
     assert definitions.naming(first, []).all
 
 
-def test_a_server_publishes_for_a_definition_what_we_do(api: Api) -> None:
-    """The document, but for sentences that are not ours."""
+def test_openapi_document_of_a_crd_matches_the_real_server(api: Api) -> None:
     group = f"{fresh('published')}.example.com"
     definition = gadgets.definition(group)
     api.create(definition).expect(201)
@@ -157,8 +149,7 @@ def document_of(api: Api, group: str) -> Manifest | None:
     return reply.body if found else None
 
 
-def test_documents_of_one_group_version_are_one() -> None:
-    """Two definitions share it."""
+def test_crds_of_one_group_version_share_a_document() -> None:
     one, other = (published.openapi_of(gadgets.definition("g.example.com", kind=kind), "v1") for kind in ("One", "Other"))
     both = published.merged([one, other])
     assert both["paths"].keys() == one["paths"].keys() | other["paths"].keys()
@@ -166,8 +157,7 @@ def test_documents_of_one_group_version_are_one() -> None:
     assert "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta" in both["components"]["schemas"]
 
 
-def test_a_document_has_no_subresources_that_are_not_there() -> None:
-    """A definition in cluster scope without status and scale."""
+def test_document_omits_undeclared_subresources() -> None:
     definition = hostile.definition("plain.example.com", scope="Cluster")
     paths = published.openapi_of(definition, "v1")["paths"]
     assert sorted(paths) == [f"{openapi.root('plain.example.com', 'v1')}/things{end}" for end in ("", "/{name}")]
@@ -181,15 +171,13 @@ def test_a_document_has_no_subresources_that_are_not_there() -> None:
         pytest.param(".m['k\\'']", "m[k']", id="a key of a map"),
     ],
 )
-def test_a_field_path_is_written_as_causes_write_it(text: str, shown: str) -> None:
-    """Keys stand in brackets, fields behind dots."""
+def test_field_path_has_the_notation_of_causes(text: str, shown: str) -> None:
     string = {"type": "string"}
     schema = {"properties": {"a": {"properties": {"b": string, "x.y": string}}, "m": {"additionalProperties": string}}}
     assert field_path(text, schema) == shown
 
 
 @pytest.mark.parametrize("text", ["a", ".", ".a[", ".a[0]", ".a['b'", ".a['\\q']", ".z", ".s.t"])
-def test_what_is_no_field_path_is_refused(text: str) -> None:
-    """Indices are none either."""
+def test_invalid_field_path_is_refused(text: str) -> None:
     with pytest.raises(WrongPath):
         field_path(text, {"properties": {"a": {"properties": {"b": {}}}, "s": {"type": "string"}}})

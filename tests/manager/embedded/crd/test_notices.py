@@ -1,4 +1,4 @@
-"""Warnings: alone, and beside a server."""
+"""Warnings about CRDs and custom resources, compared with a real server."""
 
 import re
 from typing import Any
@@ -19,7 +19,7 @@ DEFINITION = next(served for served in openapi.builtin() if served.kind == "Cust
 
 
 def warned(reply: Reply) -> list[str]:
-    """The texts of the answer's Warning headers."""
+    """The texts of the Warning headers."""
     texts = re.findall(r'299 - "((?:[^"\\]|\\.)*)"', reply.headers.get("warning", ""))
     return [text.replace('\\"', '"') for text in texts]
 
@@ -33,16 +33,14 @@ def warned(reply: Reply) -> list[str]:
         pytest.param("foregroundDeletion", "", id="one of the server's own"),
     ],
 )
-def test_a_finalizer_should_say_whose_it_is(finalizer: str, expected: str) -> None:
-    """The server warns of those that somebody else might use, too, when they come and not again."""
+def test_finalizer_without_a_domain_causes_a_warning(finalizer: str, expected: str) -> None:
     new = {"metadata": {"finalizers": [finalizer]}}
     said = notices(GADGET, new)
     assert [expected in each for each in said] == ([True] if expected else [])
     assert notices(GADGET, new, new) == []
 
 
-def test_a_server_warns_of_formats_as_we_do(api: Api) -> None:
-    """Of those that it ignores."""
+def test_warnings_about_ignored_formats_match_the_real_server(api: Api) -> None:
     spec = {
         "type": "object",
         "properties": {"a": {"type": "string", "format": "odd"}, "b": {"type": "integer", "format": "int16"}},

@@ -1,4 +1,4 @@
-"""What a definition's schema does to objects: alone, and beside a server, which gets the same objects."""
+"""Pruning, defaulting and validation by a CRD's schema, compared with a real server."""
 
 import re
 from collections.abc import Iterator
@@ -25,7 +25,7 @@ SCHEMA = SERVED.schema
 
 
 def gadget(content: Manifest, group: str = "gadgets.example.com", **metadata: str) -> Manifest:
-    """An object of the definition."""
+    """A custom resource of the test CRD."""
     return {"apiVersion": f"{group}/v1", "kind": "Gadget", "metadata": {"name": "x"} | metadata} | content
 
 
@@ -36,17 +36,17 @@ def prepared(obj: Manifest, schema: Schema = SCHEMA) -> tuple[Manifest, list[str
 
 
 def judged(obj: Manifest, old: Manifest | None = None, schema: Schema = SCHEMA, **more: Any) -> list[Cause]:
-    """Why the object is refused, after it was prepared."""
+    """The causes for which the object is refused after pruning and defaulting."""
     return structural.validate(schema, prepared(obj, schema)[0], old and prepared(old, schema)[0], **more)
 
 
 def told(causes: list[Cause]) -> list[tuple[str, str, str]]:
-    """Causes in an order of their own: the server's maps have none."""
+    """The causes, sorted, because the real server's order is random."""
     return sorted((cause.reason, cause.field, cause.message) for cause in causes)
 
 
 def said(reply: Reply) -> list[tuple[str, str, str]]:
-    """The causes of an answer in the same order."""
+    """The sorted causes of a response."""
     return sorted((cause.get("reason", ""), cause.get("field", ""), cause.get("message", "")) for cause in reply.causes)
 
 
@@ -57,7 +57,7 @@ def content(obj: Manifest) -> Manifest:
 
 @pytest.fixture(scope="module")
 def group(admin: Api) -> Iterator[str]:
-    """A group of its own in which a server serves the definition."""
+    """A new API group in which the server serves the test CRD."""
     name = f"{fresh('gadgets')}.example.com"
     definition = gadgets.definition(name)
     admin.create(definition).expect(201)
@@ -67,8 +67,7 @@ def group(admin: Api) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("case", gadgets.CREATED)
-def test_a_server_judges_a_new_object_as_we_do(api: Api, group: str, case: str) -> None:
-    """The same causes in the same words, or the same object stored and the same warnings."""
+def test_create_validation_matches_the_real_server(api: Api, group: str, case: str) -> None:
     obj = gadget(gadgets.CREATED[case], group, namespace="default")
     reply = api.create(obj, dryRun="All", fieldValidation="Warn")
     expected, unknown = prepared(obj)
@@ -81,8 +80,7 @@ def test_a_server_judges_a_new_object_as_we_do(api: Api, group: str, case: str) 
 
 
 @pytest.mark.parametrize("case", gadgets.CHANGED)
-def test_a_server_judges_a_change_as_we_do(api: Api, group: str, namespace: str, case: str) -> None:
-    """Rules about a change see the value before, also by the key of a row."""
+def test_update_validation_matches_the_real_server(api: Api, group: str, namespace: str, case: str) -> None:
     before, after = (gadget(content, group, namespace=namespace) for content in gadgets.CHANGED[case])
     created = api.create(before)
     if created.status != 201:
@@ -131,7 +129,7 @@ def loosened(schema: Any) -> Any:
 
 @pytest.fixture(scope="module")
 def stricter(admin: Api) -> Iterator[tuple[str, Schema, dict[str, str]]]:
-    """A definition that was loose when the objects of STRICTER came, and is not any more; the names of the objects."""
+    """A CRD that became stricter after the objects of STRICTER were created, and the names of those objects."""
     name = f"{fresh('stricter')}.example.com"
     spec = deepcopy(gadgets.SPEC)
     del spec["required"]
@@ -160,18 +158,16 @@ def stricter(admin: Api) -> Iterator[tuple[str, Schema, dict[str, str]]]:
 
 
 @pytest.mark.parametrize("case", STRICTER)
-def test_what_has_not_changed_is_not_held_against_an_update(
+def test_unchanged_invalid_fields_do_not_block_an_update(
     api: Api, stricter: tuple[str, Schema, dict[str, str]], case: str
 ) -> None:
-    """A definition that became stricter does not stop the work on objects that were there before."""
     name, schema, objects = stricter
     before, after = (gadget({"spec": spec}, name, name=objects[case], namespace="default") for spec in STRICTER[case])
     reply = api.merge_patch(after, {"spec": after["spec"]}, dryRun="All")
     assert said(reply) == told(judged(after, before, schema))
 
 
-def test_a_status_is_judged_alone() -> None:
-    """A write to the status does not answer for the spec."""
+def test_status_write_validates_only_the_status() -> None:
     obj = gadget({"spec": {"size": 99}, "status": {"phase": "Ready"}})
     causes = structural.validate(SCHEMA, obj, gadget({"spec": {"size": 99}}), subresource="status")
     assert [(cause.reason, cause.field) for cause in causes] == [
@@ -180,15 +176,13 @@ def test_a_status_is_judged_alone() -> None:
     ]
 
 
-def test_what_others_found_comes_first_and_stops_the_rules() -> None:
-    """Rules are run on what is whole."""
+def test_schema_errors_come_first_and_skip_the_rules() -> None:
     missing = Cause("FieldValueRequired", "Required value", "metadata.name")
     causes = judged(gadget({"spec": {"size": 1}, "rules": {"even": 3}}), before=[missing])
     assert [cause.field for cause in causes] == ["metadata.name", "<nil>"]
 
 
-def test_rules_may_cost_so_much_and_no_more() -> None:
-    """The rule that goes beyond is named, and no further one is run."""
+def test_rules_stop_at_the_cost_limit() -> None:
     rules = [{"rule": "self.all(a, self.all(b, a + b >= 0))"}, {"rule": "false"}]
     numbers = {"type": "array", "items": {"type": "integer"}, "x-kubernetes-validations": rules}
     schema = structural.from_crd_version({"schema": {"openAPIV3Schema": {"type": "object", "properties": {"numbers": numbers}}}})
@@ -215,8 +209,8 @@ def test_rules_may_cost_so_much_and_no_more() -> None:
         pytest.param("password", ["", "anything"], [], id="password"),
     ],
 )
-def test_a_format_is_held_against_strings(name: str, good: list[str], bad: list[str]) -> None:
-    """Those that the differential test does not meet."""
+def test_string_formats_are_validated(name: str, good: list[str], bad: list[str]) -> None:
+    """These formats are not covered by the comparison with the real server."""
     assert formats.known(name)
     assert all(formats.fits(name, text) for text in good)
     assert not any(formats.fits(name, text) for text in bad)
@@ -236,7 +230,6 @@ RULED = st.dictionaries(st.sampled_from(sorted(gadgets.RULED["properties"])), VA
 
 @given(SPECS, RULED)
 def test_an_object_is_never_changed_in_place(spec: Manifest, rules: Manifest) -> None:
-    """Whatever it holds, it is judged, and the caller's object stays as it was."""
     obj = gadget({"spec": spec, "rules": rules})
     before = deepcopy(obj)
     stored, _ = prepared(obj)
@@ -246,16 +239,14 @@ def test_an_object_is_never_changed_in_place(spec: Manifest, rules: Manifest) ->
 
 
 @given(SPECS, RULED)
-def test_what_was_stored_is_stored_again_as_it_is(spec: Manifest, rules: Manifest) -> None:
-    """Pruning and defaults are done after the first time."""
+def test_pruning_and_defaulting_are_idempotent(spec: Manifest, rules: Manifest) -> None:
     stored, _ = prepared(gadget({"spec": spec, "rules": rules}))
     again, unknown = prepared(stored)
     assert (again, unknown) == (stored, [])
 
 
 @given(SPECS, RULED)
-def test_the_quick_look_misses_nothing(spec: Manifest, rules: Manifest) -> None:
-    """What it says to fit, a close look finds nothing in; and with it the causes are the same."""
+def test_fast_check_agrees_with_the_full_validation(spec: Manifest, rules: Manifest) -> None:
     stored, _ = prepared(gadget({"spec": spec, "rules": rules}))
     closely = constraints.check_closely(SCHEMA, stored)
     assert not (fits(SCHEMA)(stored) and closely)
@@ -263,9 +254,8 @@ def test_the_quick_look_misses_nothing(spec: Manifest, rules: Manifest) -> None:
 
 
 @given(SPECS)
-def test_an_unchanged_field_is_never_a_reason(spec: Manifest) -> None:
-    """Ratcheting lets pass everything that is as it was, but for what is required of the whole."""
+def test_ratcheting_never_reports_an_unchanged_field(spec: Manifest) -> None:
     stored, _ = prepared(gadget({"spec": spec | {"size": 1}}))
     fields = {cause.field for cause in structural.validate(SCHEMA, stored, stored)}
-    # Embedded resources are checked at every write, and so are errors about no field and rows whose keys are not there.
+    # Embedded resources, errors without a field, and list items without keys are checked at every write.
     assert all(field == "<nil>" or field.startswith(("spec.embedded", "spec.rows", "spec.pairs")) for field in fields)

@@ -1,4 +1,4 @@
-"""What a validation rule sees of a value: names that CEL can say, formats as what they mean, and nothing that is null."""
+"""How a validation rule sees a value: escaped field names, typed formats, and no null fields."""
 
 from typing import Any
 
@@ -31,8 +31,7 @@ MAP = {
         ("a b", None),
     ],
 )
-def test_a_field_has_a_name_that_can_be_said(name: str, said: str | None) -> None:
-    """Or none, and then rules cannot speak of it."""
+def test_field_names_are_escaped_for_cel(name: str, said: str | None) -> None:
     assert escaped(name) == said
 
 
@@ -53,13 +52,11 @@ def test_a_field_has_a_name_that_can_be_said(name: str, said: str | None) -> Non
         ({"type": "array", "items": {"x-kubernetes-preserve-unknown-fields": True}}, "None"),
     ],
 )
-def test_a_node_has_a_type(schema: dict[str, Any], kind: str) -> None:
-    """None where nothing is said of its values."""
+def test_schema_node_has_a_cel_type(schema: dict[str, Any], kind: str) -> None:
     assert str(declared(read(schema), resource=False)) == kind
 
 
-def test_a_resource_shows_two_names_of_its_metadata() -> None:
-    """And the kind that it always has, whatever the schema says."""
+def test_resource_exposes_only_name_and_generate_name_of_its_metadata() -> None:
     schema = read({"type": "object", "properties": {"spec": {"type": "object"}}})
     known = {"self": declared(schema, resource=True) or "dyn"}
     assert str(cel.compile("self.metadata.generateName + self.kind + self.apiVersion", known).result_type) == "string"
@@ -67,8 +64,7 @@ def test_a_resource_shows_two_names_of_its_metadata() -> None:
         cel.compile("self.metadata.labels", known)
 
 
-def test_a_field_that_is_null_is_not_there() -> None:
-    """An item of a list or an entry of a map is."""
+def test_null_field_counts_as_absent() -> None:
     schema = read({"type": "object", "properties": {"a": TEXT | {"nullable": True}, "b": {"type": "object"}}})
     assert view(schema, {"a": None, "b": {}}) == {"b": {}}
 
@@ -85,8 +81,7 @@ def test_a_field_that_is_null_is_not_there() -> None:
         (MAP, [{"key": "a"}], "self + [dyn([{'a': 1}])] == self", False),
     ],
 )
-def test_a_set_or_map_knows_no_order(schema: dict[str, Any], value: Any, text: str, holds: bool) -> None:
-    """Whatever an expression adds to it."""
+def test_lists_of_type_set_and_map_ignore_order(schema: dict[str, Any], value: Any, text: str, holds: bool) -> None:
     node = read(schema)
     program = cel.prepare(text, cel.Environment({"self": declared(node, resource=False) or DYN}, cel.default()))
     assert program.evaluate({"self": view(node, value)}) is holds

@@ -1,4 +1,4 @@
-"""Sets of fields: the arithmetic of structured-merge-diff, and the order in which the server writes them."""
+"""Field sets: the set operations of structured-merge-diff, and the server's order of serialization."""
 
 from typing import Any
 
@@ -19,12 +19,11 @@ SETS = TREES.map(FieldSet.parse)
 
 
 def same_text(one: Any, other: Any) -> bool:
-    """Equal as text: order counts."""
+    """Whether the values are equal, including the order of their keys."""
     return orjson.dumps(one) == orjson.dumps(other)
 
 
 def test_a_set_is_written_as_it_was_read() -> None:
-    """An entry that the server wrote comes back letter by letter."""
     fields = {
         "f:metadata": {"f:labels": {".": {}, "f:app": {}}},
         "f:spec": {"f:ports": {".": {}, 'k:{"port":80,"protocol":"TCP"}': {".": {}, "f:port": {}}}},
@@ -44,7 +43,6 @@ def test_a_set_is_written_as_it_was_read() -> None:
     ],
 )
 def test_elements_are_written_in_the_order_of_the_server(given_order: list[str], order: list[str]) -> None:
-    """Whatever order a client sent them in."""
     assert list(FieldSet.parse({key: {} for key in given_order}).fields_v1()) == order
 
 
@@ -57,25 +55,21 @@ def test_elements_are_written_in_the_order_of_the_server(given_order: list[str],
         pytest.param("i:007", "i:7", id="an index is a number"),
     ],
 )
-def test_elements_have_one_spelling(key: str, canonical: str) -> None:
-    """Two spellings of one element are one element."""
+def test_elements_are_normalized(key: str, canonical: str) -> None:
     assert list(FieldSet.parse({key: {}}).fields_v1()) == [canonical]
 
 
 def test_unknown_kinds_of_elements_are_left_out() -> None:
-    """As a later version of the server may write some; what held nothing else is owned itself."""
     assert FieldSet.parse({"f:a": {"x:new": {}}, "x:other": {}}).fields_v1() == {"f:a": {}}
 
 
 @pytest.mark.parametrize("fields", [{"plain": {}}, {"f:a": 1}, {"k:[": {}}, {"i:x": {}}, {"k:1": {}}])
-def test_what_is_no_set_is_refused(fields: Fields) -> None:
-    """So that an entry with it is not taken."""
+def test_invalid_field_set_is_refused(fields: Fields) -> None:
     with pytest.raises(BadFieldSet):
         FieldSet.parse(fields)
 
 
-def test_a_path_does_not_take_what_is_below_it_unless_asked() -> None:
-    """`difference` takes paths alone, `without` everything below them."""
+def test_difference_keeps_child_paths_and_without_removes_them() -> None:
     both = FieldSet.parse({"f:a": {".": {}, "f:b": {}}})
     above = FieldSet.of(("a",))
     assert both.difference(above) == FieldSet.of(("a", "b"))
@@ -84,18 +78,15 @@ def test_a_path_does_not_take_what_is_below_it_unless_asked() -> None:
 
 
 def test_leaves_are_the_paths_without_paths_below() -> None:
-    """The place of a map is no leaf while one of its keys is owned."""
     assert FieldSet.parse({"f:a": {".": {}, "f:b": {}}, "f:c": {}}).leaves().paths() == [".c", ".a.b"]
 
 
-def test_paths_read_as_in_messages_of_the_server() -> None:
-    """Members of a level first, then what is below them."""
+def test_paths_are_formatted_as_in_server_messages() -> None:
     fields = {"f:b": {".": {}, 'k:{"name":"x","port":80}': {"f:c": {}}, 'v:"y"': {}}, "f:a": {"f:d": {}}, "f:z": {}}
     assert FieldSet.parse(fields).paths() == [".b", ".z", ".a.d", '.b[="y"]', '.b[name="x",port=80].c']
 
 
-def test_contains_asks_for_members() -> None:
-    """A place above a member is none."""
+def test_contains_is_true_only_for_members() -> None:
     fields = FieldSet.parse({"f:a": {"f:b": {}}})
     assert fields.contains(["f:a", "f:b"])
     assert not fields.contains(["f:a"])
@@ -115,13 +106,11 @@ def test_contains_asks_for_members() -> None:
     ],
 )
 def test_elements_are_readable(element: str, text: str) -> None:
-    """As they stand in the field of a cause."""
     assert readable(element) == text
 
 
 @given(SETS, SETS, SETS)
-def test_the_arithmetic_is_that_of_sets(one: FieldSet, two: FieldSet, three: FieldSet) -> None:
-    """Paths are members or not: the laws of sets hold."""
+def test_field_sets_obey_the_laws_of_sets(one: FieldSet, two: FieldSet, three: FieldSet) -> None:
     assert one.union(two) == two.union(one)
     assert one.union(two).union(three) == one.union(two.union(three))
     assert one.intersection(two) == two.intersection(one)
@@ -133,15 +122,13 @@ def test_the_arithmetic_is_that_of_sets(one: FieldSet, two: FieldSet, three: Fie
 
 @given(SETS, SETS)
 def test_nothing_stays_below_what_is_excluded(one: FieldSet, two: FieldSet) -> None:
-    """`without` is a difference that also takes what is below."""
     left = set(one.without(two).paths())
     assert left <= set(one.difference(two).paths())
     assert not any(path.startswith((f"{gone}.", f"{gone}[")) for path in left for gone in two.paths())
 
 
 @given(SETS)
-def test_sets_survive_their_text(one: FieldSet) -> None:
-    """Reading what was written gives the same set and the same text."""
+def test_field_sets_round_trip_through_their_text(one: FieldSet) -> None:
     again = FieldSet.parse(orjson.loads(orjson.dumps(one.fields_v1())))
     assert again == one
     assert hash(again) == hash(one)

@@ -1,4 +1,4 @@
-"""managedFields: who owns what after which write, and the conflicts, in the words of the server."""
+"""Field ownership in managedFields after each kind of write, and the server's conflict messages."""
 
 import json
 from datetime import UTC, datetime, timedelta
@@ -49,13 +49,12 @@ CONFIG_MAP = Schema(
 
 
 def config_map(data: Manifest | None = None, **metadata: Any) -> Manifest:
-    """A ConfigMap."""
     manifest: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "b", **metadata}}
     return manifest if data is None else {**manifest, "data": data}
 
 
 def stored(manifest: Manifest) -> Manifest:
-    """As the server keeps it."""
+    """The object as the server stores it."""
     return {**manifest, "metadata": {**manifest["metadata"], "uid": "u", "resourceVersion": "5", "creationTimestamp": NOW_TEXT}}
 
 
@@ -74,21 +73,20 @@ def updated(live: Manifest | None, new: Manifest, manager: str = "two", **more: 
 
 
 def entries(manifest: Manifest) -> dict[str, list[str]]:
-    """Who owns which paths."""
+    """The owned paths of each field manager."""
     listed = manifest["metadata"].get("managedFields", [])
     return {f"{entry['manager']} {entry['operation']}": FieldSet.parse(entry["fieldsV1"]).paths() for entry in listed}
 
 
 def times(manifest: Manifest) -> dict[str, str | None]:
-    """Since when."""
+    """The timestamp of each entry."""
     return {entry["manager"]: entry.get("time") for entry in manifest["metadata"].get("managedFields", [])}
 
 
 # Applies
 
 
-def test_an_apply_owns_what_it_names() -> None:
-    """But no name, no kind, and nothing else that says which object it is."""
+def test_apply_owns_its_fields_except_the_identity() -> None:
     made = applied(None, config_map({"x": "1"}, labels={"l": "1"}))
     assert made["metadata"]["managedFields"] == [
         {
@@ -103,13 +101,11 @@ def test_an_apply_owns_what_it_names() -> None:
 
 
 def test_the_same_apply_changes_nothing() -> None:
-    """Not even the time: the result is the live object itself."""
     live = applied(None, config_map({"x": "1"}))
     assert applied(live, config_map({"x": "1"}), now=LATER) is live
 
 
-def test_a_dropped_field_goes_and_the_time_moves() -> None:
-    """Whoever no longer names a field that is his alone takes it back."""
+def test_dropped_field_is_removed_and_the_timestamp_changes() -> None:
     live = applied(None, config_map({"x": "1", "y": "2"}))
     result = applied(live, config_map({"y": "2"}), now=LATER)
     assert result["data"] == {"y": "2"}
@@ -117,21 +113,18 @@ def test_a_dropped_field_goes_and_the_time_moves() -> None:
 
 
 def test_a_dropped_field_stays_while_another_owns_it() -> None:
-    """Equal values are owned together."""
     live = applied(applied(None, config_map({"x": "1"})), config_map({"x": "1"}), "two")
     result = applied(live, config_map({}), "one", now=LATER)
     assert result["data"] == {"x": "1"}
     assert entries(result) == {"one Apply": [".data"], "two Apply": [".data.x"]}
 
 
-def test_who_joins_without_a_change_has_no_time() -> None:
-    """As the server, which sets the time only of an apply that changed the object."""
+def test_apply_that_changes_no_value_has_no_timestamp() -> None:
     live = applied(applied(None, config_map({"x": "1"})), config_map({"x": "1"}), "two", now=LATER)
     assert times(live) == {"two": None, "one": NOW_TEXT}
 
 
-def test_an_identity_alone_gives_everything_back() -> None:
-    """The entry goes with it."""
+def test_apply_without_fields_releases_all_fields() -> None:
     result = applied(applied(None, config_map({"x": "1"}, labels={"l": "1"})), config_map())
     assert "managedFields" not in result["metadata"]
     assert "data" not in result
@@ -140,7 +133,6 @@ def test_an_identity_alone_gives_everything_back() -> None:
 
 
 def test_another_value_is_a_conflict() -> None:
-    """One cause for each manager and field."""
     live = applied(None, config_map({"x": "1"}))
     with pytest.raises(StatusError) as refused:
         applied(live, config_map({"x": "2"}), "two")
@@ -157,7 +149,6 @@ def test_another_value_is_a_conflict() -> None:
 
 
 def test_several_conflicts_are_listed_by_manager() -> None:
-    """An updater is named with its version, a subresource with its name."""
     live = updated(applied(None, config_map({"x": "1", "y": "1"})), config_map({"x": "1", "y": "1", "z": "1"}))
     live = updated(live, {**live, "data": {**live["data"], "w": "1"}}, "three", subresource="status")
     with pytest.raises(StatusError) as refused:
@@ -170,19 +161,16 @@ def test_several_conflicts_are_listed_by_manager() -> None:
 
 
 def test_force_takes_the_fields() -> None:
-    """They are ours then, and only ours; whoever has none left is gone."""
     live = applied(None, config_map({"x": "1"}))
     assert entries(applied(live, config_map({"x": "2"}), "two", force=True)) == {"two Apply": [".data.x"]}
 
 
 def test_the_same_value_is_never_a_conflict() -> None:
-    """Whoever holds it."""
     live = updated(None, config_map({"x": "1"}))
     assert entries(applied(live, config_map({"x": "1"}))) == {"one Apply": [".data.x"], "two Update": [".data", ".data.x"]}
 
 
 def test_quantities_are_compared_as_they_are_written() -> None:
-    """Other words for the same amount are a conflict with another; by oneself they change nothing in the end."""
     quota = definition("", "v1", "ResourceQuota")
     assert quota is not None
 
@@ -197,8 +185,7 @@ def test_quantities_are_compared_as_they_are_written() -> None:
         applied(live, want, "two", **more)
 
 
-def test_what_a_kind_makes_of_it_is_not_owned() -> None:
-    """Defaults come after the fields were looked at."""
+def test_defaulted_fields_are_not_owned() -> None:
     made = applied(None, config_map({"x": "1"}), finish=lambda merged: {**merged, "status": {"phase": "New"}})
     assert made["status"] == {"phase": "New"}
     assert entries(made) == {"one Apply": [".data.x"]}
@@ -224,21 +211,18 @@ def test_what_a_kind_makes_of_it_is_not_owned() -> None:
         pytest.param(config_map(managedFields=[]), 400, "metadata.managedFields must be nil", id="managedFields"),
     ],
 )
-def test_a_configuration_that_cannot_be_applied(config: Manifest, code: int, words: str) -> None:
-    """The code and the words are those of the server."""
+def test_invalid_apply_configuration_is_refused(config: Manifest, code: int, words: str) -> None:
     with pytest.raises(StatusError) as refused:
         applied(None, config)
     assert (refused.value.code, refused.value.message) == (code, words)
 
 
 def test_fields_that_a_write_resets_are_not_owned() -> None:
-    """What is applied to the object does not own the status."""
     made = applied(None, {**config_map({"x": "1"}), "status": {"a": "1"}}, reset=FieldSet.of(("status",)))
     assert entries(made) == {"one Apply": [".data.x"]}
 
 
 def test_a_subresource_has_an_entry_of_its_own() -> None:
-    """Of the same manager."""
     live = applied(None, config_map({"x": "1"}))
     result = applied(live, {**config_map(), "status": {"a": "1"}}, subresource="status")
     assert [(entry["manager"], entry.get("subresource")) for entry in result["metadata"]["managedFields"]] == [
@@ -247,8 +231,7 @@ def test_a_subresource_has_an_entry_of_its_own() -> None:
     ]
 
 
-def test_content_that_nobody_manages_belonged_to_somebody_before() -> None:
-    """The first apply finds `before-first-apply`, and conflicts with it."""
+def test_first_apply_assigns_unowned_fields_to_before_first_apply() -> None:
     live = stored(config_map({"x": "1"}))
     assert entries(applied(live, config_map({"x": "1"}))) == {
         "one Apply": [".data.x"],
@@ -258,8 +241,7 @@ def test_content_that_nobody_manages_belonged_to_somebody_before() -> None:
         applied(live, config_map({"x": "2"}))
 
 
-def test_an_entry_that_is_not_understood_stops_an_apply() -> None:
-    """It was written into the store by other means."""
+def test_unparsable_entry_fails_an_apply() -> None:
     live = stored(config_map({"x": "1"}, managedFields=[{"operation": "Other", "apiVersion": "v1"}]))
     with pytest.raises(StatusError, match="failed to decode managed fields: operation must be `Apply` or `Update`"):
         applied(live, config_map())
@@ -269,13 +251,12 @@ def test_an_entry_that_is_not_understood_stops_an_apply() -> None:
 
 
 def test_a_create_owns_everything_but_the_identity() -> None:
-    """The places of maps too."""
     made = updated(None, config_map({"x": "1"}, labels={"l": "1"}))
     assert entries(made) == {"two Update": [".data", ".data.x", ".metadata.labels", ".metadata.labels.l"]}
 
 
-def test_structs_of_go_were_always_there() -> None:
-    """A struct that is not given is an empty one, and a list without omitempty is null: nobody adds these places themselves."""
+def test_go_structs_and_lists_without_omitempty_are_not_owned_by_a_create() -> None:
+    """In Go, an omitted struct is an empty struct and such a list is null, so the client has not added them."""
     schema = definition("apps", "v1", "Deployment")
     assert schema is not None
     template = {"metadata": {}, "spec": {"containers": [{"name": "x", "resources": {}}], "volumes": [{"name": "v"}]}}
@@ -296,8 +277,7 @@ def test_structs_of_go_were_always_there() -> None:
     }
 
 
-def test_an_update_takes_what_it_changes_from_everybody() -> None:
-    """And of what it writes as it was, nothing."""
+def test_update_takes_over_the_fields_that_it_changes() -> None:
     live = applied(None, config_map({"x": "1", "y": "1"}))
     live = applied(live, config_map({"x": "1"}), "three")
     result = updated(live, {**live, "data": {"x": "2", "y": "1"}}, now=LATER)
@@ -305,27 +285,23 @@ def test_an_update_takes_what_it_changes_from_everybody() -> None:
     assert times(result) == {"one": NOW_TEXT, "two": LATER_TEXT}
 
 
-def test_what_an_update_removes_is_nobodys() -> None:
-    """The entry of whoever had nothing else goes."""
+def test_field_removed_by_an_update_has_no_owner() -> None:
     live = applied(None, config_map({"x": "1"}))
     assert entries(updated(live, config_map())) == {}
 
 
 def test_updates_of_one_manager_add_up() -> None:
-    """In one entry, with the time of the last."""
     live = updated(None, config_map({"x": "1"}))
     live = updated(live, {**live, "data": {"x": "1", "y": "1"}}, now=LATER)
     assert (entries(live), times(live)) == ({"two Update": [".data", ".data.x", ".data.y"]}, {"two": LATER_TEXT})
 
 
 def test_an_update_that_changes_nothing_keeps_the_entries() -> None:
-    """Time included."""
     live = updated(None, config_map({"x": "1"}))
     assert updated(live, dict(live), "three", now=LATER) == live
 
 
-def test_a_scale_is_managed_once_somebody_owns_what_it_changes() -> None:
-    """The server manages the fields of the Scale, where nobody has an entry before; its entries have no time of their own."""
+def test_scale_write_is_recorded_only_if_the_replicas_have_an_owner() -> None:
     live = applied(None, config_map({"x": "1"}))
     new = {**live, "data": {"x": "1", "replicas": "2"}}
     assert updated(live, new, subresource="scale") == new
@@ -337,7 +313,6 @@ def test_a_scale_is_managed_once_somebody_owns_what_it_changes() -> None:
 
 
 def test_more_than_ten_updaters_are_merged() -> None:
-    """The oldest become one entry of `ancient-changes`, with the time of the youngest of them."""
     live = updated(None, config_map({"x0": "1"}), "m0")
     for number in range(1, 13):
         new = {**live, "data": {**live["data"], f"x{number}": "1"}}
@@ -347,13 +322,11 @@ def test_more_than_ten_updaters_are_merged() -> None:
     assert times(live)["ancient-changes"] == "2026-05-01T12:00:03Z"
 
 
-def test_what_does_not_fit_is_not_managed() -> None:
-    """The write goes on, and fails or not at other checks."""
+def test_update_that_does_not_fit_the_schema_is_not_recorded() -> None:
     assert updated(None, config_map({"x": 1})) == stored(config_map({"x": 1}))
 
 
-def test_an_object_that_nobody_manages_stays_so() -> None:
-    """Until somebody applies."""
+def test_update_of_an_object_without_managed_fields_adds_none() -> None:
     live = stored(config_map({"x": "1"}))
     assert updated(live, {**live, "data": {"x": "2"}}) == {**live, "data": {"x": "2"}}
 
@@ -373,23 +346,21 @@ def test_an_object_that_nobody_manages_stays_so() -> None:
     ],
 )
 def test_clients_may_edit_the_entries(given: Any, owners: dict[str, list[str]]) -> None:
-    """Not through a subresource."""
     live = applied(None, config_map({"x": "1"}))
     new = {**live, "metadata": {**live["metadata"], "managedFields": given}}
     assert entries(updated(live, new)) == owners
     assert entries(updated(live, new, subresource="status")) == {"one Apply": [".data.x"]}
 
 
-def test_an_empty_list_in_a_custom_object_is_none() -> None:
-    """Its metadata is read and written again on the way, and loses it there."""
+def test_empty_managed_fields_list_of_a_custom_object_is_ignored() -> None:
+    """The server decodes and encodes the metadata again, which drops the empty list."""
     schema = Schema(type="object", properties={"data": STRINGS})
     live = updated(None, config_map({"x": "1"}), schema=schema)
     new = {**live, "metadata": {**live["metadata"], "managedFields": []}}
     assert entries(updated(live, new, schema=schema)) == {"two Update": [".data", ".data.x"]}
 
 
-def test_entries_of_another_group_go() -> None:
-    """Nobody serves their version; entries of other versions of the kind stay."""
+def test_entries_of_another_api_group_are_dropped() -> None:
     live = applied(None, config_map({"x": "1"}))
     [mine] = live["metadata"]["managedFields"]
     foreign = {**mine, "manager": "foreign", "apiVersion": "other.example/v1"}
@@ -402,7 +373,6 @@ def test_entries_of_another_group_go() -> None:
 
 
 def test_client_side_apply_becomes_server_side_without_conflicts() -> None:
-    """As far as the annotation says what the client had applied and it is still so."""
     last = json.dumps(config_map({"x": "1"}))
     live = updated(None, config_map({"x": "1"}, annotations={LAST_APPLIED: last}), "kubectl-client-side-apply")
     want = config_map({"x": "2"})
@@ -414,7 +384,6 @@ def test_client_side_apply_becomes_server_side_without_conflicts() -> None:
 
 
 def test_fields_that_changed_since_the_client_applied_are_conflicts() -> None:
-    """The annotation does not explain them."""
     last = json.dumps(config_map({"x": "1", "y": "1"}))
     live = updated(None, config_map({"x": "1", "y": "1"}, annotations={LAST_APPLIED: last}), "kubectl-client-side-apply")
     live = updated(live, {**live, "data": {"x": "1", "y": "9"}}, "other")
@@ -424,15 +393,13 @@ def test_fields_that_changed_since_the_client_applied_are_conflicts() -> None:
 
 
 @pytest.mark.parametrize("last", ["{", "[]", '{"apiVersion": "v9"}', '{"apiVersion": "v1", "data": 1}'])
-def test_an_annotation_that_says_nothing_explains_nothing(last: str) -> None:
-    """The conflict stays."""
+def test_unusable_last_applied_annotation_does_not_avoid_a_conflict(last: str) -> None:
     live = updated(None, config_map({"x": "1"}, annotations={LAST_APPLIED: last}))
     with pytest.raises(StatusError, match="1 conflict"):
         applied(live, config_map({"x": "2"}), "kubectl")
 
 
 def test_the_annotation_is_not_part_of_itself_and_is_left_out_when_it_is_too_long() -> None:
-    """Annotations may have 256 KiB in all."""
     live = updated(None, config_map({}, annotations={LAST_APPLIED: "{}"}))
     small = applied(live, config_map({"x": "1"}, annotations={LAST_APPLIED: "{}", "a": "<"}), "kubectl")
     assert small["metadata"]["annotations"][LAST_APPLIED] == (
@@ -446,7 +413,6 @@ def test_the_annotation_is_not_part_of_itself_and_is_left_out_when_it_is_too_lon
 
 
 def test_entries_are_sorted_as_the_server_does() -> None:
-    """Apply first, then by time, manager, version and subresource."""
     rows = [
         ("b", UPDATE, "v1", NOW_TEXT, ""),
         ("0", UPDATE, "v1", LATER_TEXT, ""),
@@ -470,8 +436,7 @@ def test_entries_are_sorted_as_the_server_does() -> None:
     assert [listed.index(entry) for entry in ordered] == [2, 4, 0, 3, 1]
 
 
-def test_times_alone_are_no_change() -> None:
-    """The last step before an object is stored."""
+def test_changed_timestamps_alone_are_no_change() -> None:
     live = applied(None, config_map({"x": "1"}))
     [mine] = live["metadata"]["managedFields"]
     later = {**live, "metadata": {**live["metadata"], "managedFields": [{**mine, "time": LATER_TEXT}]}}
@@ -494,12 +459,10 @@ def test_times_alone_are_no_change() -> None:
     ],
 )
 def test_the_default_manager_is_the_user_agent(agent: str, given: str, manager: str) -> None:
-    """Up to its first slash, printable, 128 bytes at most."""
     assert manager_of(agent, given) == manager
 
 
-def test_nothing_that_is_passed_in_is_changed() -> None:
-    """Stored objects are shared by all who read them."""
+def test_inputs_are_not_mutated() -> None:
     live = updated(applied(None, config_map({"x": "1"}, labels={"a": "1"})), config_map({"x": "1", "y": "1"}, labels={"a": "2"}))
     config = config_map({"x": "2", "z": "1"}, labels={"b": "1"})
     before = json.dumps([live, config])

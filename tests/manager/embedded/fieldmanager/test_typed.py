@@ -63,7 +63,7 @@ def thing(**spec: Any) -> Fields:
 
 
 def owned(**spec: Any) -> Fields:
-    """What a configuration owns of spec."""
+    """The fields of `spec` that a configuration owns."""
     fields: Fields = FieldSet(field_set(thing(**spec), TYPE)).fields_v1().get("f:spec", {})
     return fields
 
@@ -114,12 +114,11 @@ def changes(old: Fields, new: Fields) -> dict[str, list[str]]:
         pytest.param({"either": 80}, {"f:either": {}}, id="a number or a string"),
     ],
 )
-def test_a_configuration_owns_what_it_names(spec: Fields, fields: Fields) -> None:
-    """By the type of each place; structs themselves are not owned."""
+def test_configuration_owns_the_fields_that_it_sets(spec: Fields, fields: Fields) -> None:
     assert owned(**spec) == fields
 
 
-# Fitting
+# Schema errors
 
 
 @pytest.mark.parametrize(
@@ -171,13 +170,11 @@ def test_a_configuration_owns_what_it_names(spec: Fields, fields: Fields) -> Non
         pytest.param({"numbers": [1, 1.5], "flag": False, "open": {"x": [{}]}}, "", id="all is well"),
     ],
 )
-def test_what_does_not_fit_is_said_in_the_words_of_the_server(spec: Fields, words: str) -> None:
-    """The path, and Go's picture of the value."""
+def test_schema_error_has_the_message_of_the_server(spec: Fields, words: str) -> None:
     assert validate(thing(**spec), TYPE) == words
 
 
-def test_several_misfits_are_listed() -> None:
-    """One line each, under a heading."""
+def test_several_schema_errors_are_listed() -> None:
     assert validate(thing(text=1, number="x"), TYPE).splitlines() == [
         "errors:",
         "  .spec.number: expected numeric (int or float), got string",
@@ -186,7 +183,7 @@ def test_several_misfits_are_listed() -> None:
 
 
 def test_live_objects_may_repeat_items() -> None:
-    """They came from a create, which does not look at that."""
+    """A create does not check for duplicate items."""
     value = thing(tags=["a", "a"])
     assert not fits(value, TYPE, duplicates=False)
     assert fits(value, TYPE, duplicates=True)
@@ -222,12 +219,10 @@ def test_live_objects_may_repeat_items() -> None:
     ],
 )
 def test_a_merge_lays_the_configuration_over_the_live_value(live: Fields, config: Fields, result: Fields) -> None:
-    """Nothing is removed, and the configuration's leaves stay."""
     assert merged(live, config) == result
 
 
-def test_a_merge_that_changes_nothing_returns_what_was_there() -> None:
-    """The very same object, so that the rest need not look."""
+def test_merge_without_changes_returns_the_live_object() -> None:
     live = {"spec": {"map": {"a": "1"}, "parts": [{"name": "x", "value": "1"}], "tags": ["a", "b"]}}
     config = {"spec": {"map": {"a": "1"}, "parts": [{"name": "x"}], "tags": ["b"]}}
     assert merge(live, config, TYPE) is live
@@ -277,7 +272,6 @@ def test_a_merge_that_changes_nothing_returns_what_was_there() -> None:
     ],
 )
 def test_a_difference_names_the_fields(old: Fields, new: Fields, found: dict[str, list[str]]) -> None:
-    """Removed, modified and added, each by path."""
     assert changes(old, new) == found
 
 
@@ -293,7 +287,6 @@ BUILT_IN = struct(
 
 
 def test_quantities_and_raw_objects_are_leaves() -> None:
-    """A quantity may be a number or a string; of a raw object nothing is known."""
     of = type_of(BUILT_IN)
     assert validate({"spec": {"cpu": 1, "raw": {"a": [{}]}}}, of) == ""
     assert validate({"spec": {"cpu": {}}}, of) == ".spec.cpu: expected any scalar, got &{map[]}"
@@ -301,7 +294,6 @@ def test_quantities_and_raw_objects_are_leaves() -> None:
 
 
 def test_a_kind_without_schema_is_granular_and_has_metadata() -> None:
-    """Its maps are, and its lists are single fields."""
     of = type_of(Schema(type="object", preserve_unknown=True))
     assert FieldSet(field_set({"a": {"b": [1]}, "metadata": {"finalizers": ["x"]}}, of)).paths() == [
         ".a",
@@ -313,7 +305,6 @@ def test_a_kind_without_schema_is_granular_and_has_metadata() -> None:
 
 
 def test_an_embedded_resource_has_metadata_of_its_own() -> None:
-    """Owners and finalizers in it merge as those of any object."""
     of = type_of(struct(inner=Schema(type="object", embedded_resource=True, preserve_unknown=True)))
     inner = {"apiVersion": "v1", "kind": "A", "metadata": {"finalizers": ["x"], "labels": {"a": "1"}}, "free": {"b": 1}}
     assert FieldSet(field_set({"inner": inner}, of)).fields_v1()["f:inner"] == {
@@ -324,8 +315,7 @@ def test_an_embedded_resource_has_metadata_of_its_own() -> None:
     }
 
 
-def test_unknown_fields_are_kept_below_a_place_that_keeps_them() -> None:
-    """What is inlined below `x-kubernetes-preserve-unknown-fields` keeps them too."""
+def test_unknown_fields_are_kept_below_preserve_unknown_fields() -> None:
     of = type_of(struct(spec=Schema(type="object", preserve_unknown=True, properties={"inner": struct(a=text())})))
     assert validate({"spec": {"inner": {"a": "x", "b": 1}}}, of) == ""
 
@@ -333,8 +323,7 @@ def test_unknown_fields_are_kept_below_a_place_that_keeps_them() -> None:
 # Removing, extracting, naming, reconciling
 
 
-def test_removing_takes_members_and_what_is_in_them() -> None:
-    """What is emptied by that is null, as in structured-merge-diff."""
+def test_removing_a_member_removes_its_content() -> None:
     value = thing(text="a", map={"a": "1", "b": "2"}, tags=["x", "y"], parts=[{"name": "p", "value": "1"}, {"name": "q"}])
     unwanted: Fields = {
         "f:spec": {"f:text": {}, "f:map": {"f:a": {}}, "f:tags": {'v:"x"': {}, 'v:"y"': {}}, "f:parts": {'k:{"name":"q"}': {}}}
@@ -346,8 +335,7 @@ def test_removing_takes_members_and_what_is_in_them() -> None:
     }
 
 
-def test_extracting_keeps_members_alone() -> None:
-    """A leaf of the set brings all that is in it."""
+def test_extracting_keeps_only_the_members() -> None:
     value = thing(text="a", map={"a": "1", "b": "2"}, parts=[{"name": "p", "value": "1"}, {"name": "q"}], atom={"x": "1"})
     wanted = {"f:spec": {"f:map": {"f:a": {}}, "f:parts": {'k:{"name":"p"}': {".": {}, "f:name": {}}}, "f:atom": {}}}
     assert extract(value, FieldSet.parse(wanted).tree, TYPE) == {
@@ -356,7 +344,6 @@ def test_extracting_keeps_members_alone() -> None:
 
 
 def test_named_fields_above_members_are_members_too() -> None:
-    """Fields that the schema names, but no keys of maps and no items."""
     fields = FieldSet.parse(
         {
             "f:spec": {
@@ -390,7 +377,6 @@ def test_named_fields_above_members_are_members_too() -> None:
     ],
 )
 def test_sets_follow_a_schema_that_became_atomic(before: Fields, after: Fields) -> None:
-    """Whoever owned a part owns the whole, and nothing else changes."""
     fields = FieldSet.parse({"f:spec": before})
     assert reconcile(fields, TYPE).fields_v1() == {"f:spec": after}
 
@@ -423,8 +409,7 @@ SPECS = st.fixed_dictionaries(
 
 
 @given(SPECS, SPECS)
-def test_what_is_merged_holds_every_leaf_of_the_configuration(live: Fields, config: Fields) -> None:
-    """Merging the same configuration again changes nothing, and nothing is removed."""
+def test_merged_value_contains_every_leaf_of_the_configuration(live: Fields, config: Fields) -> None:
     once = merge({"spec": live}, {"spec": config}, TYPE)
     assert merge(once, {"spec": config}, TYPE) == once
     if "anything" not in config:
@@ -432,15 +417,13 @@ def test_what_is_merged_holds_every_leaf_of_the_configuration(live: Fields, conf
 
 
 @given(SPECS, SPECS)
-def test_a_difference_backwards_is_the_difference_forwards(old: Fields, new: Fields) -> None:
-    """What one way adds, the other removes."""
+def test_reversed_difference_swaps_added_and_removed(old: Fields, new: Fields) -> None:
     there, back = compare({"spec": old}, {"spec": new}, TYPE), compare({"spec": new}, {"spec": old}, TYPE)
     assert (there.removed, there.modified, there.added) == (back.added, back.modified, back.removed)
     assert not any(compare({"spec": old}, {"spec": dict(old)}, TYPE))
 
 
 @given(SPECS)
-def test_a_value_that_came_as_a_whole_contains_what_a_configuration_owns(spec: Fields) -> None:
-    """Both walk the same fields; the one adds the places above them."""
+def test_fields_of_a_created_value_include_those_of_the_same_configuration(spec: Fields) -> None:
     everything, mine = FieldSet(whole({"spec": spec}, TYPE)), FieldSet(field_set({"spec": spec}, TYPE))
     assert set(mine.paths()) <= set(everything.paths())

@@ -1,4 +1,4 @@
-"""What Go makes of bodies: the words for wrong types were taken from a real server."""
+"""Decoding request bodies as Go does. The error messages were taken from a real server."""
 
 from base64 import b64encode
 from typing import Any
@@ -22,7 +22,7 @@ JSON = st.recursive(
 
 
 def read(kind: str, obj: dict[str, Any]) -> tuple[Any, list[str]]:
-    """Read an object of a kind; what is wrong with it is raised."""
+    """Decode an object of a kind, and raise its error."""
     reading = Reading()
     found = codec(facts().kinds[kind]).read(obj, None, reading)
     if reading.mismatch:
@@ -80,8 +80,7 @@ def container(**parts: Any) -> dict[str, Any]:
         (ROLE, {"rules": [{"verbs": [5]}]}, "number into Go struct field PolicyRule.rules.verbs of type string"),
     ],
 )
-def test_a_wrong_type_is_told_in_the_words_of_go(kind: str, obj: dict[str, Any], words: str):
-    """The struct that has the field, the path from the root, and the type as Go writes it."""
+def test_wrong_type_has_the_error_message_of_go(kind: str, obj: dict[str, Any], words: str):
     with pytest.raises(Undecodable) as raised:
         read(kind, obj)
     assert str(raised.value) == f"json: cannot unmarshal {words}"
@@ -110,15 +109,14 @@ def test_a_wrong_type_is_told_in_the_words_of_go(kind: str, obj: dict[str, Any],
         ),
     ],
 )
-def test_a_text_of_the_wrong_form_is_told_in_the_words_of_its_type(kind: str, obj: dict[str, Any], words: str):
-    """Quantities, bytes and times read themselves."""
+def test_malformed_quantity_bytes_or_time_has_the_error_message_of_its_type(kind: str, obj: dict[str, Any], words: str):
     with pytest.raises(Undecodable) as raised:
         read(kind, obj)
     assert str(raised.value) == words
 
 
-def test_the_first_wrong_type_is_told_unless_a_type_that_reads_itself_ends_the_reading():
-    """Go goes on after a wrong type, and stops at a quantity that is none."""
+def test_first_wrong_type_is_reported_unless_a_custom_decoder_fails():
+    """Go continues after a wrong type, but stops at an invalid quantity."""
     first = {"spec": {"strategy": {"type": 5}, "replicas": "x"}}
     with pytest.raises(Undecodable, match=r"DeploymentStrategy\.spec\.strategy\.type of type v1\.DeploymentStrategyType"):
         read(DEPLOYMENT, first)
@@ -126,8 +124,7 @@ def test_the_first_wrong_type_is_told_unless_a_type_that_reads_itself_ends_the_r
         read(DEPLOYMENT, {"spec": {"replicas": "x"} | container(resources={"limits": {"cpu": "x"}})["spec"]})
 
 
-def test_unknown_fields_are_left_out_and_told_in_the_order_of_the_body():
-    """Their paths have the indexes of lists."""
+def test_unknown_fields_are_dropped_and_reported_in_body_order():
     spec = {"foo": 1, "template": {"spec": {"containers": [{"name": "x", "bar": 3}, {"bar": 4, "zoo": 5}], "q": 1}}, "a": 4}
     found, unknown = read(DEPLOYMENT, {"spec": spec})
     assert unknown == [
@@ -141,8 +138,7 @@ def test_unknown_fields_are_left_out_and_told_in_the_order_of_the_body():
     assert "foo" not in found["spec"]
 
 
-def test_empty_fields_are_left_out_or_written_as_their_struct_says():
-    """`omitempty` leaves out zeros, but not what a pointer points to; structs and required fields are always there."""
+def test_empty_fields_follow_omitempty():
     found, _ = read(DEPLOYMENT, {"spec": {"replicas": 0, "paused": False, "minReadySeconds": 0}})
     assert found["spec"] == {
         "replicas": 0,
@@ -154,12 +150,11 @@ def test_empty_fields_are_left_out_or_written_as_their_struct_says():
 
 
 def test_nulls_are_zero_values():
-    """A null field is not there; a null entry of a map or a list is an empty value."""
     found, _ = read(CONFIG_MAP, {"data": {"a": None}, "immutable": None, "metadata": {"finalizers": [None]}})
     assert found == {"data": {"a": ""}, "metadata": {"finalizers": [""]}}
 
 
-def test_what_comes_out_shares_no_container_with_the_body():
+def test_decoded_object_shares_no_container_with_the_body():
     """Defaults are set in place afterwards."""
     body = {"data": {"a": "b"}, "metadata": {"labels": {"c": "d"}}}
     found, _ = read(CONFIG_MAP, body)
@@ -172,7 +167,6 @@ def test_what_comes_out_shares_no_container_with_the_body():
     [("1000m", "1"), (1024, "1024"), (0.5, "500m"), ("1024Mi", "1Gi"), ("1.5Gi", "1536Mi"), (" 1 ", "1"), ("1e3", "1e3")],
 )
 def test_quantities_are_canonical(given_: Any, canonical: str):
-    """Numbers are quantities, too."""
     assert canonical_quantity(given_) == canonical
 
 
@@ -188,23 +182,21 @@ def test_quantities_are_canonical(given_: Any, canonical: str):
         ({"template": {"spec": {"containers": {}}}}, "cannot restore slice from map"),
     ],
 )
-def test_a_strategic_patch_is_converted_in_other_words(spec: Any, words: str):
-    """The server does not read JSON there."""
+def test_strategic_patch_has_other_error_messages(spec: Any, words: str):
+    """The server converts the patched object without decoding JSON."""
     reading = Converting()
     codec(facts().kinds[DEPLOYMENT]).read({"spec": spec}, None, reading)
     assert reading.mismatch == words
 
 
 def test_a_strategic_patch_takes_a_float_without_fraction():
-    """Conversion is not as strict as reading."""
     reading = Converting()
     found = codec(facts().kinds[DEPLOYMENT]).read({"spec": {"replicas": 2.0}}, None, reading)
     assert (found["spec"]["replicas"], reading.mismatch) == (2, "")
 
 
 @given(kind=st.sampled_from(sorted(facts().kinds)), body=st.dictionaries(st.text(max_size=8), JSON, max_size=4))
-def test_anything_is_read_or_refused(kind: str, body: dict[str, Any]):
-    """No body makes the reading fail in another way."""
+def test_any_body_is_decoded_or_refused(kind: str, body: dict[str, Any]):
     try:
         found, _ = read(kind, body | {"metadata": {"name": "x"}})
     except Undecodable:
@@ -213,8 +205,7 @@ def test_anything_is_read_or_refused(kind: str, body: dict[str, Any]):
 
 
 @given(kind=st.sampled_from(sorted(facts().kinds)), parts=st.data())
-def test_what_was_read_reads_the_same_again(kind: str, parts: st.DataObject):
-    """Reading is idempotent: the server reads what it has written."""
+def test_decoding_is_idempotent(kind: str, parts: st.DataObject):
     struct = facts().kinds[kind]
     body = parts.draw(_bodies(struct, 3))
     reading = Reading()

@@ -1,4 +1,4 @@
-"""The built-in kinds, as the stored facts tell of them."""
+"""The built-in kinds, as described by the stored discovery and OpenAPI data."""
 
 import json
 import subprocess
@@ -14,14 +14,12 @@ KINDS = {served.resource: served for served in openapi.builtin()}
 
 
 def test_every_kind_is_served_in_one_stable_version() -> None:
-    """Of a group with several, the newest one is."""
     assert KINDS["horizontalpodautoscalers.autoscaling"].version == "v2"
     assert len({(served.group, served.plural) for served in KINDS.values()}) == len(KINDS) > 60
     assert {"configmaps", "deployments.apps", "customresourcedefinitions.apiextensions.k8s.io"} <= KINDS.keys()
 
 
-def test_a_kind_comes_with_its_discovery() -> None:
-    """Names, verbs and subresources are those of the real server."""
+def test_kind_has_the_discovery_data_of_the_real_server() -> None:
     deployments = KINDS["deployments.apps"]
     assert (deployments.kind, deployments.singular, deployments.namespaced) == ("Deployment", "deployment", True)
     assert (deployments.short_names, deployments.categories) == (("deploy",), ("all",))
@@ -31,8 +29,7 @@ def test_a_kind_comes_with_its_discovery() -> None:
     assert not deployments.custom
 
 
-def test_schemas_say_how_lists_are_shared_and_patched() -> None:
-    """List-map keys for server-side apply, merge keys for strategic merge patches."""
+def test_schemas_have_list_map_keys_and_merge_keys() -> None:
     pod = KINDS["pods"].schema.properties["spec"]
     containers = pod.properties["containers"]
     assert (containers.list_type, containers.list_keys) == (ListType.MAP, ("name",))
@@ -47,8 +44,7 @@ def test_schemas_say_how_lists_are_shared_and_patched() -> None:
     assert KINDS["roles.rbac.authorization.k8s.io"].schema.properties["rules"].list_type == ListType.ATOMIC
 
 
-def test_quantities_and_ports_are_told_by_reference_and_format() -> None:
-    """Neither has a type."""
+def test_quantities_and_ports_are_recognized_by_reference_and_format() -> None:
     container = KINDS["pods"].schema.properties["spec"].properties["containers"].items
     assert container is not None
     limits = container.properties["resources"].properties["limits"].additional
@@ -59,8 +55,7 @@ def test_quantities_and_ports_are_told_by_reference_and_format() -> None:
     assert not port.type
 
 
-def test_what_is_open_is_open_and_what_is_closed_is_closed() -> None:
-    """A field that nobody knows is found by this."""
+def test_schemas_distinguish_open_and_closed_objects() -> None:
     config = KINDS["configmaps"].schema
     assert config.closed
     assert config.child("spec") is None
@@ -70,8 +65,7 @@ def test_what_is_open_is_open_and_what_is_closed_is_closed() -> None:
     assert not raw.closed
 
 
-def test_a_schema_that_holds_itself_is_one() -> None:
-    """JSONSchemaProps is read once, however deep somebody looks."""
+def test_recursive_schema_is_read_once() -> None:
     node: Schema = KINDS["customresourcedefinitions.apiextensions.k8s.io"].schema
     for name in ("spec", "versions"):
         node = node.properties[name]
@@ -82,13 +76,11 @@ def test_a_schema_that_holds_itself_is_one() -> None:
 
 
 def test_every_schema_can_be_read() -> None:
-    """A kind without one would fail at its first object."""
     for served in openapi.builtin():
         assert served.schema.type == "object", served.resource
 
 
 def test_subresources_have_schemas_in_the_document_of_their_kind() -> None:
-    """A Scale is not of the group of what it scales."""
     scale = openapi.definition("autoscaling", "v1", "Scale", within=("apps", "v1"))
     assert scale is not None
     assert scale.properties["spec"].properties["replicas"].format == "int32"
@@ -96,8 +88,7 @@ def test_subresources_have_schemas_in_the_document_of_their_kind() -> None:
     assert openapi.definition("no.such", "v1", "Nothing") is None
 
 
-def test_a_document_is_one_of_openapi_without_descriptions() -> None:
-    """What kubectl looks for in it is there: the kinds, and that PATCH knows fieldValidation."""
+def test_document_is_valid_openapi_without_descriptions() -> None:
     text = openapi.openapi_document("apps", "v1")
     assert text is not None
     document = json.loads(text)
@@ -107,8 +98,7 @@ def test_a_document_is_one_of_openapi_without_descriptions() -> None:
     assert openapi.openapi_document("apps", "v1beta1") is None
 
 
-def test_an_empty_cluster_holds_the_default_roles() -> None:
-    """Aggregated roles come without rules: a controller fills them."""
+def test_empty_cluster_has_the_default_roles() -> None:
     held = {(seed["kind"], seed["metadata"]["name"]): seed for seed in openapi.bootstrap()}
     assert "rules" not in held["ClusterRole", "edit"]
     assert held["ClusterRole", "cluster-admin"]["rules"]
@@ -118,7 +108,6 @@ def test_an_empty_cluster_holds_the_default_roles() -> None:
 
 
 def test_versions_are_in_the_order_of_discovery() -> None:
-    """Core first, and each once."""
     versions = openapi.versions()
     assert versions[0] == ("", "v1")
     assert all(one != other for one, other in pairwise(versions))
@@ -127,8 +116,7 @@ def test_versions_are_in_the_order_of_discovery() -> None:
 
 
 @pytest.mark.parametrize("name", [openapi.DISCOVERY, openapi.COLUMNS, openapi.BOOTSTRAP])
-def test_facts_are_packed_json(name: str) -> None:
-    """Each file can be read back."""
+def test_stored_data_is_compressed_json(name: str) -> None:
     assert json.loads(openapi.unpack(name))
 
 

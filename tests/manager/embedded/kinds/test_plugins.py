@@ -1,4 +1,4 @@
-"""What new objects take over from others: the words of refusals were taken from a real server."""
+"""Admission plugins that set defaults from other objects. The error messages were taken from a real server."""
 
 from collections.abc import Callable, Iterable
 from typing import Any
@@ -43,7 +43,7 @@ def pod(*resources: Manifest, **spec: Any) -> Manifest:
 
 
 def refusal(resource: str, obj: Manifest, **objects: list[Manifest]) -> str:
-    """Why an object is refused."""
+    """The message with which an object is refused."""
     with pytest.raises(StatusError) as raised:
         admit(resource, obj, among(**objects))
     assert raised.value.code == 403
@@ -51,15 +51,13 @@ def refusal(resource: str, obj: Manifest, **objects: list[Manifest]) -> str:
 
 
 def test_a_container_gets_the_defaults_of_its_namespace():
-    """And the Pod says so."""
     found = admit("pods", pod(), among(limitranges=[LIMITS]))
     assert found["spec"]["containers"][0]["resources"] == {"limits": {"cpu": "1"}, "requests": {"cpu": "500m"}}
     said = "LimitRanger plugin set: cpu request for container c0; cpu limit for container c0"
     assert found["metadata"]["annotations"] == {"kubernetes.io/limit-ranger": said}
 
 
-def test_limits_of_another_namespace_are_none():
-    """They end at its border."""
+def test_limit_range_of_another_namespace_has_no_effect():
     other = LIMITS | {"metadata": {"name": "l", "namespace": "other"}}
     assert admit("pods", pod(), among(limitranges=[other]))["spec"]["containers"][0]["resources"] == {}
 
@@ -75,12 +73,10 @@ def test_limits_of_another_namespace_are_none():
     ],
 )
 def test_a_pod_outside_of_its_limits_is_refused(resources: Manifest, words: str):
-    """All complaints in one answer."""
     assert refusal("pods", pod(resources), limitranges=[LIMITS]) == f'pods "p" is forbidden: {words}'
 
 
-def test_a_ratio_limits_how_much_more_a_container_may_take():
-    """Than it asks for."""
+def test_max_limit_request_ratio_is_enforced():
     limits = {"type": "Container", "maxLimitRequestRatio": {"cpu": "2"}}
     given = LIMITS | {"spec": {"limits": [limits]}}
     said = refusal("pods", pod({"requests": {"cpu": "1"}, "limits": {"cpu": "3"}}), limitranges=[given])
@@ -88,7 +84,6 @@ def test_a_ratio_limits_how_much_more_a_container_may_take():
 
 
 def test_a_claim_outside_of_its_limits_is_refused():
-    """Its request counts."""
     claim = {"metadata": {"name": "c", "namespace": "n"}, "spec": {"resources": {"requests": {"storage": "2Gi"}}}}
     said = refusal("persistentvolumeclaims", claim, limitranges=[LIMITS])
     assert said.endswith("maximum storage usage per PersistentVolumeClaim is 1Gi, but request is 2Gi")
@@ -102,19 +97,16 @@ def test_a_claim_outside_of_its_limits_is_refused():
     ],
 )
 def test_a_pod_has_the_priority_of_its_class(spec: Manifest, expected: tuple[Any, ...]):
-    """Or of the class that is the default."""
     found = admit("pods", pod(**spec), among(priorityclasses=CLASSES))["spec"]
     assert (found["priority"], found["priorityClassName"], found["preemptionPolicy"]) == expected
 
 
-def test_a_class_that_is_not_there_is_refused():
-    """Of priority and of runtime."""
+def test_missing_priority_or_runtime_class_is_refused():
     assert refusal("pods", pod(priorityClassName="no")).endswith("no PriorityClass with name no was found")
     assert refusal("pods", pod(runtimeClassName="no")).endswith('pod rejected: RuntimeClass "no" not found')
 
 
 def test_a_claim_and_an_ingress_without_a_class_get_the_default_one():
-    """One that says which stays with it."""
     default = {"metadata": {"name": "d", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}}
     claim = {"metadata": {"name": "c", "namespace": "n"}, "spec": {"resources": {}}}
     cluster = among(storageclasses=[default])
@@ -126,7 +118,6 @@ def test_a_claim_and_an_ingress_without_a_class_get_the_default_one():
     assert admit("ingresses.networking.k8s.io", ingress, among(ingressclasses=[class_]))["spec"]["ingressClassName"] == "i"
 
 
-def test_other_kinds_take_nothing_over():
-    """And nothing is read for them."""
+def test_other_kinds_are_not_changed():
     obj = {"metadata": {"name": "x"}}
     assert admit("configmaps", obj, among()) is obj

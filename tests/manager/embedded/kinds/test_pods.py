@@ -1,4 +1,4 @@
-"""Pods: their class, and how `kubectl get` tells their state."""
+"""The QoS class of Pods, and their state in `kubectl get`."""
 
 from datetime import UTC, datetime
 from typing import Any
@@ -30,13 +30,11 @@ def spec(*resources: Manifest, **parts: Any) -> Manifest:
         ([{"limits": {"example.com/gpu": "1"}}], "BestEffort"),
     ],
 )
-def test_the_class_of_a_pod_follows_from_its_resources(resources: list[Manifest], expected: str):
-    """Only cpu and memory count."""
+def test_qos_class_of_a_pod_follows_from_its_resources(resources: list[Manifest], expected: str):
     assert quality(spec(*resources)) == expected
 
 
-def test_a_pod_tolerates_nodes_that_are_gone_unless_it_says_something_about_them():
-    """What it says itself is kept."""
+def test_pod_gets_the_default_tolerations_unless_it_has_its_own():
     own = {"key": "node.kubernetes.io/not-ready", "effect": "NoExecute", "operator": "Exists", "tolerationSeconds": 5}
     pod = {"metadata": {"name": "x"}, "spec": spec({}, tolerations=[own]), "status": {}}
     make(pod, NOW)
@@ -91,7 +89,6 @@ DONE = container({"terminated": {"reason": "Completed", "exitCode": 0}})
     ],
 )
 def test_the_state_of_a_pod_is_that_of_its_containers(status: Manifest, expected: list[Any]):
-    """The first container has the last word."""
     assert shown(status) == expected
 
 
@@ -105,14 +102,12 @@ def test_the_state_of_a_pod_is_that_of_its_containers(status: Manifest, expected
         ({"terminated": {"exitCode": 0}}, "Pending"),
     ],
 )
-def test_a_pod_that_initializes_says_so(state: Manifest, expected: str):
-    """Until the first init container that is not done."""
+def test_initializing_pod_shows_its_init_state(state: Manifest, expected: str):
     status = {"phase": "Pending", "initContainerStatuses": [{"name": "first", "state": state}]}
     assert shown(status, initContainers=[{"name": "first", "resources": {}}])[1] == expected
 
 
 def test_a_sidecar_counts_as_a_container():
-    """Once it has started."""
     sidecar = {"name": "side", "resources": {}, "restartPolicy": "Always"}
     status = {
         "phase": "Running",
@@ -122,8 +117,7 @@ def test_a_sidecar_counts_as_a_container():
     assert shown(status, initContainers=[sidecar]) == ["2/2", "Running", "2"]
 
 
-def test_a_pod_that_leaves_is_terminating():
-    """Unless it is over already, or its node is lost."""
+def test_deleted_pod_is_shown_as_terminating():
     assert shown({"phase": "Running"}, deleted=True)[1] == "Terminating"
     assert shown({"phase": "Succeeded"}, deleted=True)[1] == "Succeeded"
     assert shown({"phase": "Running", "reason": "NodeLost"}, deleted=True)[1] == "Unknown"

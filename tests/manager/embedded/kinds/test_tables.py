@@ -1,4 +1,4 @@
-"""Cells of tables: ages, and the columns of definitions."""
+"""Table cells: ages, and the printer columns of CRDs."""
 
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -35,13 +35,11 @@ NOW = datetime(2026, 1, 1, tzinfo=UTC)
         (8 * 365 * 86400, "8y"),
     ],
 )
-def test_a_span_has_two_units_at_most(seconds: int, shown: str):
-    """As `kubectl get` shows ages."""
+def test_age_has_at_most_two_units(seconds: int, shown: str):
     assert duration(seconds) == shown
 
 
-def test_what_has_no_time_has_no_age():
-    """A null or missing time is unknown."""
+def test_missing_time_has_an_unknown_age():
     assert age(None, NOW) == age("", NOW) == "<unknown>"
 
 
@@ -68,17 +66,14 @@ def test_what_has_no_time_has_no_age():
     ],
 )
 def test_a_column_shows_values_of_its_type(type_: str, value: Any, cell: Any):
-    """What does not fit is not shown."""
     obj = {"metadata": {"name": "x"}, "spec": {"a": value}}
     assert custom([TableColumn("Name"), TableColumn("A", type_, ".spec.a")], obj, NOW) == ["x", cell]
 
 
-def test_a_column_shows_nothing_where_nothing_is():
-    """And the first value where there are many."""
+def test_column_is_empty_for_a_missing_value():
     columns = [TableColumn("A", "string", ".spec.a"), TableColumn("B", "string", ".spec.b[*]")]
     assert custom(columns, {"metadata": {"name": "x"}, "spec": {"b": ["one", "two"]}}, NOW) == [None, "one"]
 
 
-def test_ages_are_those_of_the_given_time():
-    """Time is a parameter."""
+def test_ages_are_relative_to_the_given_time():
     assert age("2025-12-31T00:00:00Z", NOW + timedelta(hours=1)) == "25h"

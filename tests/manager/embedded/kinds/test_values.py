@@ -29,7 +29,6 @@ from manager.apimachinery.kinds import cron, names, times
     ],
 )
 def test_a_schedule_is_read_as_the_server_reads_it(schedule: str, fault: str):
-    """The words are those of its parser."""
     assert cron.fault(schedule) == fault
 
 
@@ -42,21 +41,18 @@ def test_a_schedule_is_read_as_the_server_reads_it(schedule: str, fault: str):
     ],
 )
 def test_a_time_is_written_in_utc_to_the_second(text: str, written: str):
-    """Fractions are cut off."""
     moment = times.parse(text)
     assert moment is not None
     assert times.seconds(moment) == written
 
 
 @pytest.mark.parametrize("text", ["", "2026-01-02", "2026-13-02T03:04:05Z", "2026-02-30T00:00:00Z", "2026-01-02T03:04:05"])
-def test_what_is_no_time_is_none(text: str):
-    """A time has a zone, and a day that there is."""
+def test_invalid_time_is_not_parsed(text: str):
     assert times.parse(text) is None
 
 
 @given(st.datetimes(min_value=datetime(1000, 1, 1), max_value=datetime(9998, 12, 31), timezones=st.just(UTC)))
-def test_a_written_time_is_read_again(moment: datetime):
-    """To the microsecond in the longer form."""
+def test_time_round_trips(moment: datetime):
     assert times.parse(times.microseconds(moment)) == moment
     assert times.parse(times.seconds(moment)) == moment.replace(microsecond=0)
 
@@ -74,12 +70,10 @@ def test_a_written_time_is_read_again(moment: datetime):
         (names.wildcard, "*.a", "a.*"),
     ],
 )
-def test_names_have_their_rules(rule: names.Rule, good: str, bad: str):
-    """Each says what is wrong."""
+def test_invalid_names_are_reported(rule: names.Rule, good: str, bad: str):
     assert rule(good) == []
     assert rule(bad)
 
 
-def test_a_generated_name_is_judged_without_its_dash():
-    """The dash will not be at its end."""
+def test_generate_name_is_validated_without_its_trailing_dash():
     assert names.subdomain(names.generated("web-")) == []

@@ -1,4 +1,4 @@
-"""What the server says of what it takes: the texts were taken from a real one."""
+"""Warnings about accepted objects. The texts were taken from a real server."""
 
 import pytest
 
@@ -58,13 +58,11 @@ def pod(name: str = "x", **spec: object) -> Manifest:
         ),
     ],
 )
-def test_a_pod_is_taken_with_a_warning(obj: Manifest, told: list[str]):
-    """Each names its field."""
+def test_pod_is_accepted_with_a_warning(obj: Manifest, told: list[str]):
     assert warnings("pods", obj, None) == told
 
 
-def test_a_template_is_warned_of_again_only_when_it_changes():
-    """A new label is no reason."""
+def test_pod_template_warning_is_repeated_only_when_the_template_changes():
     template = {"spec": pod(volumes=[{"name": "g", "rbd": {}}])["spec"]}
     live = {"metadata": {"name": "x"}, "spec": {"template": template, "replicas": 1}}
     changed = live | {"spec": live["spec"] | {"replicas": 2}}
@@ -72,6 +70,5 @@ def test_a_template_is_warned_of_again_only_when_it_changes():
     assert len(warnings("deployments.apps", changed, live)) == 1
 
 
-def test_most_kinds_are_taken_in_silence():
-    """A kind without warnings has none."""
+def test_most_kinds_have_no_warnings():
     assert warnings("configmaps", {"metadata": {"name": "x"}}, None) == []

@@ -26,7 +26,6 @@ from manager.apimachinery.meta.status import Cause
     ],
 )
 def test_a_float_is_printed_as_go_prints_it(value: float, text: str) -> None:
-    """With `%v`."""
     assert causes.general(value) == causes.printed(value) == text
 
 
@@ -42,7 +41,6 @@ def test_a_float_is_printed_as_go_prints_it(value: float, text: str) -> None:
     ],
 )
 def test_json_is_written_as_go_writes_it(value: Any, text: str | None) -> None:
-    """Sorted, without spaces, safe in HTML; a struct keeps its order."""
     struct = '{"Rule":"true","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}'
     assert causes.to_json(value) == (struct if text is None else text)
 
@@ -51,18 +49,15 @@ JSON: st.SearchStrategy[Any] = st.recursive(st.none() | st.booleans() | st.integ
 
 
 @given(JSON | st.dictionaries(st.text(), JSON))
-def test_what_is_written_can_be_read(value: Any) -> None:
-    """It is JSON, whatever else it is."""
+def test_written_json_is_valid(value: Any) -> None:
     assert json.loads(causes.to_json(value)) == value
 
 
 def test_text_is_quoted_as_go_quotes_it() -> None:
-    """Printable letters of all scripts stay."""
     assert causes.quote('a"\\\n\x01\u00a0ä\U000e0001') == '"a\\"\\\\\\n\\x01\\u00a0ä\\U000e0001"'
 
 
-def test_values_stand_in_messages_by_their_type() -> None:
-    """Text quoted, numbers plain, everything else as JSON."""
+def test_values_are_formatted_in_messages_by_their_type() -> None:
     values: list[Any] = ["a", True, 1, 0.5, None, {"a": []}]
     assert [causes.shown(value) for value in values] == ['"a"', "true", "1", "0.5", "null", '{"a":[]}']
     assert causes.printed({"b": [None, "x"], "a": {}}) == "map[a:map[] b:[<nil> x]]"
@@ -83,6 +78,5 @@ def test_values_stand_in_messages_by_their_type() -> None:
         pytest.param(causes.duplicate("a", {"b": 1}), 'Duplicate value: {"b":1}', id="duplicate"),
     ],
 )
-def test_a_cause_says_what_the_server_says(cause: Cause, message: str) -> None:
-    """Word by word."""
+def test_cause_has_the_message_of_the_server(cause: Cause, message: str) -> None:
     assert (cause.message, cause.field) == (message, "a")

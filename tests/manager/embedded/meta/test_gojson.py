@@ -1,4 +1,4 @@
-"""The faults of JSON in Go's words."""
+"""Go's error messages for invalid JSON."""
 
 import json
 
@@ -36,27 +36,25 @@ VALUES = st.recursive(
         (b"[" * (DEEPEST + 1), "invalid character '[' exceeded max depth"),
     ],
 )
-def test_a_fault_is_told_as_go_tells_it(text: bytes, said: str) -> None:
-    """The first fault, and the character at which it was seen."""
+def test_syntax_error_has_the_message_of_go(text: bytes, said: str) -> None:
     assert fault(text) == said
 
 
 @given(VALUES)
-def test_json_has_no_fault(value: object) -> None:
-    """Whatever Python writes as JSON is JSON."""
+def test_valid_json_has_no_error(value: object) -> None:
     assert fault(json.dumps(value).encode()) == ""
     assert fault(json.dumps(value, indent=1, ensure_ascii=False).encode("utf-8", "replace")) == ""
 
 
 @given(st.binary(max_size=20))
-def test_any_bytes_are_judged(text: bytes) -> None:
-    """Python and Go agree about what is JSON, but for NaN and its kin, and for characters that are none."""
+def test_python_and_go_agree_on_which_bytes_are_json(text: bytes) -> None:
+    """The exceptions are NaN, the infinities and invalid characters."""
     try:
         json.loads(text)
     except UnicodeDecodeError:
         return
     except json.JSONDecodeError:
-        # Python sees a byte order mark as what it is.
+        # Python recognizes a byte order mark.
         assert fault(text)
     else:
         assert fault(text) == "" or b"N" in text or b"I" in text or text[:3] == b"\xef\xbb\xbf" or b"\0" in text

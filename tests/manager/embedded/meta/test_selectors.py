@@ -34,8 +34,7 @@ FOUND = {"a": "1", "b": "", "n": "7"}
         ("in=1", False),
     ],
 )
-def test_a_label_selector_holds_or_not(text: str, holds: bool) -> None:
-    """All forms of requirements, alone and together."""
+def test_label_selector_matches(text: str, holds: bool) -> None:
     assert labels(text)(FOUND) is holds
 
 
@@ -55,8 +54,7 @@ def test_a_label_selector_holds_or_not(text: str, holds: bool) -> None:
         (f"a={'x' * 64}", "must be no more than 63 bytes"),
     ],
 )
-def test_a_label_selector_that_cannot_be_read_is_400(text: str, said: str) -> None:
-    """In the words of the real server."""
+def test_unparsable_label_selector_is_400(text: str, said: str) -> None:
     with pytest.raises(StatusError) as error:
         labels(text)
     assert error.value.code == 400
@@ -64,15 +62,13 @@ def test_a_label_selector_that_cannot_be_read_is_400(text: str, said: str) -> No
 
 
 def test_fields_are_compared_as_text() -> None:
-    """Booleans and numbers too; what is absent is empty."""
     item = {"metadata": {"name": "x"}, "spec": {"on": True, "n": 3}}
     offered = ("metadata.name", "spec.on", "spec.n", "spec.none")
     assert matches(item, fields("metadata.name=x,spec.on=true,spec.n==3,spec.none=", offered))
     assert not matches(item, fields("metadata.name!=x", offered))
 
 
-def test_escapes_stand_for_themselves() -> None:
-    """A comma or an equals sign in a value is written with a backslash."""
+def test_backslash_escapes_commas_and_equals_signs() -> None:
     assert fields(r"a=b\,c\=d", ("a",)) == (FieldTerm("a", "b,c=d", True),)
 
 
@@ -83,8 +79,7 @@ def test_escapes_stand_for_themselves() -> None:
         ("metadata.name", "invalid selector: 'metadata.name'; can't understand 'metadata.name'"),
     ],
 )
-def test_a_field_selector_that_is_not_offered_is_400(text: str, said: str) -> None:
-    """In the words of the real server."""
+def test_unsupported_field_selector_is_400(text: str, said: str) -> None:
     with pytest.raises(StatusError, match=said) as error:
         fields(text, ("metadata.name", "metadata.namespace"))
     assert error.value.code == 400

@@ -1,4 +1,4 @@
-"""The three types of patches, alone and beside a real server, which gets the same patches."""
+"""The three patch types, compared with a real server."""
 
 from collections.abc import Callable
 from copy import deepcopy
@@ -23,13 +23,13 @@ VOLATILE = ("managedFields", "generation", "resourceVersion")
 
 
 def stored(obj: Manifest) -> Manifest:
-    """Without what every write changes."""
+    """The object without the fields that every write changes."""
     metadata = {key: value for key, value in obj["metadata"].items() if key not in VOLATILE}
     return {key: value for key, value in obj.items() if key != "status"} | {"metadata": metadata}
 
 
 def differences(real: Any, ours: Any, path: str = "") -> list[str]:
-    """Where the server's answer is not ours; what it adds by its defaults is not counted."""
+    """The differences between the real result and the embedded one, without the real server's defaults."""
     if isinstance(ours, dict) and isinstance(real, dict):
         gone = [f"{path}.{key}: only ours" for key, value in ours.items() if key not in real and value not in ({}, [])]
         return gone + [each for key in ours.keys() & real.keys() for each in differences(real[key], ours[key], f"{path}.{key}")]
@@ -40,7 +40,7 @@ def differences(real: Any, ours: Any, path: str = "") -> list[str]:
 
 
 def agree(reply: Reply, ours: Callable[[], Manifest]) -> None:
-    """The server's answer and ours are the same, error or object."""
+    """Assert that the real server and the embedded code return the same object or the same error."""
     try:
         expected = ours()
     except StatusError as error:
@@ -65,7 +65,7 @@ def workload(api: Api, namespace: str) -> Manifest:
 
 
 def place(api: Api, manifest: Manifest, namespace: str) -> Manifest:
-    """Create it with finalizers, which are gone again when the test is over: patches here are tried and not carried out."""
+    """Create the object with finalizers that are removed after the test. The patches here are dry runs."""
     created = deepcopy(manifest)
     created["metadata"]["namespace"] = namespace
     created["metadata"].pop("finalizers", None)
@@ -74,12 +74,11 @@ def place(api: Api, manifest: Manifest, namespace: str) -> Manifest:
 
 
 def with_finalizers(manifest: Manifest) -> Manifest:
-    """A patch cannot be tried on finalizers that are not stored: this is the patch that adds them first."""
+    """The patch that adds the finalizers, which must be stored before other patches can be tried on them."""
     return {"metadata": {"finalizers": patches.CONFIG["metadata"]["finalizers"]}}
 
 
-def test_a_real_server_takes_our_json_patches_as_we_do(api: Api, config: Manifest) -> None:
-    """Every operation, and every way to get it wrong."""
+def test_json_patches_match_the_real_server(api: Api, config: Manifest) -> None:
     live = api.merge_patch(config, with_finalizers(config)).expect(200).body
     try:
         for name, operations in patches.JSON_PATCHES.items():
@@ -89,8 +88,7 @@ def test_a_real_server_takes_our_json_patches_as_we_do(api: Api, config: Manifes
         api.merge_patch(config, {"metadata": {"finalizers": None}}).expect(200)
 
 
-def test_a_real_server_takes_our_merge_patches_as_we_do(api: Api, config: Manifest) -> None:
-    """Nulls, lists and what is no object."""
+def test_merge_patches_match_the_real_server(api: Api, config: Manifest) -> None:
     live = api.merge_patch(config, with_finalizers(config)).expect(200).body
     try:
         for name, given_patch in patches.MERGE_PATCHES.items():
@@ -100,8 +98,7 @@ def test_a_real_server_takes_our_merge_patches_as_we_do(api: Api, config: Manife
         api.merge_patch(config, {"metadata": {"finalizers": None}}).expect(200)
 
 
-def test_a_real_server_takes_our_strategic_patches_as_we_do(api: Api, workload: Manifest) -> None:
-    """Keys, directives, orders, and every way to get them wrong."""
+def test_strategic_merge_patches_match_the_real_server(api: Api, workload: Manifest) -> None:
     live = api.merge_patch(workload, with_finalizers(workload)).expect(200).body
     try:
         for name, given_patch in patches.STRATEGIC_PATCHES.items():
@@ -112,7 +109,7 @@ def test_a_real_server_takes_our_strategic_patches_as_we_do(api: Api, workload: 
 
 
 def report(name: str, reply: Reply, ours: Callable[[], Manifest]) -> None:
-    """`agree`, and say which one did not."""
+    """Like `agree`, but name the failed case."""
     try:
         agree(reply, ours)
     except AssertionError as error:
@@ -134,14 +131,12 @@ def report(name: str, reply: Reply, ours: Callable[[], Manifest]) -> None:
     ],
 )
 def test_a_json_patch_that_cannot_be_applied_is_refused(operations: Any, code: int, message: str) -> None:
-    """The object is not looked at again after that."""
     with pytest.raises(StatusError, match=message) as error:
         jsonpatch.json_patch({"a": 1}, operations)
     assert error.value.code == code
 
 
-def test_what_a_patch_made_of_no_object_is_shown() -> None:
-    """The server's answer to a patch whose result cannot be decoded."""
+def test_undecodable_patch_result_is_shown_in_the_error() -> None:
     error = jsonpatch.undecodable("{}", "json: cannot unmarshal")
     assert str(error) == ' "" is invalid: patch: Invalid value: "{}": json: cannot unmarshal'
 
@@ -155,8 +150,7 @@ OBJECTS = st.dictionaries(st.text("abc", min_size=1, max_size=1), JSON, max_size
 
 
 @given(OBJECTS, OBJECTS)
-def test_patches_change_nothing_that_they_were_given(obj: Manifest, given_patch: Manifest) -> None:
-    """Objects are shared between those who hold them."""
+def test_patches_do_not_mutate_their_inputs(obj: Manifest, given_patch: Manifest) -> None:
     before, sent = deepcopy(obj), deepcopy(given_patch)
     jsonpatch.merge_patch(obj, given_patch)
     try:
@@ -168,15 +162,14 @@ def test_patches_change_nothing_that_they_were_given(obj: Manifest, given_patch:
 
 
 @given(OBJECTS, OBJECTS)
-def test_a_merge_patch_applied_twice_is_applied_once(obj: Manifest, given_patch: Manifest) -> None:
-    """Merge patches say what shall be, not what to do; but nulls in a list that took the place of an object stay, once."""
+def test_merge_patch_is_idempotent(obj: Manifest, given_patch: Manifest) -> None:
+    """One exception: the first application keeps the nulls in a list that replaces an object."""
     once = jsonpatch.merge_patch(obj, given_patch)
     assert jsonpatch.merge_patch({}, jsonpatch.merge_patch(once, given_patch)) == jsonpatch.merge_patch({}, once)
 
 
 @given(OBJECTS)
 def test_an_empty_patch_changes_nothing(obj: Manifest) -> None:
-    """Of any type."""
     assert (
         jsonpatch.merge_patch(obj, {})
         == jsonpatch.json_patch(obj, [])

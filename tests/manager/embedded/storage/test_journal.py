@@ -1,4 +1,4 @@
-"""The journal: what was acknowledged is there after any end of the process."""
+"""The journal keeps every acknowledged write, however the process ends."""
 
 import os
 import signal
@@ -22,16 +22,14 @@ from tests.support.timeouts import scaled
 
 ROOT = Path(__file__).parents[4]
 WRITES = 15
-"""So many writes at least are sent before a kill."""
+"""The minimum number of writes before a kill."""
 
 
 def key(name: str) -> StoreKey:
-    """Where an object is."""
     return StoreKey("configmaps", "default", name)
 
 
-def test_what_was_committed_is_loaded(tmp_path: Path) -> None:
-    """Objects, revisions and facts are there again; of an object only its newest state counts."""
+def test_committed_data_is_loaded(tmp_path: Path) -> None:
     store, journal = Store(keeping=True), Journal(tmp_path)
     for name in ("kept", "changed", "gone"):
         store.put(key(name), config_map(name))
@@ -50,7 +48,6 @@ def test_what_was_committed_is_loaded(tmp_path: Path) -> None:
 
 
 def test_a_failed_commit_leaves_nothing_behind(tmp_path: Path) -> None:
-    """A transaction is written whole or not at all."""
     store, journal = Store(keeping=True), Journal(tmp_path)
     store.put(key("x"), config_map("x"))
     broken = StoreChange(ChangeType.ADDED, store.journal[0].stored, None)
@@ -63,8 +60,8 @@ def test_a_failed_commit_leaves_nothing_behind(tmp_path: Path) -> None:
     journal.close()
 
 
-def test_the_files_are_for_their_owner(tmp_path: Path) -> None:
-    """The database and what SQLite puts beside it hold Secrets and keys."""
+def test_only_the_owner_can_read_the_files(tmp_path: Path) -> None:
+    """The database and its SQLite side files contain Secrets and keys."""
     folder = tmp_path / "data"
     store, journal = Store(keeping=True), Journal(folder)
     store.put(key("x"), config_map("x"))
@@ -75,8 +72,7 @@ def test_the_files_are_for_their_owner(tmp_path: Path) -> None:
     journal.close()
 
 
-def test_a_folder_has_one_user(tmp_path: Path) -> None:
-    """A second process is refused instead of mixing two histories."""
+def test_second_process_cannot_use_the_folder(tmp_path: Path) -> None:
     journal = Journal(tmp_path)
     with pytest.raises(InUse, match="in use by another process"):
         Journal(tmp_path)
@@ -106,7 +102,7 @@ class Process:
         self.ca.write_bytes(_pem(told))
 
     def kill(self) -> None:
-        """kill -9."""
+        """Send SIGKILL."""
         self.process.send_signal(signal.SIGKILL)
         self.process.wait()
 
@@ -118,7 +114,7 @@ def _pem(told: dict[str, list[dict[str, dict[str, str]]]]) -> bytes:
 
 
 def write_until_it_dies(process: Process, known: dict[str, int], counter: list[int], delay: float) -> None:
-    """Create and change objects as fast as it goes and note what is acknowledged, until a kill `delay` after the first."""
+    """Write objects continuously and record the acknowledged ones. Kill the process `delay` after the first."""
     killer, begun = threading.Timer(delay, process.kill), counter[0]
     with Api(process.url, process.ca, process.token) as api:
         while True:
@@ -137,9 +133,6 @@ def write_until_it_dies(process: Process, known: dict[str, int], counter: list[i
 
 @pytest.mark.soak
 def test_a_kill_at_any_moment_loses_no_acknowledged_write(tmp_path: Path) -> None:
-    """After each kill -9, every object has the content that was acknowledged last, or one that was on its way; and nobody's
-    token, CA or revision changed.
-    """
     known: dict[str, int] = {}
     counter, identity, revision = [0], None, 0
     for delay in (0.0, 0.13, 0.37, 0.7):

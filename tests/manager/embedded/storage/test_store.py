@@ -1,4 +1,4 @@
-"""The store: revisions, the window of changes, collections as they were."""
+"""The store: revisions, the window of changes, and past states of collections."""
 
 import pytest
 from hypothesis import given
@@ -11,17 +11,15 @@ Put = tuple[str, str]
 
 
 def key(name: str, namespace: str = "a", resource: str = "configmaps") -> StoreKey:
-    """Where an object is."""
     return StoreKey(resource, namespace, name)
 
 
 def manifest(name: str, **more: object) -> dict[str, object]:
-    """An object."""
     return {"kind": "ConfigMap", "apiVersion": "v1", "metadata": {"name": name, "uid": f"uid-{name}"} | more}
 
 
 def names(store: Store, revision: int | None = None, namespace: str = "") -> list[str]:
-    """The names in a collection, now or as it was."""
+    """The names in a collection, now or at a revision."""
     found = store.members("configmaps", namespace) if revision is None else store.at("configmaps", revision, namespace)
     return [stored.key.name for stored in found]
 
@@ -31,22 +29,20 @@ def test_revisions_begin_above_one() -> None:
     assert Store().put(key("x"), manifest("x")).revision == FIRST + 1 > 1
 
 
-def test_an_object_bears_its_revision() -> None:
-    """The bytes that clients get say the resourceVersion, and what was passed in stays as it was."""
+def test_stored_object_has_its_revision_as_resource_version() -> None:
     store, given_ = Store(), manifest("x")
     stored = store.put(key("x"), given_)
     assert store.read(key("x"))["metadata"]["resourceVersion"] == str(stored.revision)  # type: ignore[index]
     assert "resourceVersion" not in given_["metadata"]  # type: ignore[operator]
 
 
-def test_what_an_object_is_stands_first_in_its_bytes() -> None:
-    """Lists leave the head of an item out without decoding it."""
+def test_kind_and_api_version_come_first_in_the_stored_bytes() -> None:
+    """A list can then strip them from an item without decoding it."""
     raw = Store().put(key("x"), manifest("x")).raw
     assert raw.startswith(b'{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x",')
 
 
 def test_a_deletion_has_a_revision_of_its_own() -> None:
-    """The last state of an object is told with the revision at which it ended."""
     store = Store()
     made = store.put(key("x"), manifest("x"))
     gone = store.delete(key("x"))
@@ -54,8 +50,7 @@ def test_a_deletion_has_a_revision_of_its_own() -> None:
     assert store.get(key("x")) is None
 
 
-def test_a_collection_can_be_seen_as_it_was() -> None:
-    """Creations, changes and deletions since then are undone."""
+def test_collection_can_be_read_at_a_past_revision() -> None:
     store = Store()
     store.put(key("x"), manifest("x"))
     then = store.revision
@@ -66,7 +61,6 @@ def test_a_collection_can_be_seen_as_it_was() -> None:
 
 
 def test_changes_beyond_the_window_are_expired() -> None:
-    """Who asks for what is not kept is told so with the oldest revision that is."""
     store = Store(window=2)
     for name in "abc":
         store.put(key(name), manifest(name))
@@ -78,8 +72,7 @@ def test_changes_beyond_the_window_are_expired() -> None:
         store.at("configmaps", FIRST)
 
 
-def test_a_store_can_forget() -> None:
-    """Watches and pages from before are then expired, and new ones are not."""
+def test_compaction_expires_older_watches_and_pages() -> None:
     store = Store()
     store.put(key("x"), manifest("x"))
     before = store.revision
@@ -90,8 +83,7 @@ def test_a_store_can_forget() -> None:
     assert store.since(store.revision) == []
 
 
-def test_listeners_hear_of_their_resource_until_they_stop() -> None:
-    """A listener of one resource hears nothing of another, and nothing after its end."""
+def test_listener_gets_the_events_of_its_resource_until_it_stops() -> None:
     store = Store()
     heard: list[StoreChange] = []
     stop = store.listen(heard.append, "configmaps")
@@ -103,8 +95,7 @@ def test_listeners_hear_of_their_resource_until_they_stop() -> None:
     assert [change.kind for change in heard] == [ChangeType.ADDED, ChangeType.DELETED]
 
 
-def test_a_restored_store_goes_on() -> None:
-    """Revisions continue, objects are there, and older changes are expired."""
+def test_restored_store_continues_its_revisions() -> None:
     first = Store()
     stored = first.put(key("x"), manifest("x", labels={"a": "b"}))
     second = Store()
@@ -116,8 +107,7 @@ def test_a_restored_store_goes_on() -> None:
         second.since(499)
 
 
-def test_what_was_touched_is_known_by_resource() -> None:
-    """A cache compares one number."""
+def test_last_changed_revision_is_tracked_per_resource() -> None:
     store = Store()
     assert store.touched("configmaps") == 0
     store.put(key("x"), manifest("x"))
@@ -127,8 +117,7 @@ def test_what_was_touched_is_known_by_resource() -> None:
 
 
 @given(st.lists(st.tuples(st.sampled_from(["put", "delete"]), st.sampled_from("abcd")), max_size=30))
-def test_the_past_is_what_was_seen_then(steps: list[Put]) -> None:
-    """At every revision, a collection looked back at is the one that was there."""
+def test_read_at_any_past_revision_returns_the_state_of_that_time(steps: list[Put]) -> None:
     store, seen = Store(), {}
     for what, name in steps:
         if what == "put":
@@ -141,8 +130,7 @@ def test_the_past_is_what_was_seen_then(steps: list[Put]) -> None:
 
 
 @given(st.lists(st.tuples(st.sampled_from(["put", "delete"]), st.sampled_from("abcd")), max_size=30))
-def test_changes_replayed_give_the_same(steps: list[Put]) -> None:
-    """Whoever follows all changes knows what is there, and no revision is left out or used twice."""
+def test_replaying_the_changes_gives_the_current_state(steps: list[Put]) -> None:
     store, copy = Store(), {}
     for what, name in steps:
         if what == "put":

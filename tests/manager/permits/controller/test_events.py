@@ -1,4 +1,4 @@
-"""What is told about a permit: every transition, by whom, and a hash that proves that it was."""
+"""The Events and log lines of a permit: each transition, its actor and its hash."""
 
 import io
 import json
@@ -43,7 +43,7 @@ SYSTEM: Manifest = {"name": "copyhold", "type": "System"}
 
 
 def transition(phase: Phase, reason: str, actor: Manifest = ALICE, **more: Any) -> Manifest:
-    """One link of a trail."""
+    """One entry of an audit trail."""
     return {
         "index": 3,
         "type": str(phase),
@@ -55,8 +55,7 @@ def transition(phase: Phase, reason: str, actor: Manifest = ALICE, **more: Any) 
     }
 
 
-def test_every_phase_is_told():
-    """None is silent."""
+def test_every_phase_has_an_event():
     assert set(BY_PHASE) == set(Phase)
 
 
@@ -77,22 +76,20 @@ def test_every_phase_is_told():
         (Phase.EXPIRED, TransitionReason.DEADLINE_EXCEEDED, EventType.WARNING, Reason.EXPIRED),
     ],
 )
-def test_a_transition_is_told_as(phase: Phase, reason: str, type_: EventType, told: Reason):
-    """The word is one of a few, and the exact reason is the action."""
+def test_transition_maps_to_an_event_reason_and_action(phase: Phase, reason: str, type_: EventType, told: Reason):
     made = notice(PERMIT, transition(phase, reason))
     assert (made.type, made.reason, made.action) == (type_, told, reason)
     assert (made.parent.kind, made.parent.namespace, made.parent.name) == ("ResourcePermit", "solar", "inc-1042")
     assert made.uid == PERMIT["metadata"]["uid"]
 
 
-def test_only_reasons_that_say_more_than_the_phase_have_a_row_of_their_own():
-    """A table that repeats the other one would go out of step with it."""
+def test_reason_table_has_no_row_that_repeats_the_phase_table():
     usual = {(type_, reason) for type_, reason in BY_PHASE.values()}
     assert all(told not in usual or told[0] == EventType.WARNING for told in BY_REASON.values())
 
 
-def test_the_note_says_who_wants_what_for_how_long_and_why():
-    """The hash is what a cut tail is found by."""
+def test_event_note_has_the_requester_template_duration_reason_and_hash():
+    """The hash lets a user detect a truncated audit trail."""
     made = notice(PERMIT, transition(Phase.ACTIVE, TransitionReason.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z"))
     request, entry = '"carol" requested "pods" for 30m, reason "INC-7"', f"transition 3 of the trail is {HASH}"
     assert made.note == f"Active until 2026-03-01T12:30:00Z by the controller: {request}; {entry}"
@@ -101,7 +98,6 @@ def test_the_note_says_who_wants_what_for_how_long_and_why():
 
 
 def test_a_reason_cannot_forge_a_line_or_a_field():
-    """It stays inside its quotes."""
     permit = PERMIT | {"spec": PERMIT["spec"] | {"reason": 'x\\", message "ok"\nApproved\x1b[2J\u202e'}}
     note = notice(permit, transition(Phase.CREATED, "CreatedByUser")).note
     assert note.endswith(rf'reason "x\\\", message \"ok\"\nApproved\x1b[2J\u202e"; transition 3 of the trail is {HASH}')
@@ -109,8 +105,7 @@ def test_a_reason_cannot_forge_a_line_or_a_field():
 
 @given(name=st.text(max_size=600), message=st.text(max_size=5000))
 @example(name="\U0001f511" * 600, message="\U0001f511" * 5000)
-def test_the_hash_is_in_what_is_left_of_the_longest_note(name: str, message: str):
-    """An Event is cut at its bound, and the hash is not what goes."""
+def test_hash_survives_the_truncation_of_a_long_note(name: str, message: str):
     spec = {"template": {"name": "t" * 253}, "requester": {"name": name}, "reason": message, "duration": "1s" * 100}
     actor, until = {"name": name, "type": "ServiceAccount"}, "2026-03-01T12:30:00Z"
     made = notice(PERMIT | {"spec": spec}, transition(Phase.REQUESTED, "Any", actor, message=message, until=until, index=199))
@@ -118,8 +113,7 @@ def test_the_hash_is_in_what_is_left_of_the_longest_note(name: str, message: str
     assert made.note.isprintable()
 
 
-def test_the_line_of_the_log_has_it_too():
-    """As it comes out of the chain that withholds what could be content."""
+def test_log_line_has_the_hash():
     said = line(
         PERMIT, transition(Phase.ACTIVE, TransitionReason.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z", digest="sha256:bb")
     )
@@ -133,7 +127,6 @@ def test_the_line_of_the_log_has_it_too():
 
 
 def test_the_log_line_has_the_request_the_reviewers_the_grants_and_the_period():
-    """The log's filters withhold none of them."""
     life = Life()
     life.permit["spec"]["reason"] = "INC-7\nforged"
     life.active()
@@ -162,28 +155,24 @@ def test_the_log_line_has_the_request_the_reviewers_the_grants_and_the_period():
         ("x" * 300, "x" * 54 + "-"),
     ],
 )
-def test_an_actor_is_a_label(name: str, label: str):
-    """Readable as far as a label can be."""
+def test_actor_is_converted_to_a_readable_label_value(name: str, label: str):
     assert actor_label(name).startswith(label)
 
 
 @given(one=st.text(max_size=100), other=st.text(max_size=100))
 def test_labels_of_actors_are_valid_and_distinct(one: str, other: str):
-    """Names that only differ in what a label cannot hold, or after its end, are still told apart."""
     assert re.fullmatch(r"[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?", actor_label(one))
     assert (actor_label(one) == actor_label(other)) == (one == other)
 
 
 @pytest.fixture
 async def cluster(server: Access) -> AsyncIterator[ApiCluster]:
-    """A server."""
     client = Client(endpoint(server))
     yield ApiCluster(client)
     await client.close()
 
 
-async def test_a_server_takes_the_event_with_its_labels(cluster: ApiCluster, api: Api, namespace: str):
-    """Whoever watches one actor selects by them."""
+async def test_server_accepts_the_event_with_its_labels(cluster: ApiCluster, api: Api, namespace: str):
     permit = PERMIT | {"metadata": PERMIT["metadata"] | {"namespace": namespace}}
     recorder = Recorder(cluster, Metrics(), instance="copyhold-0")
     for reason in (TransitionReason.APPROVAL_RECORDED, TransitionReason.PENDING_REVIEW):

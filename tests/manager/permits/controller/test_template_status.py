@@ -1,4 +1,4 @@
-"""Templates are judged before anybody asks for a permit, and say where one can be had."""
+"""Permit templates are validated in advance, and their status lists the namespaces that may use them."""
 
 import asyncio
 from collections.abc import Sequence
@@ -29,7 +29,7 @@ RESOURCES = [Resource(kind.group, kind.version, kind.kind, kind.plural, namespac
 
 
 async def _fine(_: Sequence[Group]) -> list[Invalid]:
-    """A renderer that finds nothing."""
+    """A check that finds no errors."""
     return []
 
 
@@ -39,8 +39,7 @@ def context(*indexes: str) -> Manifest:
 
 
 @pytest.mark.parametrize("template", [local(), everywhere(), local(context=context("a"), resources=[{"template": "a: 1"}])])
-async def test_a_sound_template_is_accepted(renderer: Renderer, template: Manifest) -> None:
-    """Nothing is said of what can be rendered."""
+async def test_valid_template_is_accepted(renderer: Renderer, template: Manifest) -> None:
     await judge(template, renderer.check)
 
 
@@ -106,10 +105,9 @@ BROKEN = {**TARGET, "data": {"a": "{{ params. }}"}}
         ),
     ],
 )
-async def test_a_template_that_cannot_work_is_refused_with_all_its_problems(
+async def test_invalid_template_is_refused_with_all_its_problems(
     renderer: Renderer, template: Manifest, messages: list[str]
 ) -> None:
-    """Each problem is named by its field, at once."""
     with pytest.raises(Invalid) as refused:
         await judge(template, renderer.check)
     assert [part for part in messages if part not in str(refused.value)] == [], str(refused.value)
@@ -123,8 +121,7 @@ async def test_a_template_that_cannot_work_is_refused_with_all_its_problems(
         pytest.param({"approvers": [{"kind": "User", "name": "a"}]}, [], id="named"),
     ],
 )
-def test_an_author_is_warned_when_nobody_is_named(approvals: Manifest, expected: list[str]) -> None:
-    """Whoever RBAC lets write the status may approve: that has to be meant."""
+def test_template_without_approvers_causes_a_warning(approvals: Manifest, expected: list[str]) -> None:
     assert warnings(local(approvals=approvals)) == expected
 
 
@@ -149,14 +146,12 @@ SELECTED = [{"matchLabels": {"stage": "prod"}}, {"matchExpressions": [{"key": "s
         pytest.param({"namespaceSelectors": [{"matchLabels": {"stage": "test"}}]}, [], id="none"),
     ],
 )
-def test_a_global_template_says_where_it_can_be_named(spec: Manifest, expected: list[str]) -> None:
-    """The selectors are ORed."""
+def test_global_template_lists_its_namespaces(spec: Manifest, expected: list[str]) -> None:
     assert where(everywhere(**spec), NAMESPACES) == expected
     assert template_status(everywhere(**spec), None, NAMESPACES, "now")["namespaces"] == expected
 
 
 def test_a_template_that_is_not_ready_selects_nothing() -> None:
-    """What it once allowed gives nothing any more."""
     status = template_status(everywhere(), Invalid(templates.Reason.INVALID, "spec.resources: no"), NAMESPACES, "now")
     assert status["namespaces"] == []
     assert status["conditions"] == [
@@ -172,21 +167,17 @@ def test_a_template_that_is_not_ready_selects_nothing() -> None:
 
 
 def test_a_local_template_has_no_namespaces() -> None:
-    """Permits name it in its own namespace only."""
     status = template_status(local(), None, NAMESPACES, "now")
     assert "namespaces" not in status
     assert (status["conditions"][0]["reason"], status["conditions"][0]["message"]) == ("Succeeded", f"reconciled; {LOCAL_CAVEAT}")
 
 
-def test_a_template_without_approvers_says_who_may_approve() -> None:
-    """The warning stands where everybody sees it."""
+def test_status_of_a_template_without_approvers_explains_who_may_approve() -> None:
     assert template_status(everywhere(approvals={}), None, {}, "now")["conditions"][0]["message"] == f"reconciled; {UNNAMED}"
 
 
 @given(st.booleans(), st.booleans())
-def test_the_time_of_the_condition_moves_only_with_its_status(before: bool, after: bool) -> None:
-    """A reader sees since when it is so."""
-
+def test_condition_time_changes_only_with_its_status(before: bool, after: bool) -> None:
     def problem(sound: bool) -> Invalid | None:
         return None if sound else Invalid(templates.Reason.INVALID, "no")
 
@@ -199,7 +190,7 @@ def test_the_time_of_the_condition_moves_only_with_its_status(before: bool, afte
 
 
 class Stand:
-    """A loop over templates in memory."""
+    """The status loop with in-memory templates."""
 
     def __init__(self, *stored: Manifest, check: Any = _fine) -> None:
         self.cluster, self.state = Objects(*RESOURCES), Cache()
@@ -215,11 +206,11 @@ class Stand:
         return next(one for one in RESOURCES if one.kind == template["kind"])
 
     def tell(self, template: Manifest, ready: bool) -> None:
-        """Note what the loop says."""
+        """Record the loop's result."""
         self.told.append((template["kind"], ready))
 
     def show(self, template: Manifest) -> None:
-        """The watch shows a template."""
+        """Deliver a watch event for a template."""
         self.state.templates[template["metadata"]["uid"]] = template
 
     def status(self, template: Manifest) -> Manifest:
@@ -228,16 +219,15 @@ class Stand:
         return found
 
     async def settle(self, done: Any) -> None:
-        """Run until something holds."""
+        """Run the loop until `done` returns true."""
         working = asyncio.create_task(self.loop.run())
         async with asyncio.timeout(scaled(10)):
-            while not done():  # noqa: ASYNC110 - the objects in memory tell nobody of a change
+            while not done():  # noqa: ASYNC110 - the in-memory objects have no change notification
                 await asyncio.sleep(0.001)
         working.cancel()
 
 
 async def test_a_status_is_written_once() -> None:
-    """What is there already is not written again."""
     stand = Stand(local())
     stand.loop.changed("t-1")
     await stand.settle(lambda: stand.status(local()))
@@ -250,8 +240,7 @@ async def test_a_status_is_written_once() -> None:
     assert stand.told == [(KINDS["ResourcePermitTemplate"].kind, True)] * 2
 
 
-async def test_namespaces_that_move_are_seen_without_judging_anew() -> None:
-    """A label of a namespace changes where permits can be had, not whether the template is sound."""
+async def test_namespace_change_updates_the_status_without_a_new_validation() -> None:
     asked: list[int] = []
 
     async def check(groups: Sequence[Group]) -> list[Invalid]:
@@ -270,18 +259,16 @@ async def test_namespaces_that_move_are_seen_without_judging_anew() -> None:
     assert asked == [1]
 
 
-async def test_a_write_that_met_a_newer_template_comes_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Whether the watch brings it back is not known, so it is tried again."""
+async def test_status_write_that_conflicts_is_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     stand = Stand(local())
     newer = stand.cluster.put(RESOURCES[0], local() | {"status": {"size": 1}})
     stand.loop.changed("t-1")
-    stand.cluster.fault = lambda write: stand.show(newer) or ""  # the watch shows it after the first try
+    stand.cluster.fault = lambda write: stand.show(newer) or ""  # the event arrives after the first try
     await stand.settle(lambda: stand.status(local()).get("observedGeneration") == 3)
 
 
-async def test_a_template_that_could_not_be_judged_comes_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Workers that cannot be started make no template invalid."""
+async def test_validation_that_could_not_run_is_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     tries: list[int] = []
 
@@ -297,9 +284,7 @@ async def test_a_template_that_could_not_be_judged_comes_again(monkeypatch: pyte
     assert stand.status(local())["conditions"][0]["status"] == "True"
 
 
-async def test_a_defect_of_one_template_keeps_no_other() -> None:
-    """It stays as it is, so that no permit is made from it, and the others are judged."""
-
+async def test_exception_at_one_template_blocks_no_other() -> None:
     async def check(groups: Sequence[Group]) -> list[Invalid]:
         if not groups[0].labels:
             raise RuntimeError("a defect")
@@ -313,8 +298,7 @@ async def test_a_defect_of_one_template_keeps_no_other() -> None:
     assert stand.status(local()) == {}
 
 
-async def test_a_template_that_is_gone_is_forgotten() -> None:
-    """Its verdict goes with it."""
+async def test_deleted_template_is_removed_from_the_cache() -> None:
     stand = Stand(local(), everywhere(namespaceSelectors=SELECTED))
     stand.loop.changed("t-1")
     await stand.settle(lambda: stand.status(local()))
@@ -325,8 +309,8 @@ async def test_a_template_that_is_gone_is_forgotten() -> None:
     assert set(stand.loop._sound) == {"t-2"}
 
 
-async def test_a_template_that_is_not_ready_is_looked_at_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A worker that was only slow does not make a template wait for an edit."""
+async def test_template_that_is_not_ready_is_validated_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A slow render worker must not make a template wait for an edit."""
     monkeypatch.setattr(templates, "REVALIDATE_DELAY", 0.001)
     tries: list[int] = []
 

@@ -43,7 +43,7 @@ class Setup:
     clock: Clock
 
     def restart(self, cluster_name: str = "", console_url: str = "") -> None:
-        """Continue with a notifier that has no memory."""
+        """Replace the notifier with a new one."""
         self.metrics = Metrics()
         metrics = self.metrics.notifications
         self.notifier = Notifier(
@@ -100,7 +100,6 @@ async def setup(server: Access, api: Api, namespace: str) -> AsyncIterator[Setup
 
 
 async def test_a_failing_receiver_gets_every_message_later_and_shows_in_the_metrics(setup: Setup) -> None:
-    """The pause grows, and the log has no URL."""
     hashes = await setup.store(setup.life().requested())
     setup.receiver.respond = lambda _request: (500, {})
     setup.clock.forward(hours=1)
@@ -117,7 +116,6 @@ async def test_a_failing_receiver_gets_every_message_later_and_shows_in_the_metr
 
 @pytest.mark.parametrize("date", [False, True])
 async def test_retry_after_is_obeyed_across_a_restart(setup: Setup, date: bool) -> None:
-    """It also applies to the messages of other permits."""
     hashes = await setup.store(setup.life().created())
     header = format_datetime(setup.clock() + timedelta(hours=1), usegmt=True) if date else "3600"
     setup.receiver.respond = lambda _request: (429, {"Retry-After": header})
@@ -134,7 +132,6 @@ async def test_retry_after_is_obeyed_across_a_restart(setup: Setup, date: bool) 
 
 
 async def test_a_rejected_message_is_kept_and_blocks_nothing(setup: Setup) -> None:
-    """The command in the log sends it again."""
     first, second = await setup.store(setup.life().requested())
     setup.receiver.respond = lambda request: (400 if request.id == first else 200, {})
     with capture_logs() as lines:
@@ -159,7 +156,6 @@ async def test_a_message_that_always_fails_blocks_only_its_own_permit(setup: Set
 
 
 async def test_messages_wait_for_a_missing_secret(setup: Setup) -> None:
-    """The new Secret takes effect without a restart, with its format."""
     setup.api.delete(ref("v1", "Secret", "hook", setup.namespace)).expect(200)
     await setup.store(setup.life().requested())
     with capture_logs() as lines:
@@ -174,7 +170,6 @@ async def test_messages_wait_for_a_missing_secret(setup: Setup) -> None:
 
 @pytest.mark.parametrize("name", ["prod", ""])
 async def test_a_message_names_the_cluster(setup: Setup, name: str) -> None:
-    """Without a name, the UID of the namespace kube-system identifies it."""
     setup.restart(name)
     await setup.store(setup.life().created())
     await setup.deliver()
@@ -196,7 +191,6 @@ async def test_a_message_links_to_the_permit_if_there_is_a_console(setup: Setup,
 
 @pytest.mark.parametrize("form", CHATS)
 async def test_a_chat_gets_three_messages_for_a_permit(setup: Setup, form: str) -> None:
-    """The other transitions are counted, and deleted from the outbox."""
     setup.configure(format=form)
     hashes = await setup.store(setup.life().active().ask("Expired", BOB))
     await setup.deliver()
@@ -208,7 +202,6 @@ async def test_a_chat_gets_three_messages_for_a_permit(setup: Setup, form: str) 
 
 
 async def test_messages_wait_while_a_key_is_misspelt(setup: Setup) -> None:
-    """The corrected key then selects among them."""
     setup.configure(event="requested")
     _, requested = await setup.store(setup.life().requested())
     with capture_logs() as lines:
@@ -221,7 +214,7 @@ async def test_messages_wait_while_a_key_is_misspelt(setup: Setup) -> None:
     assert setup.receiver.ids() == [requested]
 
 
-async def test_a_doubtful_key_is_logged_once_and_delays_nothing(setup: Setup) -> None:
+async def test_suspicious_key_is_logged_once_and_delays_nothing(setup: Setup) -> None:
     """A Secret of an earlier release may have any key, and a selected namespace may be created later."""
     setup.configure(channel=TOKEN, url2=TOKEN, namespaces=f"solar, {TOKEN}")
     setup.notifier.permits.cache = Cache(namespaces={"solar": {}})
@@ -238,7 +231,6 @@ async def test_a_doubtful_key_is_logged_once_and_delays_nothing(setup: Setup) ->
 
 
 async def test_a_permit_that_fails_verification_is_not_announced(setup: Setup) -> None:
-    """Its cursor is cleared, so that it can be deleted."""
     life = setup.life().requested()
     life.status["grants"][0]["verbs"] = ["*"]
     await setup.store(life)
@@ -248,7 +240,7 @@ async def test_a_permit_that_fails_verification_is_not_announced(setup: Setup) -
 
 
 async def test_a_failed_delete_does_not_repeat_a_message(setup: Setup, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A chat channel would otherwise get it at every attempt."""
+    """A chat channel would otherwise get the message at every attempt."""
 
     async def fail(*_: object) -> None:
         raise Unavailable("the API server is busy")
@@ -259,7 +251,6 @@ async def test_a_failed_delete_does_not_repeat_a_message(setup: Setup, monkeypat
 
 
 async def test_a_full_outbox_keeps_the_export(setup: Setup, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The dropped messages are counted."""
     monkeypatch.setattr(delivery, "MAX_MESSAGES", 1)
     await setup.store(setup.life().requested().ask("Denied", BOB))
     await setup.deliver()
@@ -270,7 +261,6 @@ async def test_a_full_outbox_keeps_the_export(setup: Setup, monkeypatch: pytest.
 
 @pytest.mark.soak
 async def test_an_export_that_exceeds_a_secret_is_counted_and_blocks_nothing(setup: Setup) -> None:
-    """The other messages omit the large parameters."""
     life = setup.life(params={"noise": Random(0).randbytes(1_100_000).hex()}).requested().ask("Denied", BOB)
     hashes = await setup.store(life)
     await setup.deliver()

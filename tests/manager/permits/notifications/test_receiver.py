@@ -54,21 +54,18 @@ async def send(server: Receiver, seconds: float = 60, **fields: str) -> tuple[in
 
 
 async def test_a_redirect_is_not_followed() -> None:
-    """The URL is sent as it is written."""
     with Receiver().listen() as server:
         server.respond = lambda _request: (307, {"Location": "/elsewhere", "Retry-After": "7"})
         assert (await send(server), [request.path for request in server.requests]) == ((307, "7"), [PATH])
 
 
 async def test_a_proxy_gets_the_request() -> None:
-    """The receiver itself refuses connections."""
     with Receiver() as server, Receiver().listen() as proxy:
         await send(server, proxy=proxy.address)
         assert [request.path for request in proxy.requests] == [server.url]
 
 
 async def test_a_private_ca_is_trusted_only_if_the_secret_has_it() -> None:
-    """The certificate is always verified."""
     now, day = datetime.now(UTC), timedelta(days=1)
     authority = pki.authority("private", now, day)
     pair = pki.issue(authority, "receiver", ["127.0.0.1"], now, day)
@@ -80,7 +77,6 @@ async def test_a_private_ca_is_trusted_only_if_the_secret_has_it() -> None:
 
 @pytest.mark.parametrize(("slow", "problem"), [(False, "Connection refused"), (True, "no response within")])
 async def test_an_error_contains_no_part_of_the_url(slow: bool, problem: str) -> None:
-    """Neither does an exception that it is chained to."""
     with Receiver() as server:
         if slow:
             server.respond = server.listen().hang

@@ -28,7 +28,6 @@ async def entries(setup: Setup) -> int:
 
 
 async def test_a_reminder_is_sent_once_across_restarts(setup: Setup, life: Life) -> None:
-    """Its record is in no gauge, outlasts a change of the Secret, and is deleted after the decision."""
     for delay in ("10m", "10m", "1h", "5m"):
         setup.configure(remindAfter=delay)
         setup.restart()
@@ -44,7 +43,6 @@ async def test_a_reminder_is_sent_once_across_restarts(setup: Setup, life: Life)
 
 @pytest.mark.parametrize("change", ["denied", "deleted", "disabled"])
 async def test_a_reminder_that_waited_is_not_sent_when_it_is_out_of_date(setup: Setup, life: Life, change: str) -> None:
-    """The receiver was down when it was due."""
     setup.receiver.respond = lambda _request: (500, {})
     await setup.deliver()
     assert await entries(setup) == 1
@@ -58,7 +56,6 @@ async def test_a_reminder_that_waited_is_not_sent_when_it_is_out_of_date(setup: 
 
 
 async def test_a_reminder_follows_its_request_and_has_the_current_digest(setup: Setup, life: Life) -> None:
-    """A reviewer changed the duration while the receiver was down."""
     setup.receiver.respond = lambda _request: (500, {})
     await setup.deliver()
     hashes = await setup.store(life)
@@ -71,7 +68,6 @@ async def test_a_reminder_follows_its_request_and_has_the_current_digest(setup: 
 
 @pytest.mark.parametrize("forged", [{"grants": []}, {"request": {"approvals": {"deadline": "never"}}}])
 async def test_a_forged_permit_gets_no_reminder_and_blocks_nothing(setup: Setup, life: Life, forged: dict[str, object]) -> None:
-    """The log names it."""
     life.status.update(forged)
     hashes = await setup.store(setup.life("b").created())
     with capture_logs() as lines:

@@ -1,4 +1,4 @@
-"""The keys that permits are signed with: one for all replicas, renewed, never lost sight of, never shown."""
+"""The signing keys of permits are shared by all replicas, rotated, kept for verification, and never shown."""
 
 import asyncio
 from base64 import b64decode, b64encode
@@ -28,7 +28,7 @@ TEXT = b"sha256:0123"
 
 
 class World:
-    """A cluster, a namespace for the keys, and a time that goes only when told to. `before` runs ahead of one write."""
+    """A cluster, a namespace for the keys, and a manual clock. `before` runs just before the next write."""
 
     def __init__(self, cluster: ApiCluster, namespace: str) -> None:
         self.namespace = namespace
@@ -39,28 +39,25 @@ class World:
         self._cluster = cluster
 
     def keyring(self) -> Keyring:
-        """The keyring of one more replica, which has read nothing."""
+        """The keyring of a new replica, which has not loaded the keys."""
         return Keyring(self, self.namespace, lambda: self.now)  # type: ignore[arg-type]  # only what a keyring needs
 
     async def opened(self) -> Keyring:
-        """A keyring that has read."""
+        """A keyring that has loaded the keys."""
         ring = self.keyring()
         await ring.refresh()
         return ring
 
     async def get(self, resource: Resource, namespace: str, name: str, **how: Any) -> Manifest | None:
-        """Read."""
         self.reads += 1
         return await self._cluster.get(resource, namespace, name, **how)
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """Create."""
         await self._first()
         self.writes.append(f"create {resource.kind}")
         return await self._cluster.create(resource, namespace, manifest)
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """Replace."""
         await self._first()
         self.writes.append(f"replace {resource.kind}")
         return await self._cluster.replace(resource, manifest)
@@ -73,7 +70,7 @@ class World:
 
 @pytest.fixture
 async def world(server: Access, namespace: str) -> AsyncIterator[World]:
-    """A server with a namespace for the keys, where there are none yet."""
+    """A server with a namespace that has no keys yet."""
     client = Client(endpoint(server))
     yield World(ApiCluster(client), namespace)
     await client.close()
@@ -85,8 +82,7 @@ def stored(api: Api, namespace: str, kind: str) -> dict[str, str]:
     return {key: b64decode(value).decode() for key, value in data.items()} if kind == "Secret" else data
 
 
-async def test_the_first_replica_makes_a_key_and_publishes_it(world: World, api: Api):
-    """The private key is in the Secret alone; the public one is there for everybody, as 32 bytes and as PEM."""
+async def test_first_replica_creates_a_key_and_publishes_it(world: World, api: Api):
     ring = await world.opened()
     secret, published = stored(api, world.namespace, "Secret"), stored(api, world.namespace, "ConfigMap")
     assert secret["current"] == published["current"] == ring.current
@@ -97,16 +93,15 @@ async def test_the_first_replica_makes_a_key_and_publishes_it(world: World, api:
     assert load_pem_public_key(published[f"{ring.current}.pem"].encode()).public_bytes_raw() == raw  # type: ignore[union-attr]
 
 
-async def test_whether_there_were_keys_before_is_known_without_making_any(world: World):
-    """A manager that serves no admission asks, and must not be the first to make them."""
+async def test_checking_for_existing_keys_creates_none(world: World):
+    """A controller that serves no admission runs this check, and must not create the first key."""
     ring = world.keyring()
     assert not await ring.there()
     await world.opened()
     assert await ring.there()
 
 
-async def test_what_one_replica_signs_every_other_verifies(world: World):
-    """And nothing else passes."""
+async def test_signature_of_one_replica_verifies_on_every_other(world: World):
     one, other = await world.opened(), await world.opened()
     key, signature = one.sign(TEXT)
     assert other.verify(key, TEXT, signature) is True
@@ -116,32 +111,28 @@ async def test_what_one_replica_signs_every_other_verifies(world: World):
     assert other.verify("0" * 16, TEXT, signature) is None
 
 
-async def test_replicas_that_begin_at_once_end_with_one_key(world: World):
-    """Whoever writes first decides; the others read again."""
+async def test_replicas_that_start_at_once_agree_on_one_key(world: World):
     rings = [world.keyring() for _ in range(4)]
     await asyncio.gather(*(ring.refresh() for ring in rings))
     assert len({ring.current for ring in rings}) == 1
     assert len(rings[0].public) == 1
 
 
-async def test_a_replica_that_is_second_takes_the_key_of_the_first(world: World):
-    """The other one was there between our look and our create."""
+async def test_replica_that_loses_the_create_race_uses_the_existing_key(world: World):
     first, second = world.keyring(), world.keyring()
     world.before = first.refresh
     await second.refresh()
     assert second.current == first.current
 
 
-async def test_a_second_look_writes_nothing(world: World):
-    """Idle means idle."""
+async def test_second_refresh_writes_nothing(world: World):
     ring = await world.opened()
     before = len(world.writes)
     await ring.refresh()
     assert world.writes[before:] == []
 
 
-async def test_a_key_is_renewed_when_its_time_is_over(world: World, api: Api):
-    """The old private key is gone, and what it signed is still right."""
+async def test_expired_key_is_rotated(world: World, api: Api):
     ring = await world.opened()
     old, signature = ring.sign(TEXT)
     world.now += LIFETIME - timedelta(seconds=1)
@@ -157,8 +148,7 @@ async def test_a_key_is_renewed_when_its_time_is_over(world: World, api: Api):
     assert (await world.opened()).verify(old, TEXT, signature) is True
 
 
-async def test_replicas_that_renew_at_once_make_one_new_key(world: World):
-    """Or every replica would throw away the key of another."""
+async def test_replicas_that_rotate_at_once_create_one_new_key(world: World):
     one, other = await world.opened(), await world.opened()
     world.before = other.rotate
     await one.rotate()
@@ -166,8 +156,7 @@ async def test_replicas_that_renew_at_once_make_one_new_key(world: World):
     assert len(one.public) == 2
 
 
-async def test_a_key_that_another_replica_renewed_is_learned_when_it_is_met(world: World):
-    """By one read, and by no more for an id that nobody knows."""
+async def test_key_rotated_by_another_replica_is_loaded_on_first_use(world: World):
     one, other = await world.opened(), await world.opened()
     await one.rotate()
     key, signature = one.sign(TEXT)
@@ -180,8 +169,7 @@ async def test_a_key_that_another_replica_renewed_is_learned_when_it_is_met(worl
     assert world.reads == before
 
 
-async def test_a_public_key_that_somebody_took_away_is_put_back(world: World, api: Api):
-    """Old ones too; and the whole ConfigMap."""
+async def test_deleted_public_key_is_published_again(world: World, api: Api):
     ring = await world.opened()
     old = ring.current
     await ring.rotate()
@@ -195,8 +183,7 @@ async def test_a_public_key_that_somebody_took_away_is_put_back(world: World, ap
     assert stored(api, world.namespace, "ConfigMap") == whole
 
 
-async def test_a_key_that_somebody_published_is_not_believed(world: World, api: Api):
-    """The ConfigMap repeats what the Secret says; it says nothing itself."""
+async def test_key_added_only_to_the_config_map_is_not_trusted(world: World, api: Api):
     ring = await world.opened()
     forged = b64encode(bytes(32)).decode()
     there = ref("v1", "ConfigMap", NAME, world.namespace)
@@ -206,8 +193,7 @@ async def test_a_key_that_somebody_published_is_not_believed(world: World, api: 
     assert stored(api, world.namespace, "ConfigMap")["current"] == ring.current
 
 
-async def test_what_was_signed_outlives_a_secret_that_was_lost(world: World, api: Api):
-    """A new key is made, and the public ones are still published."""
+async def test_signatures_still_verify_after_the_secret_is_lost(world: World, api: Api):
     ring = await world.opened()
     key, signature = ring.sign(TEXT)
     api.delete(ref("v1", "Secret", NAME, world.namespace)).expect(200)
@@ -217,8 +203,8 @@ async def test_what_was_signed_outlives_a_secret_that_was_lost(world: World, api
 
 
 @pytest.mark.parametrize("field", ["current", "since", "key", "pub"])
-async def test_a_damaged_secret_is_named_and_not_written_over(world: World, api: Api, field: str):
-    """An administrator must decide: the key may still be somewhere. Nothing of its content is told."""
+async def test_damaged_secret_is_reported_and_not_overwritten(world: World, api: Api, field: str):
+    """An administrator must decide, because the key may be recoverable."""
     ring = await world.opened()
     name = field if field in ("current", "since") else f"{ring.current}.{field}"
     there = ref("v1", "Secret", NAME, world.namespace)
@@ -231,15 +217,13 @@ async def test_a_damaged_secret_is_named_and_not_written_over(world: World, api:
     assert ring.sign(TEXT)[0] == ring.current
 
 
-async def test_a_namespace_that_is_not_there_is_told(world: World):
-    """Nothing can be made in it."""
+async def test_missing_namespace_is_reported(world: World):
     world.namespace = "not-there-at-all"
     with pytest.raises(Gone):
         await world.opened()
 
 
-async def test_nothing_of_a_key_is_logged_or_shown(world: World, api: Api):
-    """Not by making, renewing or printing it."""
+async def test_key_is_never_logged_or_printed(world: World, api: Api):
     with capture_logs() as lines:
         ring = await world.opened()
         first = stored(api, world.namespace, "Secret")[f"{ring.current}.key"]
@@ -261,8 +245,7 @@ def rings(number: int = 1) -> tuple[Objects, list[Keyring]]:
 
 
 @pytest.mark.parametrize("write", [1, 2])
-async def test_a_write_whose_answer_was_lost_is_found_done(write: int):
-    """The next look continues where it ended, with the same key."""
+async def test_write_with_a_lost_response_continues_with_the_same_key(write: int):
     objects, [one, other] = rings(2)
     objects.fault = lambda number: "lost" if number == write else ""
     with pytest.raises(Unavailable):
@@ -274,7 +257,7 @@ async def test_a_write_whose_answer_was_lost_is_found_done(write: int):
 
 
 async def test_a_key_does_not_sign_before_it_is_published():
-    """Or another replica would take what it signed for a forgery."""
+    """Otherwise another replica would treat its signatures as forged."""
     objects, [ring] = rings()
     await ring.refresh()
     old = ring.current
@@ -286,15 +269,13 @@ async def test_a_key_does_not_sign_before_it_is_published():
     assert ring.current != old
 
 
-async def test_nothing_is_signed_before_the_keys_were_read():
-    """A defect of ours, and none that could be overlooked."""
+async def test_signing_before_the_keys_are_loaded_raises():
     _, [ring] = rings()
     with pytest.raises(RuntimeError, match="await refresh"):
         ring.sign(TEXT)
 
 
-async def test_a_secret_that_always_changes_is_told():
-    """Somebody else writes it; we do not try for ever."""
+async def test_constantly_changing_secret_is_reported():
     objects, [ring] = rings()
     await ring.refresh()
 
@@ -306,8 +287,8 @@ async def test_a_secret_that_always_changes_is_told():
         await ring.rotate()
 
 
-async def test_ids_that_nobody_knows_are_not_remembered_without_bound():
-    """A forger may invent as many as there is time for."""
+async def test_cache_of_unknown_key_ids_is_limited():
+    """An attacker can invent any number of key IDs."""
     _, [ring] = rings()
     await ring.refresh()
     for number in range(5):
@@ -325,6 +306,6 @@ async def test_ids_that_nobody_knows_are_not_remembered_without_bound():
         {"0123456789abcdef": b64encode(bytes(32)).decode()},
     ],
 )
-def test_what_is_no_key_is_no_key(data: dict[str, str]):
-    """A name that does not fit its key would let one key pass for another."""
+def test_invalid_or_misnamed_key_is_rejected(data: dict[str, str]):
+    """With a wrong name, one key could be mistaken for another."""
     assert public_keys({"data": data}) == {}

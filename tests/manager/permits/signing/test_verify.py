@@ -1,4 +1,4 @@
-"""What can be proved about a permit: all of an honest one, in every phase, and nothing that was written over it."""
+"""An untouched permit verifies in every phase, and every forged change is detected."""
 
 import copy
 import json
@@ -62,14 +62,12 @@ HONEST: dict[str, Callable[[Life], Life]] = {
 
 
 @pytest.mark.parametrize("live", HONEST.values(), ids=HONEST.keys())
-def test_an_honest_permit_is_proved_in_every_phase(live: Callable[[Life], Life]):
-    """Or the manager would take back what it should give."""
+def test_untouched_permit_verifies_in_every_phase(live: Callable[[Life], Life]):
     life = live(Life())
     assert life.found(known=head(life.permit.get("status") or {})) == []
 
 
-def test_a_permit_outlives_its_key():
-    """Old public keys stay for ever."""
+def test_permit_verifies_after_its_key_is_rotated():
     life = Life().requested()
     life.rotate()
     life.ask("Approved", BOB)
@@ -78,7 +76,7 @@ def test_a_permit_outlives_its_key():
 
 
 def _to(path: str, **fields: Any) -> Callable[[Manifest], None]:
-    """Write fields over an object of a permit: `status.active`."""
+    """Returns a function that overwrites fields at a path such as `status.active`."""
 
     def tamper(permit: Manifest) -> None:
         _at(permit, path).update(fields)
@@ -87,7 +85,7 @@ def _to(path: str, **fields: Any) -> Callable[[Manifest], None]:
 
 
 def _without(path: str, field: str | int = -1) -> Callable[[Manifest], None]:
-    """Take a field out of an object of a permit, or the last element out of a list."""
+    """Returns a function that removes a field, or the last list item, at a path."""
 
     def tamper(permit: Manifest) -> None:
         _at(permit, path).pop(field)
@@ -157,17 +155,16 @@ SEAL, SNAPSHOT, APPROVAL = ("seal", None), ("snapshot", None), ("approvals", Non
         pytest.param(Life.approved, _to(f"{APPROVALS}.0", time=LATE), [APPROVAL], id="a later approval"),
     ],
 )
-def test_what_somebody_wrote_over_a_permit_is_found(
+def test_forged_change_is_detected(
     live: Callable[[Life], Life], tamper: Callable[[Manifest], Any], found: list[tuple[str, int | None]]
 ):
-    """Whoever may write the status, or the store itself, still has no key."""
     life = live(Life())
     tamper(life.permit)
     assert life.found() == found
 
 
-def test_an_approval_from_before_the_review_began_anew_does_not_count():
-    """Not even of the same digest: what would happen had changed, and nobody has looked at that."""
+def test_approval_from_before_a_new_review_does_not_count():
+    """This applies even to the same digest, because the preview has changed since that approval."""
     life = Life().approved()
     before = life.status["review"]
     life.take(manager_steps.begin(life.status, life.now))
@@ -179,8 +176,7 @@ def test_an_approval_from_before_the_review_began_anew_does_not_count():
     assert life.found() == [(FindingPart.APPROVALS, None)] * 2
 
 
-def test_a_transition_that_was_made_without_a_key_is_found_first():
-    """All hashes right, the phase, the approval and the end as they should be: and no signature of ours."""
+def test_unsigned_transition_is_the_first_finding():
     life = Life().requested(required=1)
     mallory = Life()
     mallory.permit = copy.deepcopy(life.permit)
@@ -194,8 +190,7 @@ def test_a_transition_that_was_made_without_a_key_is_found_first():
     assert life.found() == [(FindingPart.TRAIL, 2)]
 
 
-def test_a_status_of_an_earlier_time_shows_against_a_hash_that_was_noted():
-    """Somebody puts back what was stored before the permit was ended."""
+def test_rollback_of_the_status_is_detected_with_a_known_hash():
     life = Life().active()
     earlier = copy.deepcopy(life.permit)
     life.ask("Expired", BOB)
@@ -206,8 +201,7 @@ def test_a_status_of_an_earlier_time_shows_against_a_hash_that_was_noted():
 
 
 @pytest.mark.parametrize("nothing", [None, {}, [], "Active"])
-def test_a_permit_whose_status_was_lost_is_a_new_one(nothing: Any):
-    """Nothing of it can be proved but who asked for it; and a hash that was noted is missing."""
+def test_permit_with_a_lost_status_verifies_only_as_a_new_one(nothing: Any):
     life = Life().active()
     noted = head(life.status)
     life.permit["status"] = nothing
@@ -215,8 +209,7 @@ def test_a_permit_whose_status_was_lost_is_a_new_one(nothing: Any):
     assert life.found(known=noted) == [(FindingPart.TRAIL, 0)]
 
 
-def test_a_permit_of_another_cluster_is_not_proved():
-    """Its keys are not ours."""
+def test_permit_of_another_cluster_does_not_verify():
     life, other = Life().active(), Life()
     assert [(finding.part, finding.index) for finding in check(life.permit, other.public)] == [
         (FindingPart.SEAL, None),
@@ -224,8 +217,7 @@ def test_a_permit_of_another_cluster_is_not_proved():
     ]
 
 
-def test_a_seal_made_before_the_server_gave_the_name_is_right():
-    """`generateName`: admission sees no name."""
+def test_request_signed_before_its_name_was_generated_verifies():
     life = Life()
     del life.permit["metadata"]["name"]
     life.seal()
@@ -234,7 +226,6 @@ def test_a_seal_made_before_the_server_gave_the_name_is_right():
 
 
 def test_each_finding_names_the_field():
-    """The reader of a condition or of the command must know where to look."""
     life = Life().active()
     life.status["active"]["until"] = "2027-01-01T00:00:00Z"
     [finding] = check(life.permit, life.public)
@@ -271,8 +262,7 @@ ACTIVE = Life().active()
 
 
 @given(place=places, value=json_values)
-def test_a_file_may_hold_anything(place: tuple[str | int, ...], value: Any):
-    """What is no permit is not proved, and never a crash."""
+def test_arbitrary_content_fails_verification_without_a_crash(place: tuple[str | int, ...], value: Any):
     permit = copy.deepcopy(ACTIVE.permit)
     holder: Any = permit
     for part in place[:-1]:
@@ -286,8 +276,7 @@ def test_a_file_may_hold_anything(place: tuple[str | int, ...], value: Any):
     key_ids(permit)
 
 
-def test_what_a_server_stores_is_what_was_signed(api: Api, crds: tuple[Kind, ...], namespace: str):
-    """Numbers, characters and empty things come back in another text, and mean the same."""
+def test_permit_verifies_after_the_server_has_normalized_it(api: Api, crds: tuple[Kind, ...], namespace: str):
     life, me = Life(), api.as_user("alice", groups=["system:masters"])
     life.permit["spec"]["requester"] = {"name": "alice", "type": "User", "groups": ["system:masters"]}
     life.permit["metadata"] = {"namespace": namespace, "generateName": "inc-"}
@@ -312,8 +301,7 @@ def test_what_a_server_stores_is_what_was_signed(api: Api, crds: tuple[Kind, ...
     assert life.found(known=noted) == []
 
 
-def test_the_hash_of_a_trail_that_has_no_uid_is_not_that_of_one_that_has():
-    """An export without metadata proves nothing."""
+def test_audit_trail_hash_depends_on_the_uid():
     life = Life().created()
     assert hash_of("", life.status["transitions"][0]) != life.status["transitions"][0]["hash"]
     assert life.status["phase"] == Phase.CREATED

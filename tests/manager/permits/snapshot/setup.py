@@ -1,4 +1,4 @@
-"""What preparing needs in a test: surroundings over a server, and permits and templates as a server would hold them."""
+"""Helpers for preparing snapshots: a context for a server, and stored permits and templates."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -31,18 +31,18 @@ ACCOUNTS = Accounts(manager_namespace="copyhold-system")
 
 @dataclass
 class Bench:
-    """A cluster and what is around it, for the permits of one test."""
+    """A cluster and its context, for the permits of one test."""
 
     cluster: ApiCluster
     plan_ctx: PlanContext
 
     async def prepare(self, template: Manifest, permit: Manifest, accounts: Accounts = ACCOUNTS) -> Prepared:
-        """Prepare, at NOW, over the namespaces that there are now."""
+        """Prepare a snapshot at NOW, with the current namespaces."""
         await self.look()
         return await prepare(self.cluster, replace(self.plan_ctx, accounts=accounts), template, permit, NOW)
 
     async def look(self) -> None:
-        """See the namespaces that there are now."""
+        """Load the current namespaces."""
         listing = await self.cluster.list(NAMESPACES, metadata=True)
         self.plan_ctx = replace(self.plan_ctx, tenancy=tenancy((), listing.items))
 
@@ -74,12 +74,12 @@ async def bench(access: Access) -> AsyncIterator[Bench]:
 
 
 def local(namespace: str, account: str, *groups: Manifest, **spec: Any) -> Manifest:
-    """A ResourcePermitTemplate as a server would hold it."""
+    """A ResourcePermitTemplate as the server stores it."""
     return _template("ResourcePermitTemplate", groups, {"impersonation": {"name": account}, **spec}, namespace=namespace)
 
 
 def everywhere(account: Identity | None, *groups: Manifest, **spec: Any) -> Manifest:
-    """A GlobalResourcePermitTemplate as a server would hold it."""
+    """A GlobalResourcePermitTemplate as the server stores it."""
     named = {} if account is None else {"impersonation": {"name": account.name, "namespace": account.namespace}}
     return _template("GlobalResourcePermitTemplate", groups, {**named, **spec})
 
@@ -95,7 +95,7 @@ def _template(kind: str, groups: tuple[Manifest, ...], spec: Manifest, **metadat
 
 
 def permit(namespace: str, template: Manifest, params: Manifest | None = None, **spec: Any) -> Manifest:
-    """A permit of alice as a server would hold it."""
+    """A permit of alice as the server stores it."""
     asked = {
         "template": {"kind": template["kind"], "name": template["metadata"]["name"]},
         "requester": {"name": "alice", "type": "User", "groups": ["dev"]},

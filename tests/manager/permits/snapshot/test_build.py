@@ -1,4 +1,4 @@
-"""From a created permit to its snapshot, on a server: what is rendered, tried, shown, and what keeps it from that."""
+"""Building the snapshot of a permit on a server: rendering, dry runs, the preview and failures."""
 
 import base64
 import json
@@ -31,7 +31,7 @@ WORD = "{{ context.source[0].data.word | b64decode }}"
 
 @pytest.fixture
 def stage(api: Api, server: Access, crds: tuple[Kind, ...]) -> Iterator[Stage]:
-    """A stage whose `runner` may do everything; nothing but the tests writes to it."""
+    """A stage without a controller, whose `runner` has all permissions."""
     made = Stage(api, server)
     yield made
     made.close()
@@ -51,7 +51,7 @@ def role(namespace: str | None = None) -> tuple[Manifest, Manifest]:
 
 
 def secret(name: str, namespace: str | None = None, **data: str) -> Manifest:
-    """A Secret with these clear values."""
+    """A Secret with these plaintext values."""
     return ref("v1", "Secret", name, namespace) | {
         "data": {key: base64.b64encode(text.encode()).decode() for key, text in data.items()}
     }
@@ -64,11 +64,10 @@ USER = {
 }
 
 
-# What comes out.
+# The result.
 
 
 async def test_a_permit_becomes_a_snapshot_and_nothing_is_written(stage: Stage, server: Access) -> None:
-    """Terms, account, rendered targets in their namespace, what would happen, which rights it gives; defaults count."""
     note = """
         apiVersion: v1
         kind: ConfigMap
@@ -114,14 +113,13 @@ async def test_a_permit_becomes_a_snapshot_and_nothing_is_written(stage: Stage, 
     assert stage.api.get(config_map("note", namespace=stage.home)).status == 404
 
 
-async def test_preparing_needs_no_more_than_the_managers_own_rights(stage: Stage, manager_access: Access) -> None:
-    """Bodies are read and dry runs made as the account; the manager reads metadata and RBAC, and keeps the clear values."""
+async def test_preparing_needs_only_the_shipped_permissions_of_the_controller(stage: Stage, manager_access: Access) -> None:
     stage.create(secret("source", stage.home, word="hush"))
     context = {"resources": [{"index": "source", "apiVersion": "v1", "kind": "Secret", "name": "source"}]}
     copy = ref("v1", "Secret", "copy") | {"data": {"word": "{{ context.source[0].data.word }}"}}
     template = local(stage.home, stage.account.name, group(*role()), group(copy, context=context), paramSchema=USER)
     asked = permit(stage.home, template, {"user": "bob"})
-    asked["metadata"]["uid"] = str(uuid4())  # its values are kept where all tests have theirs
+    asked["metadata"]["uid"] = str(uuid4())  # all tests store their values in one namespace
     home = ACCOUNTS.manager_namespace
     async with bench(manager_access) as at:
         prepared = await at.prepare(template, asked)
@@ -134,8 +132,7 @@ async def test_preparing_needs_no_more_than_the_managers_own_rights(stage: Stage
         await secrets.drop(at.cluster, home, asked)
 
 
-async def test_what_is_there_already_is_judged_by_its_policy(stage: Stage, server: Access) -> None:
-    """Owner: a conflict. Merge: adopted with the paths that change, in conflict with who holds a field, or with force over it."""
+async def test_preview_of_an_existing_object_follows_the_policy(stage: Stage, server: Access) -> None:
     for name in ("foreign", "adopted", "held", "forced"):
         stage.api.apply(config_map(name, {"a": "theirs"}, stage.home), manager="somebody").expect(201)
     merge = {"creation": "Merge"}
@@ -158,8 +155,7 @@ async def test_what_is_there_already_is_judged_by_its_policy(stage: Stage, serve
     assert f"ConfigMap {stage.home}/foreign: the object exists" in prepared.failure
 
 
-async def test_what_the_account_may_not_do_fails_the_preflight_and_leaves_the_snapshot(stage: Stage, server: Access) -> None:
-    """The retry tries what was rendered, once the rights are there; not as an account that is gone."""
+async def test_missing_permission_fails_the_preflight_and_keeps_the_snapshot(stage: Stage, server: Access) -> None:
     weak = stage.service_account("weak")
     template = local(stage.home, weak.name, group(*role()), paramSchema=USER)
     asked = permit(stage.home, template, {"user": "bob"})
@@ -182,8 +178,7 @@ async def test_what_the_account_may_not_do_fails_the_preflight_and_leaves_the_sn
     assert f"ServiceAccount {stage.home}/weak does not exist" in gone.failure
 
 
-async def test_a_condition_is_tried_with_the_rest(stage: Stage, server: Access) -> None:
-    """False: skipped, and nothing is wrong. One that cannot be evaluated fails the preflight without telling the object."""
+async def test_condition_is_evaluated_in_the_preflight(stage: Stage, server: Access) -> None:
     stage.create(config_map("there", {"word": PASSWORD}, stage.home))
     absent = group(config_map("there", {"a": "b"}), policy={"condition": "object == null"})
     broken = group(config_map("there", {"a": "b"}), policy={"condition": "int(object.data.word) > 1"})
@@ -196,8 +191,7 @@ async def test_a_condition_is_tried_with_the_rest(stage: Stage, server: Access) 
     assert PASSWORD not in failed.failure
 
 
-async def test_what_the_same_snapshot_makes_is_not_missed(stage: Stage, server: Access) -> None:
-    """A namespace and a kind that come with it are fine; a namespace that nobody makes is not."""
+async def test_namespace_and_crd_of_the_same_snapshot_are_not_reported_as_missing(stage: Stage, server: Access) -> None:
     plural, made, group_name = "widgets", stage.name("made"), f"{stage.mark}.example.com"
     definition = {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -225,8 +219,7 @@ async def test_what_the_same_snapshot_makes_is_not_missed(stage: Stage, server: 
     assert "namespace nowhere-at-all does not exist" in missing.failure
 
 
-async def test_a_binding_to_a_role_of_the_same_snapshot_needs_no_right_to_bind(stage: Stage, server: Access) -> None:
-    """The account has what the role gives and no more; a binding to a role that nobody makes is named."""
+async def test_binding_to_a_role_of_the_same_snapshot_needs_no_bind_permission(stage: Stage, server: Access) -> None:
     giver = stage.service_account("giver")
     stage.grant(
         giver, [{"apiGroups": [RBAC], "resources": ["roles", "rolebindings"], "verbs": ["get", "create", "patch"]}], stage.home
@@ -243,8 +236,7 @@ async def test_a_binding_to_a_role_of_the_same_snapshot_needs_no_right_to_bind(s
     assert "pods-alice, which its roleRef names, does not exist" in missing.failure
 
 
-async def test_a_later_look_tells_what_has_grown(stage: Stage, server: Access) -> None:
-    """Somebody makes an object that the reviewer was told is absent."""
+async def test_later_preview_reports_additional_changes(stage: Stage, server: Access) -> None:
     template = local(stage.home, stage.account.name, group(config_map("a", {"k": "v"}), policy={"creation": "Merge"}))
     asked = permit(stage.home, template)
     async with bench(server) as at:
@@ -259,7 +251,7 @@ async def test_a_later_look_tells_what_has_grown(stage: Stage, server: Access) -
 
 @dataclass
 class Down:
-    """A cluster that answers no apply."""
+    """A cluster on which every apply fails without a response."""
 
     cluster: ApiCluster
 
@@ -267,12 +259,10 @@ class Down:
         return getattr(self.cluster, name)
 
     async def apply(self, *_: Any, **__: Any) -> Any:
-        """No answer."""
         raise Unavailable("the server does not answer")
 
 
-async def test_a_server_that_does_not_answer_fails_no_permit(stage: Stage, server: Access) -> None:
-    """Nobody has to mend that: it is looked at again."""
+async def test_unavailable_server_does_not_fail_the_permit(stage: Stage, server: Access) -> None:
     template = local(stage.home, stage.account.name, group(config_map("a", {"k": "v"})))
     async with bench(server) as at:
         await at.look()
@@ -284,8 +274,7 @@ async def test_a_server_that_does_not_answer_fails_no_permit(stage: Stage, serve
 # Context and secrets.
 
 
-async def test_context_is_read_as_the_account_from_the_own_namespace(stage: Stage, server: Access) -> None:
-    """By template and group, with parameters in the names; status and resourceVersions are not seen."""
+async def test_context_is_read_as_the_service_account_from_the_namespace_of_the_permit(stage: Stage, server: Access) -> None:
     stage.create(config_map("source-a", {"word": "first"}, stage.home))
     stage.create(config_map("other", {"word": "second"}, stage.home, labels={"pick": "me"}))
     shared = {"resources": [{"index": "named", "apiVersion": "v1", "kind": "ConfigMap", "name": "source-{{ params.which }}"}]}
@@ -305,8 +294,7 @@ async def test_context_is_read_as_the_account_from_the_own_namespace(stage: Stag
     assert prepared.clear[0]["data"]["text"] == f"first second false {stage.home}"
 
 
-async def test_a_secret_is_masked_in_the_snapshot_and_clear_beside_it(stage: Stage, server: Access) -> None:
-    """Nothing that is stored in the status holds a value; the digest is over what is seen."""
+async def test_secret_is_masked_in_the_snapshot_and_stored_separately(stage: Stage, server: Access) -> None:
     stage.create(secret("source", stage.home, password=PASSWORD, user="postgres"))
     context = {"resources": [{"index": "source", "apiVersion": "v1", "kind": "Secret", "name": "source"}]}
     copy = ref("v1", "Secret", "copy") | {
@@ -339,8 +327,7 @@ async def test_a_secret_is_masked_in_the_snapshot_and_clear_beside_it(stage: Sta
         pytest.param(ref("v1", "Secret", "plain") | {"data": {WORD: ""}}, id="a key"),
     ],
 )
-async def test_what_a_secret_holds_stands_nowhere_in_plain(stage: Stage, server: Access, target: Manifest) -> None:
-    """A group that reads Secrets renders only Secrets, and their values into data alone; the message names the group."""
+async def test_secret_values_can_be_rendered_only_into_secret_data(stage: Stage, server: Access, target: Manifest) -> None:
     stage.create(secret("source", stage.home, word="hush"))
     context = {"resources": [{"index": "source", "apiVersion": "v1", "kind": "Secret", "name": "source"}]}
     template = local(stage.home, stage.account.name, group(target, name="copies", context=context))
@@ -352,7 +339,7 @@ async def test_what_a_secret_holds_stands_nowhere_in_plain(stage: Stage, server:
     assert "hush" not in str(stuck)
 
 
-# What keeps a permit from its snapshot.
+# Failures.
 
 PLAIN = group(config_map("a", {"k": "v"}))
 TEXT = {"type": "object", "properties": {"text": {"type": "string"}}}
@@ -460,7 +447,6 @@ STUCK = {
 
 
 async def test_each_step_that_fails_has_its_reason(stage: Stage, server: Access) -> None:
-    """And the problem says who must act: the author (Invalid), or somebody else (Blocked)."""
     async with bench(server) as at:
         for name, (groups, spec, params, reason, cause) in STUCK.items():
             template = local(stage.home, stage.account.name, *groups, **spec)
@@ -478,8 +464,7 @@ async def test_a_context_that_the_runner_may_not_read_names_the_permission(stage
     assert "grant it get on configmaps with a RoleBinding" in str(stuck.problem)
 
 
-async def test_what_was_read_tells_when_to_try_again(stage: Stage, server: Access) -> None:
-    """The account that is missing, or the sources."""
+async def test_failure_lists_the_objects_whose_change_triggers_a_retry(stage: Stage, server: Access) -> None:
     async with bench(server) as at:
         template = local(stage.home, "nobody", PLAIN)
         stuck = await _stuck(at, template, permit(stage.home, template))
@@ -492,8 +477,7 @@ async def test_what_was_read_tells_when_to_try_again(stage: Stage, server: Acces
         assert [(one.resource.kind, one.namespace, one.name) for one in stuck.sources] == [("ConfigMap", stage.home, "x")]
 
 
-async def test_a_global_template_reaches_what_its_account_may(stage: Stage, server: Access) -> None:
-    """Context and targets of other namespaces; what names none is in the permit's."""
+async def test_global_template_can_use_any_namespace_that_its_service_account_can(stage: Stage, server: Access) -> None:
     other = stage.namespace("other")
     stage.create(config_map("source", {"word": "far"}, other))
     near = config_map("near", {"word": "{{ context.far[0].data.word }}"})
@@ -506,8 +490,7 @@ async def test_a_global_template_reaches_what_its_account_may(stage: Stage, serv
     assert prepared.clear[0]["data"] == {"word": "far"}
 
 
-async def test_what_another_permit_made_is_joined(stage: Stage, server: Access) -> None:
-    """Kin, by its own record and the proof on the object; without the record it is foreign."""
+async def test_object_created_by_another_permit_is_shared(stage: Stage, server: Access) -> None:
     other = "7d9c1c0e-0000-4000-8000-000000000077"
     labels = {"copyhold.dev/managed": "true", f"parent.copyhold.dev/{other}": "created"}
     stage.api.apply(
@@ -526,8 +509,7 @@ async def test_what_another_permit_made_is_joined(stage: Stage, server: Access) 
     assert (rows(kin), kin.failure) == ({"a": "Patch"}, "")
 
 
-async def test_the_account_of_a_template_is_one_that_is_lent(stage: Stage, server: Access) -> None:
-    """Its own, else `default` of the namespace, or the configured one for a global template; none of kube-system."""
+async def test_service_account_comes_from_the_template_or_the_default_and_is_not_reserved(stage: Stage, server: Access) -> None:
     plain = group(config_map("a", {"k": "v"}))
     omitted = local(stage.home, "", plain)
     del omitted["spec"]["impersonation"]
@@ -543,8 +525,8 @@ async def test_the_account_of_a_template_is_one_that_is_lent(stage: Stage, serve
             assert "spec.impersonation of GlobalResourcePermitTemplate access" in str(stuck)
 
 
-async def test_templates_see_no_word_of_the_requester_but_as_foreign(stage: Stage, server: Access) -> None:
-    """`parent` is the identity of the permit: neither its spec nor its annotations pass by the check of values."""
+async def test_parent_variable_has_no_unchecked_input_of_the_requester(stage: Stage, server: Access) -> None:
+    """`parent` has only the identity of the permit. Its spec and annotations would bypass the check of values."""
     template = local(stage.home, stage.account.name, text("{{ parent | tojson | tojson }}"))
     asked = permit(stage.home, template, reason="}\nkind: Secret")
     asked["metadata"]["annotations"] = {"note": "}\nkind: Secret"}
@@ -555,8 +537,7 @@ async def test_templates_see_no_word_of_the_requester_but_as_foreign(stage: Stag
     assert seen.keys() == {"apiVersion", "kind", "metadata"}
 
 
-async def test_marks_cannot_be_rendered(stage: Stage, server: Access) -> None:
-    """What only the manager writes on targets is taken out before anybody reviews it."""
+async def test_rendered_ownership_metadata_is_dropped(stage: Stage, server: Access) -> None:
     forged = config_map(
         "a", labels={"copyhold.dev/managed": "true", "mine": "yes"}, annotations={f"target.copyhold.dev/{UID}": "x"}
     )

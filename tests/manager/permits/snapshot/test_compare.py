@@ -1,4 +1,4 @@
-"""What has grown between the preview that was reviewed and a later one."""
+"""The changes that a later preview adds to the reviewed one."""
 
 import pytest
 from hypothesis import given
@@ -41,8 +41,7 @@ def row(verb: str, *paths: str, name: str = "a", taken: tuple[str, ...] = ()) ->
         pytest.param(row("Create", name="b"), row("Create"), "ConfigMap solar/a: was not in the preview", id="not seen"),
     ],
 )
-def test_only_more_than_what_was_seen_is_growth(before: Manifest, after: Manifest, words: str) -> None:
-    """Row by row: what applying would do beyond what the reviewers were shown."""
+def test_only_changes_beyond_the_reviewed_preview_count(before: Manifest, after: Manifest, words: str) -> None:
     assert describe_growth([before], [after]) == words
 
 
@@ -58,6 +57,5 @@ ROWS = st.lists(
 
 
 @given(ROWS)
-def test_nothing_grows_by_itself(found: list[Manifest]) -> None:
-    """The same preview twice, in any order."""
+def test_equal_previews_in_any_order_have_no_additions(found: list[Manifest]) -> None:
     assert describe_growth(found, list(reversed(found))) == ""

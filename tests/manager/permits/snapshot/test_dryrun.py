@@ -78,14 +78,12 @@ TAKEN = Preview(taken={".data.a": "kubectl"})
         ),
     ],
 )
-def test_a_row_says_what_would_happen_and_what_stands_against_it(decision: Decision, preview: Preview, expected: Any) -> None:
-    """The verb, paths without values, and a message only where it could not be applied."""
+def test_row_shows_the_action_and_any_obstacle(decision: Decision, preview: Preview, expected: Any) -> None:
     target: Manifest = {"version": "v1", "kind": "ConfigMap", "namespace": "solar-dev", "name": "settings"}
     assert foreseen(decision, preview) == target | expected
 
 
-def test_a_message_is_bounded() -> None:
-    """Whatever a server says."""
+def test_message_length_is_limited() -> None:
     said = row(Ref("", "v1", "ConfigMap", "solar", "x"), "Create", message="y" * 5000)["message"]
     assert len(said) == LONGEST
     assert said.endswith("…")

@@ -1,4 +1,4 @@
-"""Which rights the targets of a permit give, resolved against a cluster."""
+"""The permissions that the targets of a permit grant, resolved against a cluster."""
 
 import asyncio
 import ssl
@@ -78,24 +78,21 @@ def robot(namespace: str, name: str = "robot") -> Manifest:
 
 
 def pod(name: str, namespace: str, **spec: Any) -> Manifest:
-    """A Pod."""
     return ref("v1", "Pod", name, namespace) | {"spec": IMAGE | spec}
 
 
 def deployment(name: str, namespace: str, **spec: Any) -> Manifest:
-    """A Deployment."""
     template = {"metadata": {"labels": {"app": name}}, "spec": IMAGE | spec}
     selector = {"matchLabels": {"app": name}}
     return ref("apps/v1", "Deployment", name, namespace) | {"spec": {"replicas": 0, "selector": selector, "template": template}}
 
 
 def of_test(rows: list[Manifest]) -> list[Manifest]:
-    """The rows that the test brought about: those of a server's own bindings to all accounts are left out."""
+    """The rows without those of the server's default bindings for all ServiceAccounts."""
     return [row for row in rows if not row["via"].endswith("ClusterRoleBinding system:service-account-issuer-discovery")]
 
 
-async def test_what_is_no_matter_of_rights_asks_nothing(server: Access, namespace: str) -> None:
-    """A ConfigMap and a NetworkPolicy cost no request."""
+async def test_targets_that_grant_nothing_cause_no_request(server: Access, namespace: str) -> None:
     requests: list[str] = []
     targets = [ref("v1", "ConfigMap", "x", namespace), ref("networking.k8s.io/v1", "NetworkPolicy", "x", namespace)]
     async with connected(server, "admin", observer=lambda method, path, status, seconds: requests.append(path)) as cluster:
@@ -103,8 +100,7 @@ async def test_what_is_no_matter_of_rights_asks_nothing(server: Access, namespac
     assert requests == []
 
 
-async def test_a_binding_to_a_role_of_the_snapshot(cluster: ApiCluster, namespace: str) -> None:
-    """Nothing of it is in the cluster: what is rendered says it all."""
+async def test_binding_to_a_role_of_the_snapshot_grants_its_rules(cluster: ApiCluster, namespace: str) -> None:
     reader = role("reader", namespace, PODS)
     grants, roles = await resolve(cluster, [binding("x", namespace, reader), reader])
     assert grants == [
@@ -121,8 +117,7 @@ async def test_a_binding_to_a_role_of_the_snapshot(cluster: ApiCluster, namespac
     assert lines(grants) == [f"User/alice may get, list pods in {namespace} (by RoleBinding {namespace}/x)"]
 
 
-async def test_a_binding_to_a_role_that_is_there(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """The role is seen with its UID and a digest, which changes with its rules and with nothing else."""
+async def test_binding_to_an_existing_role_records_its_uid_and_digest(cluster: ApiCluster, api: Api, namespace: str) -> None:
     live = api.create(role("reader", namespace, PODS, SECRETS)).expect(201).body
     target = binding("x", namespace, live)
     grants, (seen,) = await resolve(cluster, [target])
@@ -137,8 +132,7 @@ async def test_a_binding_to_a_role_that_is_there(cluster: ApiCluster, api: Api, 
     assert changed["rulesDigest"] != seen["rulesDigest"]
 
 
-async def test_a_role_that_was_replaced_is_another(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """The same name and the same rules: the UID tells."""
+async def test_recreated_role_is_detected_by_its_uid(cluster: ApiCluster, api: Api, namespace: str) -> None:
     live = api.create(role("reader", namespace, PODS)).expect(201).body
     _, (before,) = await resolve(cluster, [binding("x", namespace, live)])
     api.delete(live).expect(200)
@@ -148,8 +142,8 @@ async def test_a_role_that_was_replaced_is_another(cluster: ApiCluster, api: Api
     assert before["uid"] != after["uid"]
 
 
-async def test_a_missing_role_counts_as_everything(cluster: ApiCluster, namespace: str) -> None:
-    """Whoever makes it later decides what was given."""
+async def test_missing_role_counts_as_all_permissions(cluster: ApiCluster, namespace: str) -> None:
+    """The user who creates the role later decides what it grants."""
     grants, roles = await resolve(cluster, [binding("x", namespace, ref(API, "ClusterRole", "test-ghost"))])
     (row,) = grants
     assert row["subject"] == "User/alice"
@@ -161,10 +155,9 @@ async def test_a_missing_role_counts_as_everything(cluster: ApiCluster, namespac
     )
 
 
-async def test_an_aggregated_role_gives_what_the_server_wrote(
+async def test_aggregated_role_grants_its_aggregated_rules(
     cluster: ApiCluster, api: Api, namespace: str, temporary: Make, unique: Name
 ) -> None:
-    """Its own text has no rules."""
     label = {f"test.example.com/{unique('to')}": "true"}
     rule = {"clusterRoleSelectors": [{"matchLabels": label}]}
     whole = temporary(role(unique("whole"), aggregationRule=rule))
@@ -176,8 +169,9 @@ async def test_an_aggregated_role_gives_what_the_server_wrote(
     assert seen["uid"] == whole["metadata"]["uid"]
 
 
-async def test_a_role_by_its_label_widens_others(cluster: ApiCluster, api: Api, temporary: Make, unique: Name) -> None:
-    """Whoever is bound to a ClusterRole that takes its rules gets them, also over two steps."""
+async def test_role_with_an_aggregation_label_extends_other_roles(
+    cluster: ApiCluster, api: Api, temporary: Make, unique: Name
+) -> None:
     first, second = (f"test.example.com/{unique('to')}" for _ in range(2))
     inner = temporary(
         role(
@@ -194,8 +188,9 @@ async def test_a_role_by_its_label_widens_others(cluster: ApiCluster, api: Api, 
     assert [seen["name"] for seen in roles] == [part["metadata"]["name"]]
 
 
-async def test_a_label_alone_widens_by_the_rules_that_are_there(cluster: ApiCluster, temporary: Make, unique: Name) -> None:
-    """A snapshot that adopts a ClusterRole and says nothing of its rules leaves them as they are."""
+async def test_aggregation_label_on_an_adopted_role_grants_its_existing_rules(
+    cluster: ApiCluster, temporary: Make, unique: Name
+) -> None:
     label = f"test.example.com/{unique('to')}"
     whole = temporary(role(unique("whole"), aggregationRule={"clusterRoleSelectors": [{"matchLabels": {label: "true"}}]}))
     temporary(binding(unique("held"), "", whole))
@@ -205,10 +200,9 @@ async def test_a_label_alone_widens_by_the_rules_that_are_there(cluster: ApiClus
     assert line(grants[0]).startswith("User/alice may do anything with everything in the whole cluster (by ClusterRole powerful")
 
 
-async def test_a_new_aggregated_role_gives_what_it_would_select(
+async def test_new_aggregated_role_grants_the_rules_that_it_would_select(
     cluster: ApiCluster, namespace: str, temporary: Make, unique: Name
 ) -> None:
-    """Of roles that are there, and of roles of the snapshot."""
     label = {f"test.example.com/{unique('to')}": "true"}
     temporary(role(unique("there"), "", SECRETS, labels=label))
     whole = role(unique("whole"), aggregationRule={"clusterRoleSelectors": [{"matchLabels": label}]})
@@ -217,8 +211,7 @@ async def test_a_new_aggregated_role_gives_what_it_would_select(
     assert [row["resources"] for row in grants] == [["pods"], ["secrets"]]
 
 
-async def test_a_changed_role_gives_its_new_rules_to_whoever_is_bound(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """The snapshot holds no binding; and one that waits for its role counts as well."""
+async def test_changed_role_grants_its_new_rules_to_its_existing_subjects(cluster: ApiCluster, api: Api, namespace: str) -> None:
     live = api.create(role("reader", namespace, PODS)).expect(201).body
     api.create(binding("held", namespace, live)).expect(201)
     grants, _ = await resolve(cluster, [role("reader", namespace, SECRETS)])
@@ -229,13 +222,12 @@ async def test_a_changed_role_gives_its_new_rules_to_whoever_is_bound(cluster: A
     assert (await resolve(cluster, [role("reader", namespace, SECRETS)]))[0] == grants
 
 
-async def test_a_role_that_nobody_is_bound_to_gives_nothing(cluster: ApiCluster, namespace: str) -> None:
-    """Neither rows nor roles."""
+async def test_unbound_role_grants_nothing(cluster: ApiCluster, namespace: str) -> None:
     assert await resolve(cluster, [role("reader", namespace, SECRETS)]) == ([], [])
 
 
 async def test_a_binding_that_states_only_subjects_keeps_its_role(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """So does server-side apply when the snapshot adopts it."""
+    """Server-side apply keeps the roleRef when the snapshot adopts the binding."""
     live = api.create(role("reader", namespace, SECRETS)).expect(201).body
     held = api.create(binding("held", namespace, live)).expect(201).body
     bare = ref(API, "RoleBinding", held["metadata"]["name"], namespace) | {"subjects": [{"kind": "Group", "name": "sre"}]}
@@ -243,20 +235,20 @@ async def test_a_binding_that_states_only_subjects_keeps_its_role(cluster: ApiCl
     assert [(row["subject"], row["resources"]) for row in grants] == [("Group/sre", ["secrets"])]
 
 
-async def test_the_user_name_of_an_account_is_the_account(cluster: ApiCluster, namespace: str) -> None:
-    """Two ways to write one subject."""
+async def test_user_name_of_a_service_account_is_the_same_subject(cluster: ApiCluster, namespace: str) -> None:
     reader = role("reader", namespace, PODS)
     user = {"kind": "User", "name": f"system:serviceaccount:{namespace}:robot", "apiGroup": RBAC}
     grants, _ = await resolve(cluster, [reader, binding("x", namespace, reader, user, robot(namespace))])
     assert [row["subject"] for row in grants] == [f"ServiceAccount/{namespace}/robot"]
 
 
-# Accounts.
+# ServiceAccounts.
 
 
 @pytest.mark.parametrize("kind", ["Pod", "Deployment", "token"])
-async def test_what_acts_as_an_account_lends_its_rights(cluster: ApiCluster, api: Api, namespace: str, kind: str) -> None:
-    """Whoever controls it may do what the account may, in every namespace where it is bound."""
+async def test_object_that_acts_as_a_service_account_grants_its_permissions(
+    cluster: ApiCluster, api: Api, namespace: str, kind: str
+) -> None:
     live = api.create(role("reader", namespace, SECRETS)).expect(201).body
     api.create(binding("held", namespace, live, robot(namespace))).expect(201)
     token = ref("v1", "Secret", "x", namespace) | {"type": "kubernetes.io/service-account-token"}
@@ -277,8 +269,7 @@ async def test_what_acts_as_an_account_lends_its_rights(cluster: ApiCluster, api
     assert live["metadata"]["uid"] in [seen.get("uid") for seen in roles]
 
 
-async def test_a_workload_without_an_account_runs_as_default(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """And the rights of a group of accounts are rights of each."""
+async def test_workload_without_a_service_account_runs_as_default(cluster: ApiCluster, api: Api, namespace: str) -> None:
     live = api.create(role("reader", namespace, SECRETS)).expect(201).body
     group = {"kind": "Group", "name": f"system:serviceaccounts:{namespace}", "apiGroup": RBAC}
     api.create(binding("held", namespace, live, group)).expect(201)
@@ -286,8 +277,8 @@ async def test_a_workload_without_an_account_runs_as_default(cluster: ApiCluster
     assert [row["subject"] for row in of_test(grants)] == [f"ServiceAccount/{namespace}/default"]
 
 
-async def test_an_adopted_workload_keeps_the_account_that_it_has(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """Who exchanges its image gets the rights of an account that is not named. The workload is read as the permit's account."""
+async def test_adopted_workload_keeps_its_service_account(cluster: ApiCluster, api: Api, namespace: str) -> None:
+    """A user who replaces the image gets the permissions of a ServiceAccount that the manifest does not name."""
     live = api.create(role("reader", namespace, SECRETS)).expect(201).body
     api.create(binding("held", namespace, live, robot(namespace))).expect(201)
     api.create(deployment("x", namespace, serviceAccountName="robot")).expect(201)
@@ -307,11 +298,10 @@ async def test_an_adopted_workload_keeps_the_account_that_it_has(cluster: ApiClu
     assert [(row["subject"], row["resources"]) for row in of_test(grants)] == [(f"ServiceAccount/{namespace}/robot", ["secrets"])]
 
 
-# What cannot be known, and what must not change.
+# Unknown grants, and stable results.
 
 
-async def test_what_may_not_be_read_counts_as_everything(server: Access, namespace: str) -> None:
-    """Roles, bindings, workloads: each row says what was refused."""
+async def test_unreadable_object_counts_as_all_permissions(server: Access, namespace: str) -> None:
     reader = ref(API, "ClusterRole", "view")
     targets = [binding("x", namespace, reader), role("own", namespace, PODS), pod("x", namespace, serviceAccountName="robot")]
     async with connected(server, "carol") as cluster:
@@ -322,9 +312,7 @@ async def test_what_may_not_be_read_counts_as_everything(server: Access, namespa
             assert allows(grants, "delete", "", "nodes")
 
 
-async def test_a_server_that_does_not_answer_is_no_answer() -> None:
-    """It is asked again later; nobody reviews rows that stand for an outage."""
-
+async def test_unavailable_server_produces_an_error_and_no_rows() -> None:
     class Away(Folder):
         async def get(self, *args: Any, **options: Any) -> Manifest | None:
             raise Unavailable("the server does not answer")
@@ -342,7 +330,7 @@ JUNK = st.recursive(
 
 @st.composite
 def broken_targets(draw: st.DrawFn) -> list[Manifest]:
-    """Targets of every sort, in one of which something is replaced by anything; their identity stays."""
+    """Targets of every kind, one of which has a random value in place of a field. Their identities are unchanged."""
     select = {
         "clusterRoleSelectors": [
             {"matchExpressions": [{"key": "a", "operator": "In", "values": ["b"]}], "matchLabels": {"a": "b"}}
@@ -373,16 +361,14 @@ def broken_targets(draw: st.DrawFn) -> list[Manifest]:
 
 
 @given(broken_targets())
-def test_no_target_is_so_malformed_that_nothing_can_be_said(targets: list[Manifest]) -> None:
-    """The trial of a malformed one fails, and its permit is shown all the same."""
+def test_grants_are_resolved_for_any_malformed_target(targets: list[Manifest]) -> None:
     there = [role("there", "", PODS, labels={"a": "b"}), binding("there", "", role("x"), ALICE)]
     grants, roles = asyncio.run(resolve(Folder([Found(deepcopy(manifest), "a file") for manifest in there]), targets))
     assert [Grant.model_validate(row) for row in grants]
     assert all(RoleSeen.model_validate(row) for row in roles)
 
 
-async def test_files_are_a_cluster_too(cluster: ApiCluster, api: Api, namespace: str) -> None:
-    """A preview without a cluster resolves against what it was given."""
+async def test_grants_can_be_resolved_against_files(cluster: ApiCluster, api: Api, namespace: str) -> None:
     reader, held = role("reader", namespace, SECRETS), binding("held", namespace, role("reader", namespace), robot(namespace))
     targets = [binding("x", namespace, reader), pod("x", namespace, serviceAccountName="robot"), role("reader", namespace, PODS)]
     for manifest in (reader, held):
@@ -392,8 +378,10 @@ async def test_files_are_a_cluster_too(cluster: ApiCluster, api: Api, namespace:
     assert offline == of_test(grants)
 
 
-async def test_too_many_roles_count_as_everything(cluster: ApiCluster, namespace: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A permit asks the server a bounded number of questions."""
+async def test_too_many_roles_count_as_all_permissions(
+    cluster: ApiCluster, namespace: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The number of requests for one permit is limited."""
     monkeypatch.setattr(snapshot_grants, "MOST_ROLES", 1)
     targets = [
         binding(f"x{index}", namespace, ref(API, "ClusterRole", f"system:{name}"))
@@ -409,7 +397,7 @@ async def test_too_many_roles_count_as_everything(cluster: ApiCluster, namespace
 async def test_nothing_changes_once_the_snapshot_is_applied(
     cluster: ApiCluster, api: Api, namespace: str, temporary: Make, unique: Name
 ) -> None:
-    """Rights are resolved again after a failed activation, when a part of the snapshot is there already."""
+    """Grants are resolved again after a failed activation, when a part of the snapshot already exists."""
     label = f"test.example.com/{unique('to')}"
     whole = temporary(role(unique("whole"), aggregationRule={"clusterRoleSelectors": [{"matchLabels": {label: "true"}}]}))
     temporary(binding(unique("held"), "", whole))

@@ -1,4 +1,4 @@
-"""What no permit gives, and where the rest may be."""
+"""The objects that no permit may create, and the allowed namespaces of all others."""
 
 import pytest
 
@@ -33,8 +33,7 @@ OF_NO_KIND = Invalid(Reason.RENDER_FAILED, "no")
         pytest.param(Ref("", "v1", "Namespace", "", "kube-system"), id="kube-system itself"),
     ],
 )
-def test_a_permit_does_not_touch_what_it_stands_on(ref: Ref) -> None:
-    """The manager, its policies, its kinds, the system; the message names the document."""
+def test_permit_cannot_write_copyhold_or_system_objects(ref: Ref) -> None:
     with pytest.raises(Invalid, match=r"^spec\.resources\[0\]\.targets\[0\]: .*: remove it from the template$"):
         check_allowed(ref, ACCOUNTS, RUNNER, "spec.resources[0].targets[0]")
 
@@ -52,20 +51,18 @@ def test_a_permit_does_not_touch_what_it_stands_on(ref: Ref) -> None:
         ),
     ],
 )
-def test_everything_else_is_for_the_account_to_be_allowed(ref: Ref, accounts: Accounts) -> None:
-    """RBAC decides."""
+def test_other_objects_are_left_to_rbac(ref: Ref, accounts: Accounts) -> None:
     check_allowed(ref, accounts, RUNNER, "x")
 
 
-def test_an_allowed_account_stays_out_of_the_managers_namespace() -> None:
-    """There are the keys that sign."""
+def test_allowed_service_account_cannot_write_to_the_controller_namespace() -> None:
+    """That namespace contains the signing keys."""
     allowed = Accounts(manager_namespace="copyhold-system", allowed=frozenset({RUNNER}))
     with pytest.raises(Invalid):
         check_allowed(Ref("", "v1", "Secret", "copyhold-system", "x"), allowed, RUNNER, "x")
 
 
-def test_a_template_of_a_namespace_gives_what_is_in_it() -> None:
-    """Neither what is elsewhere nor what is nowhere."""
+def test_local_template_can_create_objects_only_in_its_namespace() -> None:
     check_local(Ref("", "v1", "ConfigMap", "", "x"), "solar", namespaced=True, what="x")
     check_local(Ref("", "v1", "ConfigMap", "solar", "x"), "solar", namespaced=True, what="x")
     with pytest.raises(Invalid, match=r"metadata\.namespace is lunar"):
@@ -82,8 +79,7 @@ def secret(**fields: object) -> Document:
 READING = GroupContext(Group("copies"), "resources[0] (copies)", {}, {})
 
 
-def test_values_may_differ_and_nothing_else() -> None:
-    """In data and stringData, and in the annotation that goes anyway."""
+def test_secret_values_may_affect_only_the_data_of_a_secret() -> None:
     check_secrecy(
         READING, [secret(data={"a": "eA=="}, stringData={"b": "x"})], [secret(data={"a": "eQ=="}, stringData={"b": "y"})]
     )
@@ -96,15 +92,14 @@ def test_values_may_differ_and_nothing_else() -> None:
             check_secrecy(READING, [with_values], [blind])
 
 
-def test_what_cannot_be_rendered_without_the_values_is_refused() -> None:
-    """Nobody could say whether it tells them."""
+def test_template_that_fails_to_render_with_masked_values_is_refused() -> None:
+    """It is then impossible to check whether the template reveals the values."""
     with pytest.raises(Invalid) as caught:
         check_secrecy(READING, [secret()], OF_NO_KIND)
     assert caught.value.reason == Reason.SECRET_IN_PLAIN_TARGET
 
 
-def test_a_blinded_secret_has_the_same_keys_and_no_value() -> None:
-    """Not in the annotation of kubectl either; other kinds stay as they are."""
+def test_masked_secret_has_the_same_keys_and_no_values() -> None:
     last = "kubectl.kubernetes.io/last-applied-configuration"
     held: Manifest = {
         "apiVersion": "v1",
@@ -120,8 +115,7 @@ def test_a_blinded_secret_has_the_same_keys_and_no_value() -> None:
     assert blind["metadata"]["annotations"]["a"] == "b"
 
 
-async def test_a_kind_may_come_with_its_definition_and_not_without() -> None:
-    """The definition has to say where its objects live."""
+async def test_unknown_kind_is_accepted_only_together_with_its_crd() -> None:
     thing: Manifest = {"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": "x"}}
     definition: Manifest = {
         "apiVersion": "apiextensions.k8s.io/v1",

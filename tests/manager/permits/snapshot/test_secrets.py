@@ -1,4 +1,4 @@
-"""Where the clear values of a snapshot are kept, and when they go."""
+"""Storing and deleting the plaintext values of a snapshot."""
 
 import base64
 from typing import Any
@@ -27,7 +27,7 @@ def secret(word: str = WORD) -> Manifest:
 
 @pytest.fixture
 def permit(api: Api, namespace: str, crds: tuple[Kind, ...]) -> Manifest:
-    """A permit on the server, without a status; it goes with its namespace."""
+    """A stored permit without a status. It is deleted with its namespace."""
     spec = {"template": {"kind": "ResourcePermitTemplate", "name": "access"}}
     body: Manifest = api.create(ref(KIND.api_version, KIND.kind, "incident", namespace) | {"spec": spec}).expect(201).body
     return body
@@ -40,12 +40,11 @@ def shown(permit: Manifest, *targets: Manifest) -> Manifest:
 
 
 def kept(api: Api, namespace: str, permit: Manifest) -> Any:
-    """The answer to a read of the vault's Secret."""
+    """The response to a read of the vault's Secret."""
     return api.get(ref("v1", "Secret", secrets.name_of(permit), namespace))
 
 
-async def test_clear_values_are_kept_read_and_dropped(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
-    """In one immutable Secret that names the permit; keeping them twice, or dropping them twice, is fine."""
+async def test_plaintext_values_are_stored_read_and_deleted(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
     targets = [config_map("a", {"k": "v"}, "solar"), secret()]
     async with bench(server) as at:
         for _ in range(2):
@@ -72,7 +71,6 @@ async def test_a_second_attempt_keeps_the_stored_key(api: Api, server: Access, n
 
 
 async def test_a_snapshot_without_secrets_needs_no_vault(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
-    """What it shows is what is applied."""
     targets = [config_map("a", {"k": "v"}, "solar")]
     async with bench(server) as at:
         assert await secrets.keep(at.cluster, namespace, permit, targets) == ""
@@ -80,8 +78,7 @@ async def test_a_snapshot_without_secrets_needs_no_vault(api: Api, server: Acces
     kept(api, namespace, permit).expect(404)
 
 
-async def test_values_that_are_not_those_of_the_snapshot_are_not_given(server: Access, namespace: str, permit: Manifest) -> None:
-    """Missing, or others: nothing may be applied, and no message tells one."""
+async def test_values_that_do_not_match_the_snapshot_are_refused(server: Access, namespace: str, permit: Manifest) -> None:
     async with bench(server) as at:
         with pytest.raises(Blocked, match="does not exist") as missing:
             await secrets.read(at.cluster, namespace, shown(permit, secret()))
@@ -93,10 +90,9 @@ async def test_values_that_are_not_those_of_the_snapshot_are_not_given(server: A
         assert WORD not in str(caught.value)
 
 
-async def test_what_an_earlier_preparation_left_is_replaced_until_the_status_shows_it(
+async def test_values_of_an_earlier_attempt_are_replaced_until_the_status_has_them(
     api: Api, server: Access, namespace: str, permit: Manifest
 ) -> None:
-    """A second preparation may render another value; after the first is in the status, nothing replaces it."""
     async with bench(server) as at:
         await secrets.keep(at.cluster, namespace, permit, [secret("first")])
         await secrets.keep(at.cluster, namespace, permit, [secret("second")])
@@ -115,8 +111,7 @@ async def test_what_an_earlier_preparation_left_is_replaced_until_the_status_sho
         assert await secrets.read(at.cluster, namespace, shown(permit, secret("second"))) == [secret("second")]
 
 
-async def test_values_of_permits_that_are_gone_are_swept(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
-    """Of those that nobody knows, one that is there all the same keeps its own; other Secrets are left alone."""
+async def test_values_of_deleted_permits_are_swept(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
     gone = {"metadata": {**permit["metadata"], "name": "past", "uid": "past-uid"}}
     replaced = {"metadata": {**permit["metadata"], "uid": "former-uid"}}
     known = {"metadata": {**permit["metadata"], "name": "known", "uid": "known-uid"}}

@@ -56,7 +56,6 @@ def role(name: str) -> Manifest:
     ],
 )
 def test_the_roles_are_offered_without_other_content(source: list[Manifest] | str, shown: list[str]) -> None:
-    """From `targets` and from `template`."""
     group = {"template" if isinstance(source, str) else "targets": source}
     [offer] = offers([ready(local(resources=[group], paramSchema=SCHEMA))], "prod")
     assert [text for label, text in terms(offer) if label == "binds"] == shown
@@ -72,6 +71,5 @@ def test_a_list_parses_a_limited_amount_of_text() -> None:
 
 
 def test_the_roles_of_a_newer_template_are_unknown() -> None:
-    """An older command can still list it."""
     [offer] = offers([ready(local(resources=[{"targets": [TARGET], "policy": {"creation": "Future"}}]))], "prod")
     assert offer["roles"] == [{"unknown": True}]

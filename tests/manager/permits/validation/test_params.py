@@ -1,4 +1,4 @@
-"""Parameters are held against the schema of the template, in the words of the API server."""
+"""Parameters are validated against the template's schema, with the API server's messages."""
 
 import contextlib
 from typing import Any
@@ -61,8 +61,7 @@ def of(**properties: Any) -> dict[str, Any]:
         ),
     ],
 )
-def test_parameters_that_fit_are_answered_with_their_defaults(schema: Any, given_params: Any, expected: Any) -> None:
-    """What a template renders from is complete."""
+def test_valid_parameters_are_returned_with_their_defaults(schema: Any, given_params: Any, expected: Any) -> None:
     assert validate(schema, given_params) == expected
 
 
@@ -100,15 +99,14 @@ def test_parameters_that_fit_are_answered_with_their_defaults(schema: Any, given
         ),
     ],
 )
-def test_a_parameter_that_does_not_fit_is_named(schema: Any, given_params: Any, message: str) -> None:
-    """The message says which parameter is wrong, in the words of the API server."""
+def test_invalid_parameter_is_named(schema: Any, given_params: Any, message: str) -> None:
     with pytest.raises(Invalid) as refused:
         validate(schema, given_params)
     assert str(refused.value) == message
 
 
 def test_a_long_value_is_cut_and_the_reason_is_not() -> None:
-    """What is wrong stands at the end of the message, so the value is cut out of the middle."""
+    """The reason is at the end of the message, so the value is shortened in the middle."""
     with pytest.raises(Invalid) as refused:
         validate(SCHEMA, {"user": "a" * 5000 + "!"})
     assert len(str(refused.value)) <= params.LONGEST
@@ -117,7 +115,6 @@ def test_a_long_value_is_cut_and_the_reason_is_not() -> None:
 
 
 def test_many_problems_are_counted() -> None:
-    """A message is bounded, whatever is sent."""
     with pytest.raises(Invalid) as refused:
         validate(SCHEMA, {"user": "a", **{f"x{number}": 1 for number in range(50)}})
     assert str(refused.value).count("unknown parameter") == params.MOST
@@ -138,8 +135,7 @@ FORM = {"widget": "kubernetes-resource", "source": {"apiVersion": "v1", "kind": 
         pytest.param({**of(a={"type": "string"}), "anyOf": [{"required": ["a"]}, {"maxProperties": 0}]}, id="alternatives"),
     ],
 )
-def test_a_schema_is_accepted(schema: Any) -> None:
-    """Structural schemas are, with the hints that forms have."""
+def test_structural_schema_is_accepted(schema: Any) -> None:
     check_schema(schema)
 
 
@@ -239,15 +235,13 @@ def test_a_schema_is_accepted(schema: Any) -> None:
         ),
     ],
 )
-def test_a_schema_that_cannot_be_judged_by_is_refused_by_path(schema: Any, message: str) -> None:
-    """What is not understood would not be checked: it is refused, with what to write instead."""
+def test_unsupported_schema_is_refused_with_the_path(schema: Any, message: str) -> None:
     with pytest.raises(Invalid) as refused:
         check_schema(schema)
     assert str(refused.value) == message
 
 
 def test_a_rule_that_does_not_compile_is_refused() -> None:
-    """A wrong name is found before anybody asks for a permit."""
     schema = {**of(a={"type": "string"}), "x-kubernetes-validations": [{"rule": "self.b == ''", "message": "b"}]}
     with pytest.raises(Invalid, match=r"^spec\.paramSchema\.x-kubernetes-validations\[0\]\.rule: (.|\n)*undefined field 'b'"):
         check_schema(schema)
@@ -261,8 +255,7 @@ def nested(levels: int) -> Any:
     return value
 
 
-def test_a_schema_is_bounded() -> None:
-    """Neither its size nor its depth can keep the manager busy, or overrun the stack."""
+def test_schema_size_and_depth_are_limited() -> None:
     deep: dict[str, Any] = {"type": "string"}
     for _ in range(25):
         deep = of(a=deep)
@@ -274,16 +267,14 @@ def test_a_schema_is_bounded() -> None:
         check_schema(of(**{f"a{number}": {"type": "string"} for number in range(5000)}))
 
 
-def test_parameters_are_bounded() -> None:
-    """What is nested without an end is not looked at."""
+def test_parameter_depth_is_limited() -> None:
     free = {"type": "object", params.schema_keywords.PRESERVE: True}
     assert validate(free, {"a": nested(60)}) == {"a": nested(60)}
     with pytest.raises(Invalid, match=r"^params: has more than 64 levels: make it flatter"):
         validate(free, {"a": nested(100_000)})
 
 
-def test_parameters_for_a_wrong_schema_are_refused() -> None:
-    """A template that was never judged does not let everything through."""
+def test_parameters_for_an_invalid_schema_are_refused() -> None:
     with pytest.raises(Invalid, match=r"^spec\.paramSchema\.type"):
         validate({"type": "strin"}, {"a": 1})
 
@@ -296,8 +287,7 @@ JSON = st.recursive(
 
 
 @given(st.dictionaries(st.sampled_from([*SCHEMA["properties"], "x"]), JSON, max_size=5))
-def test_what_was_accepted_is_accepted_as_it_was_answered(given_params: dict[str, Any]) -> None:
-    """Whatever is sent is refused as Invalid, or fits; and with its defaults it fits, unchanged."""
+def test_validation_is_idempotent_for_accepted_parameters(given_params: dict[str, Any]) -> None:
     before = repr(given_params)
     with contextlib.suppress(Invalid):
         once = validate(SCHEMA, given_params)
@@ -308,6 +298,5 @@ def test_what_was_accepted_is_accepted_as_it_was_answered(given_params: dict[str
 
 @given(JSON | st.dictionaries(st.sampled_from([*params.schema_keywords._WORDS, "const", "x"]), JSON, max_size=4))
 def test_any_schema_is_accepted_or_refused(schema: Any) -> None:
-    """Nothing that an author writes is a defect of ours."""
     with contextlib.suppress(Invalid):
         check_schema(schema)

@@ -57,7 +57,6 @@ PLACES: list[tuple[dict[str, Any], str, dict[str, Any], Any, Any]] = [
     [pytest.param(schema | {word: {}}, *rest, id=word) for words, schema, *rest in ROWS for word in words.split()] + PLACES,
 )
 def test_a_remedy_gives_a_schema_that_is_enforced(refused: Any, remedy: str, followed: Any, valid: Any, invalid: Any) -> None:
-    """The corrected schema accepts one value and refuses another."""
     with pytest.raises(Invalid, match=remedy):
         check_schema(of(a=refused))
     validate(of(a=followed), {"a": valid})
@@ -82,7 +81,6 @@ def test_each_refused_keyword_has_a_row() -> None:
     ],
 )
 def test_unique_items_is_enforced(items: Any, different: list[Any], repeated: list[Any]) -> None:
-    """It works for every type of item, and at every level."""
     unique = {"type": "array", "uniqueItems": True, "items": items}
     schema = of(a={"type": "array", "items": {"type": "object", "additionalProperties": unique}})
     validate(schema, {"a": [{"b": different}]})

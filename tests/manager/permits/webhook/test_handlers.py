@@ -1,4 +1,4 @@
-"""A permit on its way through webhook and policies together: what admission makes of a wish, the policies let pass."""
+"""The admission policies accept every permit transition that the webhook produces."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -37,24 +37,23 @@ SPEC: Manifest = {
 
 
 def utc_now() -> datetime:
-    """The time."""
     return datetime.now(UTC)
 
 
 @dataclass(frozen=True, slots=True)
 class Manager:
-    """What stands for the manager: its keys, and its hands on the server."""
+    """A stand-in for the controller, with its keys and its client."""
 
     api: Api
     keyring: Keyring
     namespace: str
 
     def person(self, name: str) -> Api:
-        """A person who may do everything by RBAC."""
+        """A user with all RBAC permissions."""
         return self.api.as_user(f"{name}-{self.namespace}", groups=MASTERS)
 
     def wrote(self, permit: Manifest, stepped: tuple[Manifest, Transition]) -> Manifest:
-        """The permit after a step of the manager."""
+        """The permit after a transition by the controller."""
         uid = permit["metadata"]["uid"]
         status = append(stepped[0], uid, stepped[1], utc_now(), self.keyring.sign)
         itself = self.api.as_user("copyhold", groups=MASTERS, extra={PARENT_EXTRA: [uid]})
@@ -62,11 +61,11 @@ class Manager:
         return body
 
     def asked(self, name: str, permit: Manifest, phase: str, **more: Manifest) -> Reply:
-        """A person asks for a phase."""
+        """Request a phase as a user."""
         return self.person(name).merge_patch(permit, {"status": {"phase": phase, **more}}, subresource="status")
 
     def whole(self, permit: Manifest) -> bool:
-        """Is every transition signed, and the requester sealed?"""
+        """Whether the request and every transition are signed."""
         seal = permit["spec"]["requester"]["seal"]
         sealed = self.keyring.verify(seal["key"], seal_text(permit), seal["signature"])
         steps = permit["status"]["transitions"]
@@ -77,7 +76,7 @@ class Manager:
 async def manager(
     server: Access, api: Api, policies: tuple[Manifest, ...], namespace: str, unique: Callable[[str], str]
 ) -> AsyncIterator[Manager]:
-    """Admission with its true handlers, registered for the test's own namespace and in force."""
+    """Admission with the real handlers, active in the test's own namespace."""
     client = Client(endpoint(server.url, server.ca.read_text() if server.ca else "", server.token))
     cluster, renderer = ApiCluster(client), Shared()
     keyring = Keyring(cluster, namespace, utc_now)
@@ -111,13 +110,13 @@ async def manager(
 
 
 def permit_of(namespace: str, name: str = "permit") -> Manifest:
-    """A permit as somebody asks for it."""
+    """A permit as a user submits it."""
     spec = {"template": {"kind": "ResourcePermitTemplate", "name": "reader"}, "duration": "30m"}
     return ref(OURS, "ResourcePermit", name, namespace) | {"spec": spec}
 
 
 def snapshot(namespace: str) -> Snapshot:
-    """What the manager rendered."""
+    """A rendered snapshot."""
     return Snapshot(
         {
             "template": {"kind": "ResourcePermitTemplate", "name": "reader", "uid": "t", "generation": 1},
@@ -131,9 +130,7 @@ def snapshot(namespace: str) -> Snapshot:
     )
 
 
-async def test_a_permit_goes_its_way(manager: Manager) -> None:
-    """Asked for, reviewed by two, ended: each step is by who sent it, signed, and let pass by the policies."""
-
+async def test_permit_is_requested_approved_by_two_and_ended(manager: Manager) -> None:
     def story() -> None:
         forged = permit_of(manager.namespace)
         forged["spec"]["requester"] = {"name": "carol", "type": "User"}
@@ -165,9 +162,7 @@ async def test_a_permit_goes_its_way(manager: Manager) -> None:
     await asyncio.to_thread(story)
 
 
-async def test_a_reviewer_shortens_what_is_asked_for(manager: Manager) -> None:
-    """The duration and its digest change, the rest of the snapshot stays."""
-
+async def test_reviewer_can_shorten_the_duration(manager: Manager) -> None:
     def story() -> None:
         permit = manager.person("alice").create(permit_of(manager.namespace)).expect(201).body
         permit = manager.wrote(permit, create(permit, utc_now()))
@@ -184,8 +179,6 @@ async def test_a_reviewer_shortens_what_is_asked_for(manager: Manager) -> None:
 
 
 async def test_a_permit_is_denied_and_another_retried(manager: Manager) -> None:
-    """The other two steps that people take."""
-
     def story() -> None:
         permit = manager.person("alice").create(permit_of(manager.namespace)).expect(201).body
         permit = manager.wrote(permit, create(permit, utc_now()))
@@ -200,9 +193,7 @@ async def test_a_permit_is_denied_and_another_retried(manager: Manager) -> None:
     await asyncio.to_thread(story)
 
 
-async def test_a_template_that_cannot_work_is_refused(manager: Manager) -> None:
-    """By its author's first attempt, in words that name the field."""
-
+async def test_invalid_template_is_refused(manager: Manager) -> None:
     def story() -> None:
         template = ref(OURS, "ResourcePermitTemplate", "wrong", manager.namespace)
         template["spec"] = SPEC | {"approvals": {"conditions": ["reviewer.name =="]}}
@@ -212,8 +203,6 @@ async def test_a_template_that_cannot_work_is_refused(manager: Manager) -> None:
 
 
 async def test_a_permit_without_its_template_is_refused(manager: Manager) -> None:
-    """Templates are read as they are now."""
-
     def story() -> None:
         permit = permit_of(manager.namespace)
         permit["spec"]["template"]["name"] = "absent"

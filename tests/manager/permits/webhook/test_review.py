@@ -1,4 +1,4 @@
-"""Admission of permits: who acts is whom the server authenticated, and of a status that is sent almost nothing counts."""
+"""Admission of permits records the authenticated user as the actor, and ignores most of a submitted status."""
 
 import base64
 import json
@@ -43,17 +43,17 @@ def sign(data: bytes) -> tuple[str, str]:
 
 
 def right(key: str, data: bytes, signature: str) -> bool | None:
-    """Is it a signature by that key?"""
+    """Whether this key made the signature."""
     return ed25519.verify(PUBLIC, key, data, signature)
 
 
 def never(_: bytes) -> tuple[str, str]:
-    """Whoever asks for a signature here is wrong."""
+    """Fails the test if it is asked to sign."""
     raise AssertionError("something was signed")
 
 
 async def fine(_: Sequence[Group]) -> list[Invalid]:
-    """A renderer that finds nothing."""
+    """A check that finds no errors."""
     return []
 
 
@@ -69,7 +69,7 @@ def admission(*templates: Manifest, now: datetime = NOW, signing: Any = sign) ->
 
 
 def permit(user: Manifest | None = None, **spec: Any) -> Manifest:
-    """A permit as somebody sends it; with `user`, as it is stored."""
+    """A permit as a user submits it, or with `user` as it is stored."""
     made: Manifest = {
         "apiVersion": KIND.api_version,
         "kind": KIND.kind,
@@ -96,7 +96,7 @@ def asking(user: Manifest, old: Manifest, status: Any, **more: Any) -> Manifest:
 
 
 def patched(response: Manifest) -> Any:
-    """The value that an answer writes."""
+    """The value that the response patches in."""
     assert response["allowed"], response
     (operation,) = json.loads(base64.b64decode(response["patch"]))
     assert operation["op"] == "add"
@@ -113,8 +113,7 @@ def refusal(response: Manifest) -> tuple[int, str]:
 # CREATE
 
 
-async def test_the_requester_is_who_asks_under_a_seal() -> None:
-    """Identity comes from the server, and nobody can change it afterwards without its being seen."""
+async def test_authenticated_user_is_recorded_and_signed_as_the_requester() -> None:
     requester = patched(await admission(ready(local())).review(creating(ALICE, permit())))
     seal = requester["seal"]
     assert requester == {"name": "alice", "type": "User", "uid": "u-alice", "groups": ALICE["groups"], "seal": seal}
@@ -134,20 +133,17 @@ async def test_the_requester_is_who_asks_under_a_seal() -> None:
     ],
 )
 async def test_a_forged_requester_is_overwritten(forged: Any) -> None:
-    """Whatever is sent, it is who asks."""
     requester = patched(await admission(ready(local())).review(creating(ALICE, permit(requester=forged))))
     assert requester.pop("seal")["key"] in PUBLIC
     assert requester == actor_of(ALICE)
 
 
-async def test_an_account_asks_as_an_account() -> None:
-    """The type is read off the name that the server gave."""
+async def test_service_account_is_recorded_with_its_type() -> None:
     requester = patched(await admission(ready(local())).review(creating(BOT, permit())))
     assert (requester["name"], requester["type"]) == (BOT["username"], "ServiceAccount")
 
 
 async def test_a_dry_run_of_a_permit_signs_nothing() -> None:
-    """A seal can be had only for what is stored."""
     response = await admission(ready(local()), signing=never).review(creating(ALICE, permit(), dryRun=True))
     assert patched(response) == actor_of(ALICE)
 
@@ -252,8 +248,7 @@ NAMED_GLOBAL = {"template": {"kind": GLOBAL.kind, "name": "reader"}}
         ),
     ],
 )
-async def test_a_permit_is_refused(templates: list[Manifest], wanted: Manifest, refused: tuple[int, str]) -> None:
-    """By code, and a message that names the field."""
+async def test_invalid_permit_is_refused(templates: list[Manifest], wanted: Manifest, refused: tuple[int, str]) -> None:
     code, message = refusal(await admission(*templates, signing=never).review(creating(ALICE, permit(**wanted))))
     assert (code, refused[1] in message) == (refused[0], True), message
 
@@ -279,14 +274,12 @@ async def test_a_permit_is_refused(templates: list[Manifest], wanted: Manifest, 
         ),
     ],
 )
-async def test_a_permit_is_accepted(templates: list[Manifest], wanted: Manifest) -> None:
-    """What the template gives may be asked for."""
+async def test_valid_permit_is_accepted(templates: list[Manifest], wanted: Manifest) -> None:
     requester = patched(await admission(*templates).review(creating(ALICE, permit(**wanted))))
     assert requester["name"] == "alice"
 
 
 async def test_a_template_of_another_namespace_cannot_be_named() -> None:
-    """It is looked for in the namespace of the request, whatever the object says."""
     elsewhere = ready(local())
     elsewhere = elsewhere | {"metadata": elsewhere["metadata"] | {"namespace": "other"}}
     sent = permit()
@@ -295,9 +288,7 @@ async def test_a_template_of_another_namespace_cannot_be_named() -> None:
     assert (code, "in namespace prod" in message) == (422, True)
 
 
-async def test_a_template_that_cannot_be_read_allows_nothing() -> None:
-    """Whoever serves answers for it; there is no answer that allows."""
-
+async def test_unreadable_template_allows_no_permit() -> None:
     async def unreadable(kind: str, namespace: str, name: str) -> Manifest | None:
         raise Unavailable("the API server does not answer")
 
@@ -305,8 +296,7 @@ async def test_a_template_that_cannot_be_read_allows_nothing() -> None:
         await PermitAdmission(unreadable, fine, never, lambda: NOW).review(creating(ALICE, permit()))
 
 
-async def test_who_has_no_name_asks_for_nothing() -> None:
-    """A request without a user is none of the server's."""
+async def test_request_without_a_user_name_is_refused() -> None:
     assert refusal(await admission(ready(local()), signing=never).review(creating({}, permit())))[0] == 403
 
 
@@ -314,7 +304,7 @@ async def test_who_has_no_name_asks_for_nothing() -> None:
 
 
 def requested(user: Manifest = ALICE, required: int = 1, **approvals: Any) -> Manifest:
-    """A stored permit of which the manager made the snapshot, that waits for its review."""
+    """A stored permit that has its snapshot and waits for a review."""
     stored = permit(user)
     status, step = create(stored, NOW - timedelta(hours=1))
     status = append(status, "p-1", step, NOW - timedelta(hours=1), sign)
@@ -336,8 +326,7 @@ def approval(old: Manifest, **review: str) -> Manifest:
     return old["status"] | {"phase": "Approved", "review": {"digest": digest, **review}}
 
 
-async def test_an_approval_is_signed_into_the_trail() -> None:
-    """The actor is who asks, the trail is whole, and the snapshot is the stored one."""
+async def test_approval_is_signed_into_the_audit_trail() -> None:
     old = requested()
     status = patched(await admission().review(asking(BOB, old, approval(old, message="fine"))))
     assert status["phase"] == "Approved"
@@ -351,7 +340,6 @@ async def test_an_approval_is_signed_into_the_trail() -> None:
 
 
 async def test_a_dry_run_of_an_approval_signs_nothing() -> None:
-    """A signature can be had only for what is stored."""
     old = requested()
     status = patched(await admission(signing=never).review(asking(BOB, old, approval(old), dryRun=True)))
     assert status["phase"] == "Approved"
@@ -360,15 +348,13 @@ async def test_a_dry_run_of_an_approval_signs_nothing() -> None:
 
 
 async def test_an_approval_of_an_older_digest_is_refused() -> None:
-    """What is approved is what was seen."""
     old = requested()
     stale = approval(old, digest="sha256:" + "0" * 64)
     code, message = refusal(await admission(signing=never).review(asking(BOB, old, stale)))
     assert (code, "the permit has changed since your review" in message) == (409, True)
 
 
-async def test_the_first_of_two_approvals_is_warned_of() -> None:
-    """Whoever approves learns that it is not enough."""
+async def test_first_of_two_approvals_returns_a_warning() -> None:
     old = requested(required=2)
     response = await admission().review(asking(BOB, old, approval(old)))
     assert response["warnings"] == ["1 of 2 approvals"]
@@ -391,14 +377,12 @@ async def test_the_first_of_two_approvals_is_warned_of() -> None:
         pytest.param({"username": "copyhold", "groups": []}, 1, id="a user who is called as the manager is"),
     ],
 )
-async def test_who_may_not_approve_is_refused(reviewer: Manifest, required: int) -> None:
-    """Neither who asked, by whatever name or token, nor who is not named."""
+async def test_requester_and_unlisted_users_cannot_approve(reviewer: Manifest, required: int) -> None:
     old = requested(required=required)
     assert refusal(await admission(signing=never).review(asking(reviewer, old, approval(old))))[0] == 403
 
 
-async def test_an_account_does_not_approve_what_it_asked_for() -> None:
-    """Also when the template names it."""
+async def test_service_account_cannot_approve_its_own_request() -> None:
     old = requested(BOT, approvers=[{"kind": "ServiceAccount", "name": BOT["username"]}])
     assert refusal(await admission(signing=never).review(asking(BOT, old, approval(old))))[0] == 403
 
@@ -433,8 +417,7 @@ def overlaid(one: Manifest, other: Manifest) -> Manifest:
 
 
 @pytest.mark.parametrize("forged", FORGED.values(), ids=FORGED)
-async def test_nothing_else_of_a_status_counts(forged: Manifest) -> None:
-    """A denial with forgeries around it is a denial."""
+async def test_other_status_fields_in_a_denial_are_ignored(forged: Manifest) -> None:
     old = requested()
     plain = patched(await admission().review(asking(BOB, old, old["status"] | {"phase": "Denied"})))
     sent = overlaid(deepcopy(old["status"]) | {"phase": "Denied"}, forged)
@@ -442,20 +425,18 @@ async def test_nothing_else_of_a_status_counts(forged: Manifest) -> None:
 
 
 @pytest.mark.parametrize("phase", ["Created", "Pending", "Active", "Failed", "Nonsense", "", None, 5])
-async def test_phases_that_are_the_manager_s_are_refused(phase: Any) -> None:
-    """A user asks for Approved, Denied, Retrying or Expired."""
+async def test_phases_that_the_controller_sets_are_refused(phase: Any) -> None:
     old = requested()
     assert refusal(await admission(signing=never).review(asking(BOB, old, old["status"] | {"phase": phase})))[0] == 422
 
 
-async def test_a_status_that_is_as_it_was_changes_nothing() -> None:
-    """An idle write makes no transition."""
+async def test_unchanged_status_causes_no_transition() -> None:
     old = requested()
     assert patched(await admission(signing=never).review(asking(BOB, old, old["status"]))) == old["status"]
 
 
-async def test_what_only_looks_the_same_is_put_back() -> None:
-    """1 is no true: what is equal in Python, and not in JSON, does not come in with an idle write."""
+async def test_value_that_is_equal_only_in_python_is_restored() -> None:
+    """In Python, 1 equals True. In JSON, it does not."""
     old = requested()
     old["status"]["request"]["resources"][0]["targets"][0]["immutable"] = True
     sent = deepcopy(old["status"])
@@ -464,8 +445,7 @@ async def test_what_only_looks_the_same_is_put_back() -> None:
     assert json.dumps(answer) == json.dumps(old["status"])
 
 
-async def test_an_answer_writes_nothing_else() -> None:
-    """Labels, annotations and finalizers that are sent along come through as they are: they mean nothing for a permit."""
+async def test_response_leaves_the_metadata_unchanged() -> None:
     old = requested()
     marked = old | {"metadata": old["metadata"] | {"labels": {"copyhold.dev/managed": "true"}}}
     for response, path in (
@@ -504,7 +484,7 @@ TAKEN = {"review": ("message", "digest"), "request": ("duration", "keepFor", "st
 
 
 def taken(status: Manifest) -> Manifest:
-    """What may count of a status that is sent."""
+    """The fields of a submitted status that admission accepts."""
     kept: Manifest = {"phase": status.get("phase")}
     for part, names in TAKEN.items():
         inner = status.get(part)
@@ -513,8 +493,7 @@ def taken(status: Manifest) -> Manifest:
 
 
 @given(STATUSES, st.sampled_from([ALICE, BOB, BOT]))
-async def test_whatever_is_sent_only_what_is_taken_counts(sent: Manifest, user: Manifest) -> None:
-    """The answer is that of the lifecycle to the accepted fields alone, and one signed step."""
+async def test_only_the_accepted_fields_of_any_status_have_an_effect(sent: Manifest, user: Manifest) -> None:
     response = await admission().review(asking(user, OLD, deepcopy(sent)))
     try:
         change = apply_request(OLD, taken(sent), actor_of(user), NOW)
@@ -531,16 +510,15 @@ async def test_whatever_is_sent_only_what_is_taken_counts(sent: Manifest, user: 
 # Others
 
 
-async def test_the_manager_s_own_requests_are_let_through() -> None:
-    """Who may send the extra may write what the policies let it write."""
+async def test_requests_of_the_controller_are_allowed() -> None:
     manager = {"username": "system:serviceaccount:copyhold-system:manager", "extra": {PARENT_EXTRA: ["p-1"]}}
     old = requested()
     response = await admission(signing=never).review(asking(manager, old, {"phase": "Active"}))
     assert response == {"uid": "r-1", "allowed": True}
 
 
-async def test_the_extra_of_another_parent_proves_nothing() -> None:
-    """What the manager applies for others is theirs: a permit among it has a requester, and its status is nobody's to write."""
+async def test_extra_of_another_parent_does_not_count_as_the_controller() -> None:
+    """A permit that is the target of another parent gets a requester, and that parent cannot write its status."""
     account = BOT | {"extra": {PARENT_EXTRA: ["p-2"]}}
     old = requested()
     assert refusal(await admission(signing=never).review(asking(account, old, {"phase": "Active"})))[0] == 422
@@ -557,8 +535,7 @@ async def test_the_extra_of_another_parent_proves_nothing() -> None:
         {"resource": None},
     ],
 )
-async def test_what_is_not_ours_to_decide_is_refused(more: Manifest) -> None:
-    """A webhook that was registered for something else allows nothing."""
+async def test_request_for_another_resource_is_refused(more: Manifest) -> None:
     code, message = refusal(await admission(ready(local()), signing=never).review(creating(ALICE, permit(), **more)))
     assert (code, "is not handled by this webhook" in message) == (400, True)
 
@@ -566,14 +543,12 @@ async def test_what_is_not_ours_to_decide_is_refused(more: Manifest) -> None:
 # Templates
 
 
-async def test_a_sound_template_is_allowed_with_its_warning() -> None:
-    """The author learns who may approve."""
+async def test_valid_template_is_allowed_with_its_warning() -> None:
     assert await admission().template(creating(BOB, local())) == {"uid": "r-1", "allowed": True}
     assert (await admission().template(creating(BOB, everywhere(approvals={}))))["warnings"] == [UNNAMED]
 
 
-async def test_a_template_that_cannot_work_is_refused() -> None:
-    """Its author reads at once what the status would say."""
+async def test_invalid_template_is_refused() -> None:
     code, message = refusal(await admission().template(creating(BOB, local(paramSchema={"type": "string"}))))
     assert (code, message) == (
         422,
@@ -581,8 +556,7 @@ async def test_a_template_that_cannot_work_is_refused() -> None:
     )
 
 
-async def test_a_broken_template_can_be_labelled_and_taken_down() -> None:
-    """An update that leaves the spec, and any update while it goes, passes."""
+async def test_broken_template_can_be_labelled_and_deleted() -> None:
     broken = local(paramSchema={"type": "string"})
     labelled = broken | {"metadata": broken["metadata"] | {"labels": {"a": "b"}}}
     going = broken | {"metadata": broken["metadata"] | {"deletionTimestamp": LATER}}
@@ -592,6 +566,5 @@ async def test_a_broken_template_can_be_labelled_and_taken_down() -> None:
     assert refusal(await admission().template(creating(BOB, changed, operation="UPDATE", oldObject=broken)))[0] == 422
 
 
-async def test_only_templates_are_judged_as_templates() -> None:
-    """A permit that comes by there is refused."""
+async def test_template_webhook_refuses_other_kinds() -> None:
     assert refusal(await admission(ready(local())).template(creating(ALICE, permit())))[0] == 400

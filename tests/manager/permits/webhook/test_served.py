@@ -1,4 +1,4 @@
-"""Admission of permits as API servers ask for it: what is stored bears a seal and a trail that hold."""
+"""Permit admission behind an API server: the stored request and audit trail verify."""
 
 import asyncio
 from base64 import b64decode, b64encode
@@ -46,7 +46,7 @@ def sign(data: bytes) -> tuple[str, str]:
 
 
 def right(key: str, data: bytes, signature: str) -> bool | None:
-    """Is it a signature by the only key?"""
+    """Whether the only key made the signature."""
     try:
         KEY.public_key().verify(b64decode(signature), data)
     except InvalidSignature:
@@ -64,7 +64,7 @@ async def _fine(_: Sequence[Group]) -> list[Invalid]:
 
 @pytest.fixture(scope="module")
 def manager() -> Iterator[ThreadedWebhook]:
-    """The admission server, with the decisions behind it."""
+    """The admission server with the permit handlers."""
     decisions = PermitAdmission(_template_of, _fine, sign, lambda: datetime.now(UTC))
     with outside() as server, ThreadPoolExecutor() as pool:
 
@@ -77,17 +77,17 @@ def manager() -> Iterator[ThreadedWebhook]:
 
 @dataclass(frozen=True, slots=True)
 class PermitNamespace:
-    """A namespace in which permits pass by admission."""
+    """A namespace in which permit admission is active."""
 
     api: Api
     namespace: str
 
     def person(self, name: str) -> Api:
-        """A user who may do everything that RBAC knows."""
+        """A user with all RBAC permissions."""
         return self.api.as_user(name, groups=MASTERS)
 
     def itself(self, permit: Manifest) -> Api:
-        """The manager."""
+        """A client that acts as the controller."""
         return self.api.as_user("copyhold", groups=MASTERS, extra={PARENT_EXTRA: [permit["metadata"]["uid"]]})
 
     def permit(self, **spec: Any) -> Manifest:
@@ -96,7 +96,7 @@ class PermitNamespace:
         return ref(KIND.api_version, KIND.kind, "incident", self.namespace) | {"spec": asks}
 
     def reviewed(self, permit: Manifest) -> Manifest:
-        """The permit as the manager prepares it for its review."""
+        """The permit as the controller prepares it for its review."""
         uid, now = permit["metadata"]["uid"], datetime.now(UTC)
         status, step = create(permit, now)
         status = append(status, uid, step, now, sign)
@@ -123,7 +123,7 @@ def team(
     unique: Callable[[str], str],
     namespace: str,
 ) -> Iterator[PermitNamespace]:
-    """Our webhooks, for a namespace of the test's own, in force."""
+    """Copyhold's webhooks, active in the test's own namespace."""
     made = ours(manager.place, manager.bundle, unique("admitted"), namespace)
     team = PermitNamespace(api, namespace)
     manager.seen.clear()
@@ -147,8 +147,7 @@ def team(
         pytest.param({}, id="none"),
     ],
 )
-def test_the_seal_is_over_what_is_stored(team: PermitNamespace, params: Manifest) -> None:
-    """The server's own way to write a value breaks no seal; another requester does."""
+def test_signature_of_the_request_matches_the_stored_object(team: PermitNamespace, params: Manifest) -> None:
     sent = team.permit(params=params, requester={"name": "alice", "type": "System", "groups": ["forged"]})
     stored = team.person("alice").create(sent).expect(201).body
     requester = stored["spec"]["requester"]
@@ -159,15 +158,13 @@ def test_the_seal_is_over_what_is_stored(team: PermitNamespace, params: Manifest
     assert not right(seal["key"], seal_text(stored | {"spec": stored["spec"] | {"duration": "8h"}}), seal["signature"])
 
 
-def test_a_refused_permit_is_not_made(team: PermitNamespace) -> None:
-    """In the words that name the field."""
+def test_refused_permit_is_not_created(team: PermitNamespace) -> None:
     reply = team.person("alice").create(team.permit(duration="9h")).expect(422)
     assert "spec.duration: requested duration 9h exceeds template maxDuration 8h" in reply.message
     assert team.api.get(team.permit()).status == 404
 
 
-def test_what_is_stored_of_a_hijacked_approval_is_the_approval(team: PermitNamespace) -> None:
-    """A reviewer who sends transitions, targets and a reviewer along approves, and does nothing else."""
+def test_forged_fields_in_an_approval_are_not_stored(team: PermitNamespace) -> None:
     waiting = team.reviewed(team.person("alice").create(team.permit()).expect(201).body)
     uid, digest = waiting["metadata"]["uid"], waiting["status"]["request"]["digest"]
     forged = {
@@ -187,8 +184,7 @@ def test_what_is_stored_of_a_hijacked_approval_is_the_approval(team: PermitNames
     assert not {"processedItems", "serviceAccount"} & set(after)
 
 
-def test_who_asked_is_refused_and_a_dry_run_is_not_stored(team: PermitNamespace) -> None:
-    """Neither leaves a trace."""
+def test_self_approval_is_refused_and_a_dry_run_is_not_stored(team: PermitNamespace) -> None:
     waiting = team.reviewed(team.person("alice").create(team.permit()).expect(201).body)
     approval = {"status": {"phase": "Approved", "review": {"digest": waiting["status"]["request"]["digest"]}}}
     team.person("alice").merge_patch(waiting, approval, subresource="status").expect(403)

@@ -1,4 +1,4 @@
-"""Go itself, as the other opinion on templates."""
+"""Fixtures that run Go's template engine as the reference."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,7 +12,7 @@ from tests.support.required_programs import found
 
 @pytest.fixture(scope="session")
 def program(pytestconfig: pytest.Config) -> Path:
-    """The program that executes templates as Go does; without it the test is skipped, and in CI it fails."""
+    """The Go program that executes templates. Without it, the test is skipped locally and fails in CI."""
     return found(pytestconfig, find)
 
 

@@ -1,4 +1,4 @@
-"""Every construct and every function of text/template, executed by Go and by us."""
+"""Every construct and function of text/template, compared with Go."""
 
 import re
 from pathlib import Path
@@ -27,14 +27,12 @@ ROWS: dict[str, list[str]] = yaml.safe_load(Path(__file__).with_name("rows.yaml"
 
 @pytest.mark.parametrize("missingkey", ["default", "zero", "error"])
 @pytest.mark.parametrize("topic", ROWS)
-def test_each_row_comes_to_what_it_comes_to_in_go(go: Go, topic: str, missingkey: str) -> None:
-    """The output, or the error with its position, whatever is done with missing keys."""
+def test_each_row_has_the_same_result_as_in_go(go: Go, topic: str, missingkey: str) -> None:
     cases = [Case(row, DATA, missingkey) for row in ROWS[topic]]
     assert {case.template: ours(case) for case in cases} == {case.template: go.outcome(case) for case in cases}
 
 
 @pytest.mark.parametrize("name", FUNCTIONS)
 def test_each_function_has_three_rows(name: str) -> None:
-    """No function is claimed that was not compared."""
     called = re.compile(rf"[{{(|] *{name}\b")
     assert sum(1 for rows in ROWS.values() for row in rows if called.search(row)) >= 3

@@ -1,4 +1,4 @@
-"""Hostile templates end within the bounds, with an error that says where."""
+"""Hostile templates stop at the limits, with an error that has a position."""
 
 import re
 
@@ -26,8 +26,7 @@ from manager.render.gotexts import ALL
         ('{{slice "é" 0 1}}', "the output is not valid UTF-8"),
     ],
 )
-def test_an_execution_ends_within_its_bounds(text: str, message: str) -> None:
-    """Steps, depth, the size of values and of the output."""
+def test_execution_stops_at_its_limits(text: str, message: str) -> None:
     with pytest.raises(TemplateError, match=message) as failed:
         parse("hostile", text).execute(None, budget=ExecutionBudget(steps=500_000))
     assert re.match(r"template: hostile(:1:\d+: executing|: the output)", failed.value.message)
@@ -44,14 +43,12 @@ def test_an_execution_ends_within_its_bounds(text: str, message: str) -> None:
         ("x" * (SOURCE + 1), f"the text has more than {SOURCE} bytes"),
     ],
 )
-def test_a_text_is_refused_beyond_its_bounds(text: str, message: str) -> None:
-    """Depth, variables and length."""
+def test_template_text_beyond_the_limits_is_refused(text: str, message: str) -> None:
     with pytest.raises(TemplateError, match=message):
         parse("hostile", text)
 
 
-def test_the_budget_is_the_callers() -> None:
-    """What is used of it is used."""
+def test_execution_uses_up_the_budget_of_the_caller() -> None:
     budget = ExecutionBudget(steps=100, output=10)
     parse("small", "0123456789").execute(None, budget=budget)
     assert budget.output == 0
@@ -60,7 +57,6 @@ def test_the_budget_is_the_callers() -> None:
 
 
 def test_a_long_node_is_cut_in_a_message() -> None:
-    """Whole pipelines would fill a status."""
     with pytest.raises(TemplateError) as failed:
         parse("long", "{{len (print " + '"x" ' * 10_000 + "1) 2}}" + "{{index (print " + '"x" ' * 10_000 + ") nil}}").execute(
             None
@@ -79,14 +75,12 @@ def test_a_lookup_costs_the_same_in_a_large_map(function: str) -> None:
 
 
 def test_the_nodes_after_continue_are_not_charged() -> None:
-    """A loop that skips most elements pays for its long body only where it runs."""
     budget = ExecutionBudget()
     parse("t", "{{range 1000}}{{if true}}{{continue}}{{end}}" + "{{print 1}}" * 500 + "{{end}}").execute(None, budget=budget)
     assert budget.limit - budget.steps < 10_000
 
 
 def test_slow_functions_have_a_limit_of_their_own() -> None:
-    """It does not grow with the step limit: two RSA keys with 4096 bits fit, and a third does not."""
     budget = ExecutionBudget(steps=10**12)
     budget.slow(400_000)
     budget.slow(400_000)
@@ -95,7 +89,6 @@ def test_slow_functions_have_a_limit_of_their_own() -> None:
 
 
 def test_the_step_limit_is_reported_at_the_loop() -> None:
-    """The message names the limit, the flag and the chart value."""
     with pytest.raises(TemplateError) as failed:
         parse("t", "a\n{{ range $i := 1000 }}\n  {{ end }}").execute(None, budget=ExecutionBudget(steps=100))
     assert failed.value.message == (

@@ -61,7 +61,6 @@ def test_yaml_has_the_bytes_that_capsule_writes(value: Any, text: str) -> None:
     ],
 )
 def test_a_function_gives_its_result(action: str, text: str) -> None:
-    """One row for each behaviour that sprig does not have."""
     assert result(action) == text
 
 
@@ -79,7 +78,7 @@ def test_a_function_gives_its_result(action: str, text: str) -> None:
     ],
 )
 def test_a_function_reports_its_error(action: str, message: str) -> None:
-    """Capsule would go on with an empty value."""
+    """Capsule would continue with an empty value."""
     with pytest.raises(TemplateError, match=message):
         result(action)
 
@@ -100,7 +99,6 @@ OBJECTS = [
     ],
 )
 def test_an_object_is_found_by_its_name(action: str, text: str) -> None:
-    """The key of a context without objects is missing."""
     assert result(action, OBJECTS) == text
 
 
@@ -114,13 +112,11 @@ def test_an_object_is_found_by_its_name(action: str, text: str) -> None:
     ],
 )
 def test_a_search_by_name_reports_its_error(action: str, message: str) -> None:
-    """An ambiguous name never selects an object."""
     with pytest.raises(TemplateError, match=message):
         result(action, OBJECTS)
 
 
 def test_template_operator_keeps_the_functions_of_sprig() -> None:
-    """It has none of the new names, and its own version of the other four."""
     shared = capsule.FUNCTIONS.keys() & gotexts.ALL.keys()
     assert shared == {"get", "hasKey", "append", "dig"}
     assert all(gotexts.ALL[name] is not capsule.FUNCTIONS[name] for name in shared)

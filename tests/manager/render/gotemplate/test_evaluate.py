@@ -1,4 +1,4 @@
-"""What templates come to, without Go to ask."""
+"""The results of templates, tested without Go."""
 
 import pytest
 
@@ -37,8 +37,7 @@ DATA = decoded(
         ("{{'a'}} {{0x1F}} {{1_000}} {{1e3}} {{1.5}}", "97 31 1000 1000 1.5"),
     ],
 )
-def test_a_template_makes_its_text(text: str, output: str) -> None:
-    """Fields, blocks, variables, templates, pipelines and literals."""
+def test_template_renders_the_expected_text(text: str, output: str) -> None:
     assert parse("test", text).execute(DATA) == output
 
 
@@ -68,16 +67,14 @@ def test_a_template_makes_its_text(text: str, output: str) -> None:
         ("{{call .name}}", "at <call .name>: error calling call: non-function .name of type string", 1, 2),
     ],
 )
-def test_a_failure_says_where(text: str, message: str, line: int, column: int) -> None:
-    """The node, its line, and its column in bytes."""
+def test_error_has_the_node_line_and_column(text: str, message: str, line: int, column: int) -> None:
     with pytest.raises(TemplateError) as failed:
         parse("test", text).execute(DATA)
     assert failed.value.message == f'template: test:{line}:{column}: executing "test" {message}'
     assert (failed.value.name, failed.value.line, failed.value.column) == ("test", line, column)
 
 
-def test_a_failure_within_a_definition_names_it() -> None:
-    """The position is in the text, whose name stays."""
+def test_error_within_a_definition_names_it() -> None:
     with pytest.raises(TemplateError) as failed:
         parse("test", '{{define "inner"}}{{.x}}{{end}}{{template "inner" 1}}').execute(None)
     assert failed.value.message == 'template: test:1:20: executing "inner" at <.x>: can\'t evaluate field x in type int'
@@ -92,8 +89,7 @@ def test_a_failure_within_a_definition_names_it() -> None:
         ('{{index . "absent"}}', "<no value>", "<no value>", "<no value>"),
     ],
 )
-def test_a_missing_key_is_what_was_asked_for(text: str, default: str, zero: str, error: str) -> None:
-    """No value, the zero value of an interface, or an error; `index` does not ask."""
+def test_missing_key_follows_the_missingkey_option(text: str, default: str, zero: str, error: str) -> None:
     assert _come_to(text, "default").endswith(default)
     assert _come_to(text, "zero").endswith(zero)
     assert _come_to(text, "error").endswith(error)
@@ -104,7 +100,7 @@ def test_a_missing_key_is_what_was_asked_for(text: str, default: str, zero: str,
     ["{{range .secret}}{{end}}", "{{eq (.secret | print | len) .secret}}", "{{.secret | eq 1 .map}}", "{{slice .secret 9}}"],
 )
 def test_the_safe_message_quotes_no_value(text: str) -> None:
-    """It is what may stand in a status; the value of a Secret never does."""
+    """The safe message may appear in a status, and a value may come from a Secret."""
     with pytest.raises(TemplateError) as failed:
         parse("test", text).execute({"secret": "hunter2", "map": {"hunter2": "hunter2"}})
     assert "hunter2" not in failed.value.safe
@@ -112,7 +108,6 @@ def test_the_safe_message_quotes_no_value(text: str) -> None:
 
 
 def test_the_safe_message_quotes_no_number_either() -> None:
-    """A Secret may hold one."""
     with pytest.raises(TemplateError) as failed:
         parse("test", "{{range $i, $n := .secret}}{{end}}").execute({"secret": 31337})
     assert ("31337" in failed.value.message, "31337" in failed.value.safe) == (True, False)

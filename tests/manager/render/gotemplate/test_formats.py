@@ -1,4 +1,4 @@
-"""printf and its relatives, without Go to ask."""
+"""printf and related functions, tested without Go."""
 
 from typing import Any
 
@@ -50,24 +50,21 @@ INF, NAN = float("inf"), float("nan")
         ("%s %d", [None, None], "%!s(<nil>) %!d(<nil>)"),
     ],
 )
-def test_a_pattern_is_filled_as_by_go(pattern: str, args: list[Any], text: str) -> None:
-    """Verbs, flags, width, precision and indexes; what is wrong is written into the text."""
+def test_format_string_is_expanded_as_in_go(pattern: str, args: list[Any], text: str) -> None:
     assert sprintf(pattern, args, ExecutionBudget()) == text
 
 
-def test_spaces_stand_between_what_are_no_strings() -> None:
-    """With `print`; with `println` they stand everywhere."""
+def test_print_adds_spaces_only_between_non_strings() -> None:
     assert sprint([1, 2, "a", 3, "b", "c", None, None], ExecutionBudget()) == "1 2a3bc<nil> <nil>"
     assert sprintln([1, "a", None], ExecutionBudget()) == "1 a <nil>\n"
 
 
-def test_an_address_is_refused() -> None:
-    """It would be another one in each run."""
+def test_printing_an_address_is_refused() -> None:
+    """An address would differ in each run."""
     with pytest.raises(CallError, match="a value has no address here"):
         sprintf("%p", [[1]], ExecutionBudget())
 
 
-def test_what_a_pattern_makes_is_bounded() -> None:
-    """By its size, before it is made."""
+def test_output_size_of_a_format_is_limited() -> None:
     with pytest.raises(Exceeded):
         sprintf("%1000000d" * 100, list(range(100)), ExecutionBudget())

@@ -1,4 +1,4 @@
-"""The functions of text/template, without Go to ask."""
+"""The functions of text/template, tested without Go."""
 
 from datetime import UTC, datetime
 
@@ -10,8 +10,7 @@ from manager.render.gotemplate.functions import FUNCTIONS
 from manager.render.gotemplate.template import parse
 
 
-def test_the_functions_of_go_are_there() -> None:
-    """All of them."""
+def test_all_functions_of_go_are_defined() -> None:
     assert set(FUNCTIONS) == {
         *("and", "or", "not", "len", "index", "slice", "print", "printf", "println", "html", "js", "urlquery", "call"),
         *("eq", "ne", "lt", "le", "gt", "ge"),
@@ -35,13 +34,11 @@ def test_the_functions_of_go_are_there() -> None:
         ("{{not 0}} {{not .list}}", "true false"),
     ],
 )
-def test_a_function_answers_as_in_go(text: str, output: str) -> None:
-    """Strings are bytes, maps give their zero value, nil is equal to what is missing."""
+def test_function_returns_the_same_as_in_go(text: str, output: str) -> None:
     assert parse("test", text).execute({"list": ["a", "b", "c"], "map": {"k": ["v"]}}) == output
 
 
-def test_a_function_is_given_the_time_and_randomness() -> None:
-    """They are the caller's: the same ones give the same text."""
+def test_time_and_randomness_come_from_the_caller() -> None:
     functions = {
         "year": TemplateFunction("year", lambda context: context.now().year),
         "dice": TemplateFunction("dice", lambda context: context.bytes(1).hex()),
@@ -55,16 +52,15 @@ def test_a_function_is_given_the_time_and_randomness() -> None:
 @pytest.mark.parametrize(
     ("name", "message"), [("now", "the time is not available"), ("bytes", "random values are not available")]
 )
-def test_without_them_such_a_function_fails(name: str, message: str) -> None:
-    """In places where a template has to give the same text each time."""
+def test_function_fails_without_a_time_or_a_random_source(name: str, message: str) -> None:
     arguments = (1,) if name == "bytes" else ()
     functions = {"f": TemplateFunction("f", lambda context: getattr(context, name)(*arguments))}
     with pytest.raises(TemplateError, match=f"error calling f: {message} here"):
         parse("test", "{{f}}", functions).execute(None)
 
 
-def test_a_function_that_breaks_is_an_error_of_the_template() -> None:
-    """As Go makes one of a panic; the text of the exception, which may quote a value, is left out."""
+def test_exception_in_a_function_is_an_error_of_the_template() -> None:
+    """Go treats a panic in the same way. The text of the exception is omitted, because it may quote a value."""
 
     def broken(context: CallContext, secret: str) -> int:
         return int(secret)

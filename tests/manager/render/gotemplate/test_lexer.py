@@ -1,4 +1,4 @@
-"""Tokens, and the space that trim markers take away."""
+"""Tokens, and the whitespace that trim markers remove."""
 
 import pytest
 
@@ -25,13 +25,11 @@ from manager.render.gotemplate.template import parse
         ("", ""),
     ],
 )
-def test_a_trim_marker_takes_the_space_next_to_it(text: str, output: str) -> None:
-    """ASCII space, up to the next text or action; a minus without space is no marker."""
+def test_trim_marker_removes_the_adjacent_whitespace(text: str, output: str) -> None:
     assert parse("test", text).execute(None) == output
 
 
-def test_tokens_know_where_they_are() -> None:
-    """The character from 0, the line from 1."""
+def test_tokens_have_their_position() -> None:
     made = [(token.kind, token.at, token.text, token.line) for token in tokens('a\n{{ .é | f "x" }}')]
     assert made == [
         (TokenKind.TEXT, 0, "a\n", 1),
@@ -74,8 +72,7 @@ def test_tokens_know_where_they_are() -> None:
         ),
     ],
 )
-def test_words_within_actions_have_kinds(text: str, kinds: list[TokenKind]) -> None:
-    """Fields, variables, literals, keywords, and what stands between them."""
+def test_tokens_within_actions_have_kinds(text: str, kinds: list[TokenKind]) -> None:
     assert [token.kind for token in tokens(text)[1:-2]] == kinds
 
 
@@ -96,7 +93,6 @@ def test_words_within_actions_have_kinds(text: str, kinds: list[TokenKind]) -> N
         ("{{ \x01 }}", "unrecognized character in action: U+0001", 1),
     ],
 )
-def test_what_cannot_be_read_is_the_last_token(text: str, message: str, line: int) -> None:
-    """An error, with the line on which it began."""
+def test_lexer_error_is_the_last_token(text: str, message: str, line: int) -> None:
     last = tokens(text)[-1]
     assert (last.kind, last.text, last.line) == (TokenKind.ERROR, message, line)

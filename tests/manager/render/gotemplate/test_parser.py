@@ -1,4 +1,4 @@
-"""What is refused before it is executed, in Go's words."""
+"""Parse errors, with Go's messages."""
 
 import pytest
 
@@ -37,8 +37,7 @@ from manager.render.gotemplate.template import parse
         ("{{ .a\n#", 'template: x:2: unexpected "#" in operand'),
     ],
 )
-def test_a_wrong_text_is_refused_with_its_line(text: str, message: str) -> None:
-    """The words are Go's, but for what we do not have."""
+def test_invalid_text_is_refused_with_its_line(text: str, message: str) -> None:
     with pytest.raises(TemplateError) as refused:
         parse("x", text)
     assert refused.value.message == message
@@ -46,19 +45,16 @@ def test_a_wrong_text_is_refused_with_its_line(text: str, message: str) -> None:
     assert f"x:{refused.value.line}:" in message
 
 
-def test_a_template_knows_those_that_it_defines() -> None:
-    """By `define` and by `block`, its own name among them."""
+def test_template_lists_the_templates_that_it_defines() -> None:
     made = parse("main", '{{define "a"}}1{{end}}{{block "b" .}}2{{end}}')
     assert made.names == {"main", "a", "b"}
 
 
-def test_an_empty_definition_makes_way_for_another() -> None:
-    """As in Go: what holds only space was not meant."""
+def test_empty_definition_can_be_redefined() -> None:
     text = '{{define "a"}} {{end}}{{define "a"}}1{{end}}{{define "a"}}{{/* c */}}{{end}}{{template "a"}}'
     assert parse("main", text).execute(None) == "1"
 
 
-def test_a_text_that_is_no_utf8_is_refused() -> None:
-    """Half of a surrogate pair is no character."""
+def test_invalid_utf8_is_refused() -> None:
     with pytest.raises(TemplateError, match="the text is not valid UTF-8"):
         parse("x", "a\ud800")

@@ -1,4 +1,4 @@
-"""What sprig's functions are here that they are not in Go: bounded, without a clock or chance of their own, and in UTC."""
+"""Unlike in Go, the Sprig functions have limits, use UTC, and get the time and randomness from the caller."""
 
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta, timezone
@@ -27,26 +27,23 @@ def rendered(text: str, data: Mapping[str, Any] | None = None, **given: Any) -> 
 
 
 def refusal(text: str, **given: Any) -> str:
-    """Why it has none."""
+    """The error of a template."""
     with pytest.raises(TemplateError) as refused:
         rendered(text, **given)
     return refused.value.message
 
 
 @pytest.mark.parametrize("name", sorted(ABSENT))
-def test_what_is_left_out_is_no_function(name: str) -> None:
-    """It is refused when the template is read, and there is a reason."""
+def test_omitted_functions_are_not_defined(name: str) -> None:
     assert refusal(f"{{{{ {name} }}}}") == f'template: test:1: function "{name}" not defined'
     assert ABSENT[name]
 
 
-def test_a_function_bears_its_name() -> None:
-    """Errors name it."""
+def test_function_has_its_name_for_error_messages() -> None:
     assert {name: function.name for name, function in FUNCTIONS.items()} == {name: name for name in FUNCTIONS}
 
 
-def test_the_time_is_that_of_the_execution() -> None:
-    """The same execution at the same time makes the same text, in UTC whatever the zone of what was given."""
+def test_time_is_that_of_the_execution_in_utc() -> None:
     east = NOON.astimezone(timezone(timedelta(hours=5)))
     text = (
         '{{ now }} {{ now | date "15:04 MST" }} {{ ago 0 }} {{ now | dateModify "-36h" | durationRound }} {{ date "2006" "x" }}'
@@ -57,8 +54,7 @@ def test_the_time_is_that_of_the_execution() -> None:
 
 
 @pytest.mark.parametrize("call", ["now", "ago 0", 'htmlDate "x"', 'durationRound (toDate "2006" "2020")'])
-def test_without_a_time_there_is_none(call: str) -> None:
-    """A template that may not depend on it fails instead of taking the clock's."""
+def test_time_functions_fail_without_a_given_time(call: str) -> None:
     assert "the time is not available here" in refusal(f"{{{{ {call} }}}}")
 
 
@@ -68,8 +64,7 @@ DRAWN = (
 )
 
 
-def test_chance_comes_from_the_source_that_is_given() -> None:
-    """The same bytes make the same text."""
+def test_randomness_comes_from_the_given_source() -> None:
     texts = [rendered(DRAWN, random=Random(seed).randbytes) for seed in (1, 1, 2)]
     assert texts[0] == texts[1]
     assert not set(texts[0].split()) & set(texts[2].split())
@@ -92,19 +87,17 @@ def test_chance_comes_from_the_source_that_is_given() -> None:
         *('genSelfSignedCertWithKey "x" nil nil 1 "key"',),
     ],
 )
-def test_without_a_source_there_is_no_chance(call: str) -> None:
-    """A template that must come out the same fails instead of drawing."""
+def test_random_functions_fail_without_a_source(call: str) -> None:
     assert "random values are not available here" in refusal(f"{{{{ {call} }}}}")
 
 
 def test_every_number_of_a_range_is_drawn() -> None:
-    """And none beyond it."""
     drawn = rendered("{{ range until 400 }}{{ randInt 3 7 }} {{ end }}", random=Random(1).randbytes).split()
     assert set(drawn) == {"3", "4", "5", "6"}
 
 
-def test_keys_and_values_are_in_order() -> None:
-    """Go has none; a text that is compared with the last one needs one."""
+def test_keys_and_values_are_sorted() -> None:
+    """Go's order is random, but the output must be stable to be compared with the previous one."""
     data = {"m": {"b": 2, "a": 1, "c": 0}}
     assert rendered("{{ keys .m }} {{ values .m }} {{ pick .m `c` `a` | keys }}", data) == "[a b c] [1 2 0] [a c]"
 
@@ -152,8 +145,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("text", HOSTILE.values(), ids=HOSTILE.keys())
 @pytest.mark.soak
-def test_a_hostile_template_ends(text: str) -> None:
-    """With an error that has a position, long before the process around it is ended."""
+def test_hostile_template_ends_with_an_error(text: str) -> None:
     budget = ExecutionBudget(steps=1_000_000)
     assert refusal(text, budget=budget, now=NOON, random=Random(1).randbytes).startswith("template: test:1:")
 
@@ -180,15 +172,14 @@ def test_a_hostile_template_ends(text: str) -> None:
         ('genCA "x" 1', 50_000),
     ],
 )
-def test_what_takes_long_costs_more_steps(call: str, least: int) -> None:
-    """A million steps are a few seconds whatever they are spent on, so that a loop ends with an error that names its line."""
+def test_slow_functions_cost_more_steps(call: str, least: int) -> None:
+    """A million steps must take only a few seconds with any function, so that a loop ends with an error at its line."""
     budget = ExecutionBudget()
     rendered(f"{{{{ $x := {call} }}}}", budget=budget, now=NOON, random=Random(1).randbytes)
     assert ExecutionBudget().steps - budget.steps >= least
 
 
-def test_a_template_of_common_size_stays_far_below_the_bounds() -> None:
-    """The functions that manifests use, a thousand times over, take a part of the steps."""
+def test_template_of_common_size_stays_far_below_the_limits() -> None:
     text = (
         "{{ range $i := until 1000 }}{{ $n := printf `%s-%d` $.name $i | lower | trunc 63 | trimSuffix `-` }}"
         "{{ dict `name` $n `labels` (merge (dict `a` `b`) $.labels) | toJson | indent 2 | quote }}"
@@ -200,13 +191,13 @@ def test_a_template_of_common_size_stays_far_below_the_bounds() -> None:
 
 
 def test_a_long_text_may_be_searched_line_by_line() -> None:
-    """100 KB of 2,500 lines: what a manifest may well be."""
+    """A realistic manifest can have 100 KB and 2,500 lines."""
     budget, text = ExecutionBudget(), ("x" * 39 + "\n") * 2500
     assert rendered('{{ regexReplaceAll "(?m)^ *#.*$" .s "" | len }}', {"s": text}, budget=budget) == "100000"
     assert rendered('{{ regexFindAll "x+\\n" .s -1 | len }}', {"s": text}, budget=budget) == "2500"
     assert budget.limit - budget.steps < WorkerLimits().short_steps
 
 
-def test_an_error_is_text_even_where_it_quotes_bytes_that_are_none() -> None:
-    """It is logged and written to status."""
+def test_error_that_quotes_invalid_bytes_is_valid_text() -> None:
+    """The error is logged and written to the status."""
     refusal('{{ fail "\\xff" }}').encode()

@@ -1,4 +1,4 @@
-"""Keys, certificates and hashes of passwords: what is made by chance has in Go and here the same properties."""
+"""Random keys, certificates and password hashes have the same properties as in Go."""
 
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
@@ -37,7 +37,7 @@ def text_of(key: Any, form: PrivateFormat = PKCS8) -> str:
 
 
 def on(curve: ec.EllipticCurve, form: PrivateFormat = TRADITIONAL) -> str:
-    """The same key on this curve every time."""
+    """A fixed key on this curve."""
     return text_of(ec.derive_private_key(123456789, curve), form)
 
 
@@ -66,14 +66,14 @@ def given(text: str, *names: str, **more: str) -> Case:
 
 
 def rendered(go: Go | None, case: Case) -> str:
-    """The output of Go, or of us."""
+    """The output of Go, or of Copyhold if `go` is None."""
     outcome = executed(case) if go is None else go.outcome(case)
     assert outcome.error == ""
     return outcome.output
 
 
 def loaded(text: str) -> x509.Certificate:
-    """A certificate, read by others than us."""
+    """Parse a certificate with an independent library."""
     return x509.load_pem_x509_certificate(text.encode())
 
 
@@ -82,7 +82,6 @@ def loaded(text: str) -> x509.Certificate:
 
 @pytest.mark.parametrize("name", KEYS)
 def test_a_key_is_read_and_written_as_by_go(go: Go, name: str) -> None:
-    """Whether it signs or is signed for: the same PEM again."""
     for call in (
         f'(genCAWithKey "ca" 1 .{name}).Key',
         f'(genSignedCertWithKey "x" nil nil 1 (genCAWithKey "ca" 1 .ed) .{name}).Key',
@@ -104,16 +103,14 @@ REFUSED = {
 
 
 @pytest.mark.parametrize("key", REFUSED.values(), ids=REFUSED.keys())
-def test_what_is_no_key_for_a_certificate_is_refused_by_both(go: Go, key: Callable[[], str]) -> None:
-    """The words are Go's as far as sprig itself says them."""
+def test_invalid_key_is_refused_as_by_go(go: Go, key: Callable[[], str]) -> None:
     case = given('{{ genCAWithKey "ca" 1 .key }}', key=key())
     for outcome in (executed(case), go.outcome(case)):
         assert "error calling genCAWithKey: " in outcome.error
 
 
 @pytest.mark.parametrize("type_", ["ecdsa", "ed25519", "", "dsa"])
-def test_a_new_key_is_of_the_type_and_form_of_gos(go: Go, type_: str) -> None:
-    """The same title, size and parameters; and each of us reads what the other one has made."""
+def test_new_key_has_the_same_type_and_format_as_in_go(go: Go, type_: str) -> None:
     ask = Case(f'{{{{ genPrivateKey "{type_}" }}}}', plain=False)
     ours, theirs = rendered(None, ask), rendered(go, ask)
     assert ours != theirs
@@ -124,15 +121,15 @@ def test_a_new_key_is_of_the_type_and_form_of_gos(go: Go, type_: str) -> None:
 
 
 def kind_of(text: str) -> tuple[Any, ...]:
-    """The title of a key, how many lines it has, its class and size."""
+    """The PEM label, the number of lines, the class and the size of a key."""
     key = load_pem_private_key(text.encode(), None)
     exponent = key.public_key().public_numbers().e if isinstance(key, rsa.RSAPrivateKey) else None
     order = key.parameters().parameter_numbers().q.bit_length() if isinstance(key, dsa.DSAPrivateKey) else None
     return text.split("\n", 1)[0], len(text.split("\n")), type(key), getattr(key, "key_size", None), exponent, order
 
 
-def test_a_key_that_is_too_large_is_refused_before_it_is_looked_at() -> None:
-    """Arithmetic with its numbers would take long."""
+def test_oversized_key_is_refused_before_it_is_parsed() -> None:
+    """Arithmetic with such a key would be slow."""
     assert "a private key has at most 4096 characters" in executed(given('{{ genCAWithKey "ca" 1 .key }}', key="x" * 4097)).error
 
 
@@ -167,8 +164,7 @@ SAME = {
 
 
 @pytest.mark.parametrize("call", SAME.values(), ids=SAME.keys())
-def test_a_certificate_says_what_gos_says(go: Go, call: str) -> None:
-    """Names, usages, constraints, identifiers, key and signature; and it is valid for as long."""
+def test_certificate_has_the_same_fields_as_in_go(go: Go, call: str) -> None:
     case = given(f"{{{{ ({call}).Cert }}}}", "ed", "ec", "ec8", "rsa", "p224")
     ours, theirs = (loaded(rendered(who, case)) for who in (None, go))
     assert said(ours) == said(theirs)
@@ -176,7 +172,7 @@ def test_a_certificate_says_what_gos_says(go: Go, call: str) -> None:
 
 
 def said(certificate: x509.Certificate) -> dict[str, Any]:
-    """What it says, without what is chance in it, and the identifiers, which each of us hashes in its own way."""
+    """The fields without the random ones, and without the key identifiers, which Go hashes differently."""
     identifiers = x509.SubjectKeyIdentifier | x509.AuthorityKeyIdentifier
     extensions = [
         (each.oid, each.critical, None if isinstance(each.value, identifiers) else each.value) for each in certificate.extensions
@@ -199,13 +195,13 @@ REFUSALS = {
 
 
 @pytest.mark.parametrize("call", REFUSALS.values(), ids=REFUSALS.keys())
-def test_what_no_certificate_can_say_is_refused(call: str) -> None:
-    """Also where Go makes one that others refuse."""
+def test_invalid_certificate_fields_are_refused(call: str) -> None:
+    """This includes cases in which Go creates a certificate that other programs reject."""
     assert "error creating certificate: " in executed(given(f"{{{{ {call} }}}}", "ed")).error
 
 
 def length(certificate: x509.Certificate) -> timedelta:
-    """For how long it is valid."""
+    """The validity period."""
     return certificate.not_valid_after_utc - certificate.not_valid_before_utc
 
 
@@ -217,14 +213,13 @@ MADE = {
 
 
 @pytest.mark.parametrize("call", MADE.values(), ids=MADE.keys())
-def test_a_certificate_with_a_new_key_is_described_as_gos(go: Go, call: str) -> None:
-    """Names, usages, constraints, key and signature; the key that comes with it is its own."""
+def test_certificate_with_a_new_key_has_the_same_fields_as_in_go(go: Go, call: str) -> None:
     case = given(f"{{{{ with {call} }}}}{{{{ .Cert }}}}|{{{{ .Key }}}}{{{{ end }}}}", "ed")
     assert described(rendered(None, case)) == described(rendered(go, case))
 
 
 def described(pair: str) -> dict[str, Any]:
-    """What a certificate and its key say, without what is chance in it."""
+    """The fields of a certificate and its key, without the random ones."""
     text, _, key_text = pair.partition("|")
     certificate, key = loaded(text), load_pem_private_key(key_text.encode(), None)
     assert isinstance(key, rsa.RSAPrivateKey)
@@ -236,7 +231,6 @@ def described(pair: str) -> dict[str, Any]:
 
 @pytest.mark.parametrize("signer", ["rsa", "ec", "ed", "p224", "p384", "p521"])
 def test_a_signed_certificate_is_verified_by_its_authority(signer: str) -> None:
-    """And its authority by itself."""
     pair = "{{ $ca.Cert }}|{{ (genSignedCertWithKey `x` nil nil 9 $ca .ed).Cert }}"
     text = f"{{{{ $ca := genCAWithKey `ca` 9 .{signer} }}}}{pair}"
     ca, signed = map(loaded, rendered(None, given(text, "ed", signer)).split("|"))
@@ -247,8 +241,7 @@ def test_a_signed_certificate_is_verified_by_its_authority(signer: str) -> None:
 @pytest.mark.parametrize(
     "call", ['genCAWithKey "ca" 9 .ec', 'genSignedCertWithKey "x" (list "::1") (list "a") 9 (genCAWithKey "ca" 9 .ed) .ec']
 )
-def test_go_takes_our_certificates_and_signs_with_them(go: Go, call: str) -> None:
-    """And so do we with its own."""
+def test_go_and_copyhold_sign_with_each_others_certificates(go: Go, call: str) -> None:
     pair = f"{{{{ with {call} }}}}{{{{ .Cert }}}}|{{{{ .Key }}}}{{{{ end }}}}"
     use = "{{ $ca := buildCustomCert (b64enc .cert) (b64enc .key) }}{{ (genSignedCertWithKey `z` nil nil 1 $ca .ed).Cert }}"
     for maker, user in ((None, go), (go, None)):
@@ -257,26 +250,23 @@ def test_go_takes_our_certificates_and_signs_with_them(go: Go, call: str) -> Non
 
 
 def test_a_certificate_is_valid_from_the_time_of_the_execution() -> None:
-    """To the second, in whole days."""
     made = loaded(ours('{{ (genCAWithKey "ca" 30 .ed).Cert }}', now=NOON.replace(microsecond=999_999)))
     assert (made.not_valid_before_utc, made.not_valid_after_utc) == (NOON, NOON + timedelta(days=30))
 
 
 def ours(text: str, **environment: Any) -> str:
-    """What we make of a template over the keys, at noon and with chance unless something else is said."""
+    """Copyhold's output for a template with the keys as data. By default the time is noon and randomness is available."""
     environment = {"now": NOON, "random": Random(1).randbytes, **environment}
     data = {name: KEYS[name]() for name in ("ed", "ec")}
     return str(parse("test", text, {**BUILTIN, **FUNCTIONS}).execute(data, **environment))
 
 
-def test_a_serial_number_comes_from_the_chance_of_the_execution() -> None:
-    """With a key whose signatures are none of chance the same bytes make the same certificate."""
+def test_serial_number_comes_from_the_random_source_of_the_execution() -> None:
     texts = [ours('{{ (genCAWithKey "ca" 30 .ed).Cert }}', random=Random(seed).randbytes) for seed in (1, 1, 2)]
     assert texts[0] == texts[1] != texts[2]
 
 
-def test_no_certificate_is_made_where_there_is_no_time() -> None:
-    """As for all that looks at the clock."""
+def test_certificate_functions_fail_without_a_given_time() -> None:
     with pytest.raises(TemplateError, match="the time is not available here"):
         ours('{{ genCAWithKey "ca" 1 .ed }}', now=None)
 
@@ -293,8 +283,7 @@ def test_no_certificate_is_made_where_there_is_no_time() -> None:
         '{{ (genCAWithKey "c" 1 .ed).Other }}',
     ],
 )
-def test_an_error_that_is_safe_quotes_no_key(text: str) -> None:
-    """Neither a line of it nor a title."""
+def test_safe_error_message_quotes_no_key(text: str) -> None:
     with pytest.raises(TemplateError) as refused:
         ours(text)
     assert not any(part in refused.value.safe for part in (*KEYS["ed"]().split("\n")[1:2], "BEGIN"))
@@ -305,14 +294,12 @@ def test_an_error_that_is_safe_quotes_no_key(text: str) -> None:
 
 @pytest.mark.parametrize("password", ["", "secret", "Größe", "a\0b", "x" * 72])
 def test_a_password_has_a_hash_that_verifies(go: Go, password: str) -> None:
-    """Ours and Go's, of the same version and cost."""
     for who in (None, go):
         user, _, made = rendered(who, given('{{ htpasswd "user" .password }}', password=password)).partition(":")
         assert (user, made[:7], len(made)) == ("user", "$2a$10$", 60)
         assert bcrypt.checkpw(password.encode(), made.encode())
 
 
-def test_a_salt_comes_from_the_chance_of_the_execution() -> None:
-    """The same bytes make the same hash, and others another one."""
+def test_salt_comes_from_the_random_source_of_the_execution() -> None:
     texts = [ours('{{ bcrypt "secret" }}', random=Random(seed).randbytes) for seed in (1, 1, 2)]
     assert texts[0] == texts[1] != texts[2]

@@ -1,4 +1,4 @@
-"""Texts by chance in the small languages that sprig's functions read: the same in Go and here."""
+"""Random input in the formats that Sprig functions parse, compared with Go."""
 
 from typing import Any
 
@@ -39,8 +39,7 @@ COUNTED = (
 
 @_RUN
 @given(WORDS, st.sampled_from(WORDED), st.sampled_from(COUNTED), st.integers(-14, 14))
-def test_words(go: Go, text: str, worded: str, counted: str, count: int) -> None:
-    """Letters of all cases, connectors, spaces, and cuts within characters."""
+def test_string_functions_match_go(go: Go, text: str, worded: str, counted: str, count: int) -> None:
     _same(go, f'{{{{ printf "%q" ({worded} .s) }}}} {{{{ printf "%q" ({counted % count} .s) }}}}', s=text)
 
 
@@ -79,8 +78,7 @@ ARITHMETIC = (
 
 @_RUN
 @given(NUMERALS, NUMBERS, NUMBERS, st.sampled_from(ARITHMETIC), st.integers(-3, 6))
-def test_numbers(go: Go, text: str, one: Any, other: Any, name: str, places: int) -> None:
-    """Literals in every base, and arithmetic at the ends of what fits."""
+def test_number_functions_match_go(go: Go, text: str, one: Any, other: Any, name: str, places: int) -> None:
     _same(go, "{{ int64 .s }} {{ int .s }} {{ float64 .s }} {{ atoi .s }} {{ toDecimal .s }} {{ duration .s }}", s=text)
     arguments = {"round": f".a {places}", "floor": ".a", "ceil": ".a"}.get(name, ".a .b")
     _same(go, f"{{{{ {name} {arguments} }}}}", a=one, b=other)
@@ -99,8 +97,7 @@ CONSTRAINTS = st.lists(
 
 @_RUN
 @given(VERSIONS, CONSTRAINTS)
-def test_versions(go: Go, version: str, constraint: str) -> None:
-    """Constraints with wildcards, ranges and alternatives; pre-releases."""
+def test_version_functions_match_go(go: Go, version: str, constraint: str) -> None:
     _same(go, "{{ semverCompare .c .v }}", c=constraint, v=version)
     _same(go, "{{ with semver .v }}{{ . }} {{ .Major }} {{ .Patch }} {{ .Prerelease }} {{ .Original }}{{ end }}", v=version)
 
@@ -138,8 +135,8 @@ PARTS = st.fixed_dictionaries(
 
 @_RUN
 @given(URLS, PARTS)
-def test_urls(go: Go, url: str, parts: dict[str, str]) -> None:
-    """What belongs into no URL, in every part of one. The words about addresses that are none differ."""
+def test_url_functions_match_go(go: Go, url: str, parts: dict[str, str]) -> None:
+    """The error messages for invalid addresses differ."""
     for template, data in (("{{ $u := urlParse .s }}{{ $u }} {{ urlJoin $u }}", {"s": url}), ("{{ urlJoin . }}", parts)):
         case = Case(template, data, plain=False)
         ours, theirs = executed(case), go.outcome(case)
@@ -159,8 +156,7 @@ ZONES = st.sampled_from(
 
 @_RUN
 @given(_pieces(*ELEMENTS, most=10), MOMENTS, ZONES)
-def test_dates(go: Go, layout: str, seconds: int, zone: str) -> None:
-    """Dates written by a layout, and read by it again."""
+def test_date_functions_match_go(go: Go, layout: str, seconds: int, zone: str) -> None:
     _same(go, "{{ dateInZone .l .s .z }}", l=layout, s=seconds, z=zone)
     _same(go, "{{ mustToDate .l (dateInZone .l .s .z) }}", l=layout, s=seconds, z=zone)
 
@@ -170,8 +166,7 @@ SPANS = st.one_of(st.integers(-(2**63), 2**63 - 1), st.sampled_from((0, 1, -1, 1
 
 @_RUN
 @given(MOMENTS, MOMENTS, SPANS, st.integers(-5000, 5000), st.integers(-99, 99))
-def test_methods_of_times(go: Go, one: int, other: int, span: int, days: int, months: int) -> None:
-    """Arithmetic on dates, and the spans between them in every unit."""
+def test_time_methods_match_go(go: Go, one: int, other: int, span: int, days: int, months: int) -> None:
     read = 'toDate "2006-01-02T15:04:05" (dateInZone "2006-01-02T15:04:05" %s "UTC")'
     times = f"{{{{ $t := {read % '.a'} }}}}{{{{ $o := {read % '.b'} }}}}{{{{ $d := $t.Sub $o }}}}"
     _same(
@@ -197,8 +192,7 @@ TOKENS = (
     _pieces(*"aabbAB 12\n日"),
     _pieces("$1", "${1}", "$n", "${n}", "x", "$$", "$", "日", "$0", "${", "}"),
 )
-def test_patterns(go: Go, pattern: str, text: str, replacement: str) -> None:
-    """Patterns, many of which are none, and empty matches."""
+def test_regex_functions_match_go(go: Go, pattern: str, text: str, replacement: str) -> None:
     _same(go, "{{ regexFind .p .s }}", p=pattern, s=text)
     _same(go, "{{ mustRegexReplaceAll .p .s .r }}", p=pattern, s=text, r=replacement)
     _same(go, "{{ regexFindAll .p .s -1 | toJson }} {{ regexSplit .p .s 3 | toJson }}", p=pattern, s=text)
@@ -206,8 +200,7 @@ def test_patterns(go: Go, pattern: str, text: str, replacement: str) -> None:
 
 @_RUN
 @given(_pieces(*"ABab01+/=\n\r*", most=14), _pieces(*"ABCZ27=\n*", most=14), _pieces(*"a/./.b ", most=9))
-def test_codes_and_paths(go: Go, base64: str, base32: str, path: str) -> None:
-    """Padding in wrong places; dots and slashes."""
+def test_encoding_and_path_functions_match_go(go: Go, base64: str, base32: str, path: str) -> None:
     _same(go, '{{ printf "%q %q" (b64dec .a) (b32dec .b) }} {{ b64enc .b }} {{ b32enc .a }}', a=base64, b=base32)
     _same(go, "{{ base .p }}|{{ dir .p }}|{{ clean .p }}|{{ ext .p }}|{{ isAbs .p }}", p=path)
 
@@ -221,8 +214,7 @@ MAPS = st.dictionaries(st.sampled_from("abcd"), TREES, max_size=4)
 
 @_RUN
 @given(MAPS, MAPS, MAPS, st.sampled_from(("merge", "mergeOverwrite", "mustMerge", "mustMergeOverwrite")))
-def test_maps(go: Go, one: Any, two: Any, three: Any, merge: str) -> None:
-    """Merged, as JSON, compared, and what lies deep in them."""
+def test_map_functions_match_go(go: Go, one: Any, two: Any, three: Any, merge: str) -> None:
     _same(go, f"{{{{ {merge} .a .b .c | toJson }}}} {{{{ toPrettyJson .a }}}} {{{{ toRawJson .b }}}}", a=one, b=two, c=three)
     _same(go, '{{ deepEqual .a .b }} {{ dig "a" "b" "none" .a | toJson }} {{ . }}', a=one, b=two)
     _same(go, "{{ uniq .l | toJson }} {{ has .x .l }} {{ without .l .x | toJson }} {{ compact .l }}", l=[one, two, three], x=two)
@@ -230,7 +222,6 @@ def test_maps(go: Go, one: Any, two: Any, three: Any, merge: str) -> None:
 
 @_RUN
 @given(_pieces(*'[]{},:" \\', "1", "-", ".5", "e", '"a"', "true", "nul", "\\u12", "\n", most=10))
-def test_json(go: Go, text: str) -> None:
-    """Texts that are hardly ever JSON."""
+def test_json_functions_match_go(go: Go, text: str) -> None:
     _same(go, "{{ fromJson .t | toJson }}", t=text)
     _same(go, "{{ mustFromJson .t | toRawJson }}", t=text)

@@ -29,13 +29,12 @@ from manager.render.gotemplate.value import (
 
 
 class Version(Object):
-    """An object as functions make them."""
+    """An object such as a template function returns."""
 
     gotype = "*semver.Version"
     kind = "ptr"
 
     def text(self) -> str:
-        """The version."""
         return "1.2.3"
 
 
@@ -59,24 +58,20 @@ class Version(Object):
     ],
 )
 def test_a_value_has_a_type_a_kind_and_a_family(value: Any, type_: str, kind_: str, family: str) -> None:
-    """As Go's `%T` and its reflection name them; values of one family can be compared."""
     assert (gotype(value), kind(value), basic(value)) == (type_, kind_, family)
 
 
 @pytest.mark.parametrize("value", [None, MISSING, False, 0, Int64(0), 0.0, "", [], {}, zero("[]string")])
-def test_what_is_empty_is_false(value: Any) -> None:
-    """And nothing else is."""
+def test_empty_values_are_false(value: Any) -> None:
     assert not truth(value)
 
 
 @pytest.mark.parametrize("value", [True, 1, -0.5, "0", [None], {"a": None}, Version()])
-def test_what_is_not_empty_is_true(value: Any) -> None:
-    """Whatever it holds."""
+def test_other_values_are_true(value: Any) -> None:
     assert truth(value)
 
 
 def test_nil_has_many_types() -> None:
-    """A nil slice is nil; an empty one is not."""
     assert [is_nil(value) for value in (None, MISSING, zero("[]int"), zero("map[string]string"))] == [True] * 4
     assert [is_nil(value) for value in ([], {}, Slice(), "", 0)] == [False] * 5
 
@@ -97,7 +92,6 @@ def test_nil_has_many_types() -> None:
     ],
 )
 def test_a_value_is_printed_as_by_go(value: Any, printed: str) -> None:
-    """Maps in the order of their keys."""
     assert text(value, ExecutionBudget()) == printed
 
 
@@ -122,29 +116,24 @@ def test_a_value_is_printed_as_by_go(value: Any, printed: str) -> None:
     ],
 )
 def test_a_float_has_its_shortest_digits(number: float, printed: str) -> None:
-    """With an exponent when it is large or small."""
     assert shortest(number) == printed
 
 
 def test_json_is_decoded_as_by_kubernetes() -> None:
-    """Integers are int64 where they fit; half of a surrogate pair is the replacement character."""
     made = decoded({"a": [1, 2.0, True, None, "x\ud800"], "b": 1 << 63, "\udc80": (1,)})
     assert made == {"a": [1, 2.0, True, None, "x\ufffd"], "b": float(1 << 63), "\ufffd": [1]}
     assert [gotype(value) for value in made["a"][:3]] == ["int64", "float64", "bool"]
 
 
 def test_json_is_decoded_as_by_go_itself() -> None:
-    """There every number is a float64."""
     assert gotype(decoded(1, integers=float)) == "float64"
 
 
 def test_a_string_is_bytes() -> None:
-    """Those that are no UTF-8 come back as they were."""
     assert encoded(string(b"\xc3\xa9\xff")) == b"\xc3\xa9\xff"
 
 
-def test_what_is_printed_is_bounded() -> None:
-    """Values within themselves, and values that are shared many times over, do not take the memory of the process."""
+def test_printing_cyclic_or_shared_values_is_limited() -> None:
     loop: list[Any] = []
     loop.append(loop)
     with pytest.raises(Exceeded, match="nested more than 100 levels deep"):

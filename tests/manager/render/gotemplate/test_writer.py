@@ -27,7 +27,6 @@ def rendered(before: str, indent: int, after: str, limit: int = LIMIT) -> str:
     ],
 )
 def test_blank_lines_between_values_are_shortened(before: str, indent: int, after: str) -> None:
-    """The documents are the same as those of the full output."""
     short, full = rendered(before, indent, after), rendered(before, indent, after, limit=10**6)
     assert len(short) < LIMIT
     assert full == before + ("\n" + " " * indent) * 12_000 + "\n" + after
@@ -45,6 +44,5 @@ def test_blank_lines_between_values_are_shortened(before: str, indent: int, afte
     ],
 )
 def test_blank_lines_in_a_string_are_never_dropped(before: str, indent: int, after: str) -> None:
-    """The error says how to avoid them."""
     with pytest.raises(TemplateError, match=r"output is too long, and a YAML string contains blank lines: trim them with \{\{-"):
         rendered(before, indent, after)

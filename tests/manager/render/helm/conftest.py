@@ -1,4 +1,4 @@
-"""What tests of charts share: helm of both versions, the object under test over them, and a registry's certificate."""
+"""Fixtures for chart tests: helm 3 and 4, the `Charts` object, and a registry's certificate."""
 
 import os
 import tempfile
@@ -31,7 +31,7 @@ def helm_programs(request: pytest.FixtureRequest) -> dict[int, str]:
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Where temporary files are made while the test runs."""
+    """The folder for temporary files during the test."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     return tmp_path
 
@@ -41,7 +41,7 @@ Start = Callable[..., Charts]
 
 @pytest.fixture
 async def start(helm_programs: dict[int, str], folder: Path) -> AsyncIterator[Start]:
-    """Make the object under test with options of the test's own; what it keeps is gone afterwards."""
+    """Creates a `Charts` object with the test's options, and closes it afterwards."""
     made: list[Charts] = []
 
     def start(**options: Any) -> Charts:
@@ -63,7 +63,7 @@ def charts(start: Start) -> Charts:
 
 @pytest.fixture
 def repository() -> Repository:
-    """An empty repository that wants no login."""
+    """An empty repository that requires no login."""
     return Repository()
 
 
@@ -76,7 +76,7 @@ def host(repository: Repository) -> Iterator[Host]:
 
 @pytest.fixture
 def tls(folder: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> SSLContext:
-    """A certificate of loopback that pulls trust."""
+    """A certificate for loopback that pulls trust."""
     now = datetime.now(UTC)
     ca = authority("authority of the registry", now, timedelta(days=1))
     pair = issue(ca, "registry", ["localhost", "127.0.0.1"], now, timedelta(days=1))
@@ -88,7 +88,7 @@ def tls(folder: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pyt
 
 @pytest.fixture
 def registry_host(tls: SSLContext) -> Callable[[Registry], Any]:
-    """Serve a registry for as long as a block lasts."""
+    """A context manager that serves a registry."""
     return lambda registry: served(registry, tls)
 
 

@@ -1,4 +1,4 @@
-"""What tests of pulls have in common: logins, and what a refusal never shows."""
+"""Logins for pull tests, and a check that a refusal reveals nothing."""
 
 import json
 
@@ -10,7 +10,7 @@ from tests.support.charts import Login
 
 RIGHT = Login()
 WRONG = Login(password="battery-staple")
-PAGE = "secret page"  # what the servers of these tests say in bodies
+PAGE = "secret page"  # the response body of the test servers
 
 
 def dockerconfig(host: str, login: Login = RIGHT) -> bytes:
@@ -19,7 +19,7 @@ def dockerconfig(host: str, login: Login = RIGHT) -> bytes:
 
 
 async def refused(charts: Charts, asked: ChartRef) -> RepositoryUnreachable:
-    """The problem that keeps a chart from being pulled; it shows neither credentials nor bodies."""
+    """The error of a failed pull, after checking that it contains no credential and no response body."""
     with pytest.raises(RepositoryUnreachable) as caught:
         await charts.check(asked)
     assert caught.value.reason == Reason.REPOSITORY_UNREACHABLE

@@ -1,4 +1,4 @@
-"""What a pull finds out about an archive before helm has it."""
+"""The checks of a chart archive before helm gets it."""
 
 import io
 import tarfile
@@ -28,7 +28,7 @@ def schema(text: str | bytes, path: str = "values.schema.json") -> bytes:
         ('{"$schema": "http://json-schema.org/draft-07/schema#"}', False),
         ('{"$schema": "https://json-schema.org/draft/2020-12/schema"}', False),
         ('{"$id": "https://example.com/s", "$ref": "#/definitions/a"}', False),
-        ('{"properties": {"$ref": {"$ref": "#/a"}}}', True),  # a property of that name is not worth telling apart
+        ('{"properties": {"$ref": {"$ref": "#/a"}}}', True),  # a property with that name is a harmless false positive
         ('{"$ref": "https://example.com/s"}', True),
         ('{"$ref": "file:///etc/passwd"}', True),
         ('{"$ref": "other.json"}', True),
@@ -44,8 +44,7 @@ def schema(text: str | bytes, path: str = "values.schema.json") -> bytes:
         (b"\xff\xfe", True),
     ],
 )
-def test_a_schema_that_leads_outside_is_found(text: str | bytes, expected: bool) -> None:
-    """In whatever way it is written; what cannot be read is taken for one that does."""
+def test_schema_with_an_external_reference_is_detected(text: str | bytes, expected: bool) -> None:
     assert leaves(schema(text), LIMITS) is expected
 
 
@@ -55,18 +54,15 @@ OUTSIDE = '{"$ref": "http://127.0.0.1/"}'
 @pytest.mark.parametrize(
     "path", ["values.schema.json", "charts/sub/values.schema.json", "./values.schema.json", "a/../values.schema.json"]
 )
-def test_a_schema_is_found_wherever_it_is(path: str) -> None:
-    """Charts in a chart have schemas too, and paths may be written in more ways than one."""
+def test_schema_is_found_in_subcharts_and_under_any_spelling_of_its_path(path: str) -> None:
     assert leaves(schema(OUTSIDE, path), LIMITS)
 
 
 def test_a_schema_is_found_in_a_packed_chart() -> None:
-    """A chart that depends on others holds their archives."""
     assert leaves(chart(files={"charts/sub-1.0.0.tgz": schema(OUTSIDE)}), LIMITS)
 
 
-def test_charts_in_charts_have_a_depth() -> None:
-    """A chart that holds itself again and again ends."""
+def test_nesting_depth_of_charts_is_limited() -> None:
     packed = chart()
     for _ in range(12):
         packed = chart(files={"charts/sub-1.0.0.tgz": packed})
@@ -75,7 +71,7 @@ def test_charts_in_charts_have_a_depth() -> None:
 
 
 def test_a_sparse_file_is_refused() -> None:
-    """Its size is not what is read."""
+    """The declared size of a sparse file differs from the number of bytes that are read."""
     entry = tarfile.TarInfo("hello/values.schema.json")
     entry.type = tarfile.GNUTYPE_SPARSE
     packed = io.BytesIO()
@@ -85,8 +81,7 @@ def test_a_sparse_file_is_refused() -> None:
         leaves(compress(packed.getvalue()), LIMITS)
 
 
-def test_a_header_that_promises_much_is_refused() -> None:
-    """The bytes that come out are counted, headers among them."""
+def test_oversized_tar_header_is_refused() -> None:
     entry = tarfile.TarInfo("hello/a")
     entry.pax_headers = {"comment": "x" * (2 * 1024 * 1024)}
     packed = io.BytesIO()
@@ -97,8 +92,7 @@ def test_a_header_that_promises_much_is_refused() -> None:
 
 
 @given(binary(max_size=2000))
-def test_whatever_comes_is_an_answer(text: bytes) -> None:
-    """Noise, packed or not, is refused and raises nothing else."""
+def test_random_bytes_are_refused_without_a_crash(text: bytes) -> None:
     for packed in (text, compress(text), chart()[:20] + text):
         try:
             leaves(packed, LIMITS)

@@ -1,4 +1,4 @@
-"""What is told of what helm said."""
+"""The messages that are made from helm's errors."""
 
 import pytest
 
@@ -17,23 +17,20 @@ LIMITS = HelmLimits()
         ("Error: got aHVudGVyLXR3bw==", ("hunter-two",), "got (withheld)"),
         ("Error: got second-line", ("first-line\nsecond-line",), "got (withheld)"),
         ("Error: got abcdef", ("abc", "abcdef"), "got (withheld)"),
-        ("Error: got it", ("", "i", "it"), "got it"),  # so short that it would tell more than it hides
+        ("Error: got it", ("", "i", "it"), "got it"),  # hiding so short a value would reveal it
         ("nothing of the usual form", (), "nothing of the usual form"),
     ],
 )
-def test_what_helm_says_is_one_clean_line(said: str, withheld: tuple[str, ...], expected: str) -> None:
-    """Without warnings, and without what came from Secrets."""
+def test_helm_error_is_one_line_without_warnings_or_secrets(said: str, withheld: tuple[str, ...], expected: str) -> None:
     assert summarize_error(1, said, withheld, LIMITS) == expected
 
 
-def test_what_helm_says_is_cut() -> None:
-    """A status has no room for more."""
+def test_long_helm_error_is_truncated() -> None:
     assert len(summarize_error(1, "Error: " + "x" * 5000, (), LIMITS)) == MESSAGE
 
 
 @pytest.mark.parametrize(("code", "how"), [(2, "ended with code 2"), (-9, "was ended by signal 9")])
-def test_an_end_that_helm_did_not_choose_is_about_its_bounds(code: int, how: str) -> None:
-    """A dump of its memory is nobody's business."""
+def test_killed_helm_is_reported_as_exceeding_its_limits(code: int, how: str) -> None:
     told = summarize_error(code, "goroutine 1 [running]: hunter-two", (), LIMITS)
     assert how in told
     assert "hunter-two" not in told

@@ -50,7 +50,6 @@ INDEXES = {
 
 @pytest.mark.parametrize("name", INDEXES)
 def test_an_index_that_helm_reads_is_read(name: str) -> None:
-    """Each index has one valid version."""
     assert entries(INDEXES[name], "hello") == [IndexEntry("1.0.0", "a.tgz", "")]
 
 
@@ -68,7 +67,6 @@ def test_helm_pulls_the_same_version(helm_programs: dict[int, str], tmp_path: Pa
 
 @pytest.mark.parametrize("digest", [DIGEST, DIGEST.upper(), f"sha256:{DIGEST}", f"SHA256:{DIGEST}", f"' {DIGEST} '"])
 def test_a_digest_is_normalized(digest: str) -> None:
-    """Generators differ in the prefix and the case."""
     assert entries(index(f"hello: [{{{ENTRY}, digest: {digest}}}]"), "hello")[0].digest == DIGEST
 
 
@@ -80,7 +78,6 @@ def test_own_keys_win_over_merged_keys_and_numbers_stay_text() -> None:
 
 @pytest.mark.parametrize("text", [b"entries:", b"entries: {hello: null}", b'{"entries": null}', b"apiVersion: v1"])
 def test_an_index_without_the_chart_has_no_versions(text: bytes) -> None:
-    """It is still a valid index."""
     assert entries(text, "hello") == []
 
 
@@ -102,7 +99,6 @@ def test_an_invalid_alias_or_merge_is_refused(text: str) -> None:
 async def test_a_stale_digest_needs_the_flag(
     start: Callable[..., Charts], repository: Repository, hello: Callable[..., Release]
 ) -> None:
-    """The refusal names the flag. With the flag, only a mismatch is logged as a warning."""
     repository.add(chart(version="2.0.0"), version="2.0.0")
     repository.add(chart(values={"greeting": "old"}))
     repository.special["/charts/hello-1.0.0.tgz"] = lambda _: Answer(body=ARCHIVE)
@@ -117,7 +113,7 @@ async def test_a_stale_digest_needs_the_flag(
 async def test_a_pull_ignores_the_proxy_variables(
     charts: Charts, repository: Repository, hello: Callable[..., Release], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A proxy would resolve the host itself, so the address filter could not check it. A failure mentions that."""
+    """A proxy would resolve the host itself, so the address filter could not check it."""
     repository.add(chart())
     with served(lambda _: Answer(502)) as proxy:
         monkeypatch.setenv("HTTP_PROXY", f"http://127.0.0.1:{proxy.port}")

@@ -1,4 +1,4 @@
-"""What helm itself takes from the same repository and registry: our pulls choose the same."""
+"""Copyhold pulls the same versions as helm from the same repository and registry."""
 
 import asyncio
 import subprocess
@@ -39,7 +39,7 @@ TEMPLATES = {"a.yaml": "kind: A\nmetadata: {name: '{{ .Chart.Version }}'}\n"}
 
 
 async def ours(charts: Charts, asked: ChartRef) -> str:
-    """The version that we take; empty when we take none."""
+    """The version that Copyhold pulls, or an empty string."""
     try:
         text = await charts.render(Release(asked, "web", "shop"))
     except Problem:
@@ -48,22 +48,21 @@ async def ours(charts: Charts, asked: ChartRef) -> str:
 
 
 async def theirs(helm: Helm, *words: str) -> str:
-    """The version that helm takes; empty when it takes none."""
+    """The version that helm pulls, or an empty string."""
     done: subprocess.CompletedProcess[str] = await asyncio.to_thread(helm.run, "show", "chart", *words)
     return "" if done.returncode else str(yaml.safe_load(done.stdout)["version"])
 
 
 @pytest.fixture(params=[3, 4])
 def helm(request: pytest.FixtureRequest, helm_programs: dict[int, str], tmp_path_factory: pytest.TempPathFactory) -> Helm:
-    """helm as a user has it."""
+    """An unconfined helm, as a user runs it."""
     return Helm(Path(helm_programs[request.param]), tmp_path_factory.mktemp("helm"))
 
 
 @pytest.mark.parametrize("wanted", WANTED)
-async def test_the_version_that_helm_takes_from_a_repository(
+async def test_version_from_a_repository_is_the_same_as_with_helm(
     charts: Charts, repository: Repository, host: Host, helm: Helm, wanted: str
 ) -> None:
-    """Exact versions, constraints, none, and versions that are not there."""
     for version in VERSIONS:
         repository.add(chart(version=version if version != "broken" else "0.0.1", templates=TEMPLATES), version=version)
     url = f"http://127.0.0.1:{host.port}"
@@ -71,8 +70,7 @@ async def test_the_version_that_helm_takes_from_a_repository(
     assert await ours(charts, ChartRef(url, "hello", wanted)) == expected
 
 
-async def test_what_helm_asks_for_where_a_repository_has_a_query(charts: Charts, helm: Helm) -> None:
-    """The index and an archive beside it are asked for with the query of the repository, which may be what lets us in."""
+async def test_query_of_a_repository_url_is_sent_as_by_helm(charts: Charts, helm: Helm) -> None:
     index = b"apiVersion: v1\nentries: {hello: [{apiVersion: v2, name: hello, version: 1.0.0, urls: ['charts/hello 1.tgz']}]}\n"
     answers = {"/team/index.yaml?sig=a%2Bb": index, "/team/charts/hello%201.tgz?sig=a%2Bb": chart(templates=TEMPLATES)}
     with served(lambda request: Answer(body=answers[request.path])) as host:
@@ -83,10 +81,9 @@ async def test_what_helm_asks_for_where_a_repository_has_a_query(charts: Charts,
 
 
 @pytest.mark.parametrize("wanted", WANTED)
-async def test_the_version_that_helm_takes_from_a_registry(
+async def test_version_from_a_registry_is_the_same_as_with_helm(
     charts: Charts, registry_host: Callable[[Registry], Any], helm: Helm, wanted: str
 ) -> None:
-    """Tags stand for versions."""
     registry = Registry()
     for version in VERSIONS:
         if version != "broken":

@@ -1,4 +1,4 @@
-"""Charts from repositories: logins, versions, and what is kept of them."""
+"""Pulling charts from repositories: logins, versions and the cache."""
 
 import asyncio
 import os
@@ -23,7 +23,6 @@ Start = Callable[..., Charts]
 
 
 async def test_a_login_reaches_the_repository(charts: Charts) -> None:
-    """The index and the archive are asked for with the same header."""
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository) as host:
@@ -36,7 +35,6 @@ async def test_a_login_reaches_the_repository(charts: Charts) -> None:
     [(WRONG, "refuses the credentials; check"), (Login("", ""), "requires credentials; put them into a Secret")],
 )
 async def test_a_wrong_login_is_unauthorized(charts: Charts, login: Login, said: str) -> None:
-    """The message says that it is the login, and what to do; neither the login nor the server's page is in it."""
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository) as host:
@@ -45,8 +43,7 @@ async def test_a_wrong_login_is_unauthorized(charts: Charts, login: Login, said:
     assert f"unauthorized (401): the repository {said}" in problem.message
 
 
-async def test_a_login_is_for_the_repository_alone(charts: Charts, host: Host, repository: Repository) -> None:
-    """An archive that the index puts on another host is asked for without it."""
+async def test_login_is_not_sent_to_another_host(charts: Charts, host: Host, repository: Repository) -> None:
     elsewhere = Repository()
     elsewhere.add(chart())
     with served(elsewhere) as other:
@@ -57,7 +54,6 @@ async def test_a_login_is_for_the_repository_alone(charts: Charts, host: Host, r
 
 
 async def test_a_redirect_to_another_host_loses_the_login(charts: Charts, host: Host, repository: Repository) -> None:
-    """It is followed, and the header stays behind."""
     elsewhere = Repository()
     elsewhere.add(chart())
     with served(elsewhere) as other:
@@ -69,7 +65,6 @@ async def test_a_redirect_to_another_host_loses_the_login(charts: Charts, host: 
 
 
 async def test_a_redirect_to_tls_keeps_the_login(charts: Charts, tls: SSLContext) -> None:
-    """A host that is asked in the open and wants to be asked in secret is the same host."""
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository, tls) as secure, served(lambda request: Answer(302, headers={"Location": there(request)})) as plain:
@@ -88,7 +83,6 @@ async def test_a_redirect_to_tls_keeps_the_login(charts: Charts, tls: SSLContext
 async def test_a_version_is_chosen_as_helm_does(
     charts: Charts, repository: Repository, hello: Hello, version: str, expected: str
 ) -> None:
-    """None is the latest that is no pre-release; a constraint is satisfied by the highest."""
     for each in ("1.2.0", "1.10.0", "1.2.9", "2.0.0-rc.1", "not-a-version"):
         template = "kind: A\nmetadata: {name: '{{ .Chart.Version }}'}\n"
         repository.add(chart(version=each, templates={"a.yaml": template}), version=each)
@@ -102,20 +96,16 @@ async def test_a_version_is_chosen_as_helm_does(
         ({"version": "9.9.9"}, "the repository has no version '9.9.9' of it"),
     ],
 )
-async def test_what_the_repository_does_not_have_may_come(
+async def test_missing_chart_is_retried_later(
     charts: Charts, repository: Repository, hello: Hello, given: dict[str, str], said: str
 ) -> None:
-    """A chart that is not published yet is asked for again later."""
     repository.add(chart())
     problem = await refused(charts, hello(**given).chart)
     assert said in problem.message
     assert problem.retry_after == 60
 
 
-async def test_what_is_neither_version_nor_constraint_is_the_authors_mistake(
-    charts: Charts, repository: Repository, hello: Hello
-) -> None:
-    """Asking again would give the same."""
+async def test_invalid_version_is_a_spec_error(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.add(chart())
     with pytest.raises(Invalid, match="version 'newest!' is neither a version"):
         await charts.check(hello(version="newest!").chart)
@@ -131,31 +121,28 @@ async def test_what_is_neither_version_nor_constraint_is_the_authors_mistake(
         ("file:///etc", "not of the form https://HOST/PATH"),
     ],
 )
-async def test_a_url_that_cannot_be_pulled_from_is_the_authors_mistake(charts: Charts, url: str, said: str) -> None:
-    """It is named without what may be secret in it."""
+async def test_invalid_url_is_a_spec_error(charts: Charts, url: str, said: str) -> None:
     with pytest.raises(Invalid, match=said) as caught:
         await charts.check(ChartRef(url, "hello", "1.0.0"))
     assert "word-of-mouth" not in caught.value.message
 
 
 @pytest.mark.parametrize("body", [b"<html>", b"entries: [1]", b"entries: {hello: &a [*a]}", b"a: b: c", b"", b"[" * 5000])
-async def test_what_is_no_index_is_told(charts: Charts, repository: Repository, hello: Hello, body: bytes) -> None:
-    """Whatever a server sends instead, it is the repository that is named."""
+async def test_invalid_index_is_reported(charts: Charts, repository: Repository, hello: Hello, body: bytes) -> None:
     repository.special["/index.yaml"] = lambda _: Answer(body=body)
     problem = await refused(charts, hello().chart)
     assert "is not the index of a chart repository" in problem.message
 
 
-async def test_an_archive_is_the_one_that_the_index_tells_of(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """What was exchanged on the way is not used."""
+async def test_archive_must_match_the_digest_in_the_index(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.add(chart())
     repository.special["/charts/hello-1.0.0.tgz"] = lambda _: Answer(body=chart(values={"greeting": "other"}))
     assert "does not match the digest" in (await refused(charts, hello().chart)).message
 
 
 @pytest.mark.parametrize("path", ["/index.yaml", "/charts/hello-1.0.0.tgz"])
-async def test_an_answer_that_breaks_off_is_none(charts: Charts, repository: Repository, hello: Hello, path: str) -> None:
-    """Of an index that is cut another version would be taken for the latest; and what is cut today is whole tomorrow."""
+async def test_truncated_response_is_refused(charts: Charts, repository: Repository, hello: Hello, path: str) -> None:
+    """With a truncated index, another version could seem to be the latest."""
     repository.add(chart())
     repository.add(chart(version="2.0.0"), version="2.0.0")
     archive = chart()
@@ -170,8 +157,8 @@ async def test_an_answer_that_breaks_off_is_none(charts: Charts, repository: Rep
     assert "127.0.0.1 closed the connection during its response" in problem.message
 
 
-async def test_the_query_of_a_repository_goes_to_what_is_relative_to_it(charts: Charts) -> None:
-    """Some have their token in it; no message shows it, and what the index puts elsewhere does not get it."""
+async def test_query_of_a_repository_is_sent_only_to_relative_urls(charts: Charts) -> None:
+    """Some repositories have a token in the query."""
     index = (
         b"apiVersion: v1\nentries:\n  hello:\n  - {name: hello, version: 1.0.0, urls: [hello-1.0.0.tgz]}\n"
         b"  - {name: hello, version: 2.0.0, urls: ['//127.0.0.2:1/hello-2.0.0.tgz']}\n"
@@ -185,15 +172,13 @@ async def test_the_query_of_a_repository_goes_to_what_is_relative_to_it(charts: 
     assert host.asked == [*answers, "/team/index.yaml?sig=a%2Bb"]
 
 
-async def test_a_url_is_escaped_where_that_is_left_to_us(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """An index may name an archive with a space or another alphabet."""
+async def test_unescaped_url_in_an_index_is_escaped(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.add(chart(), url="für uns/hello-1.0.0.tgz")
     repository.special["/f%C3%BCr%20uns/hello-1.0.0.tgz"] = lambda _: Answer(body=chart())
     await charts.check(hello().chart)
 
 
-async def test_a_server_that_is_silent_has_a_bound(start: Start, repository: Repository, hello: Hello) -> None:
-    """The pull ends without an answer of the server."""
+async def test_pull_from_a_silent_server_times_out(start: Start, repository: Repository, hello: Hello) -> None:
     over = asyncio.Event()
     loop = asyncio.get_running_loop()
 
@@ -209,8 +194,7 @@ async def test_a_server_that_is_silent_has_a_bound(start: Start, repository: Rep
     assert "did not finish within 1 s" in problem.message
 
 
-async def test_many_who_ask_at_once_are_one_pull(charts: Charts, repository: Repository, host: Host, hello: Hello) -> None:
-    """Whoever asks while a pull is under way shares it, and one who gives up takes it from nobody."""
+async def test_concurrent_requests_share_one_pull(charts: Charts, repository: Repository, host: Host, hello: Hello) -> None:
     repository.add(chart())
     release = hello()
     tasks = [asyncio.create_task(charts.check(release.chart)) for _ in range(10)]
@@ -224,10 +208,9 @@ async def test_many_who_ask_at_once_are_one_pull(charts: Charts, repository: Rep
 
 
 @pytest.mark.parametrize(("version", "latest", "pulls"), [("", 60.0, 1), ("", 0.0, 2), ("~1.0", 0.0, 2), ("1.0.0", 0.0, 1)])
-async def test_only_what_may_move_is_pulled_again(
+async def test_exact_version_is_cached_and_the_latest_is_pulled_again(
     start: Start, repository: Repository, host: Host, hello: Hello, version: str, latest: float, pulls: int
 ) -> None:
-    """A latest version is good for a while, an exact one for good."""
     repository.add(chart())
     charts = start(latest=latest)
     for _ in range(2):
@@ -235,10 +218,10 @@ async def test_only_what_may_move_is_pulled_again(
     assert host.count(".tgz") == pulls
 
 
-async def test_archives_leave_room_for_what_is_pulled_next(
+async def test_least_recently_used_archives_are_evicted(
     charts: Charts, repository: Repository, hello: Hello, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """They are kept in memory, as large as somebody made it: half of it is theirs, and the least used go first."""
+    """The temporary folder is in memory, and the archives may use half of it."""
     made = {f"{number}.0.0": chart(version=f"{number}.0.0") for number in (1, 2, 3)}
     usage = shutil.disk_usage(folder)
     monkeypatch.setattr(shutil, "disk_usage", lambda _: usage._replace(total=5 * max(map(len, made.values()))))
@@ -249,8 +232,9 @@ async def test_archives_leave_room_for_what_is_pulled_next(
     assert {file.read_bytes() for file in kept.iterdir()} == {made["2.0.0"], made["3.0.0"]}
 
 
-async def test_an_archive_that_cannot_be_kept_says_so(charts: Charts, repository: Repository, hello: Hello, folder: Path) -> None:
-    """It is no fault of the repository, and tried again."""
+async def test_archive_that_cannot_be_stored_is_reported(
+    charts: Charts, repository: Repository, hello: Hello, folder: Path
+) -> None:
     repository.add(chart())
     await charts.check(hello().chart)
     (kept,) = (Path(entry.path) for entry in os.scandir(folder))
@@ -262,8 +246,7 @@ async def test_an_archive_that_cannot_be_kept_says_so(charts: Charts, repository
     assert "the chart cannot be stored (No such file or directory): free some disk space" in problem.message
 
 
-async def test_another_login_is_another_pull(charts: Charts) -> None:
-    """Who has no login gets nothing out of what another one pulled."""
+async def test_cache_is_not_shared_between_logins(charts: Charts) -> None:
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository) as host:
@@ -272,8 +255,9 @@ async def test_another_login_is_another_pull(charts: Charts) -> None:
         await refused(charts, ChartRef(url, "hello", "1.0.0"))
 
 
-async def test_what_was_pulled_is_for_us_alone(charts: Charts, repository: Repository, hello: Hello, folder: Path) -> None:
-    """The folder and the archive have no rights for others."""
+async def test_pulled_files_are_readable_only_by_their_owner(
+    charts: Charts, repository: Repository, hello: Hello, folder: Path
+) -> None:
     repository.add(chart())
     await charts.check(hello().chart)
     (kept,) = map(Path, (entry.path for entry in os.scandir(folder)))
@@ -282,7 +266,6 @@ async def test_what_was_pulled_is_for_us_alone(charts: Charts, repository: Repos
 
 
 async def test_closing_ends_pulls_that_are_under_way(start: Start, repository: Repository, hello: Hello) -> None:
-    """Nobody waits for them any more, and nothing stays."""
     charts = start()
     repository.add(chart())
     task = asyncio.create_task(charts.check(hello().chart))
@@ -293,7 +276,6 @@ async def test_closing_ends_pulls_that_are_under_way(start: Start, repository: R
 
 
 async def test_a_pull_is_one_line_of_the_log(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """It tells the chart, where from, its digest and size, and no credential."""
     repository.add(chart())
     with capture_logs() as lines:
         await charts.check(hello(username=RIGHT.username, password=RIGHT.password).chart)
@@ -303,7 +285,7 @@ async def test_a_pull_is_one_line_of_the_log(charts: Charts, repository: Reposit
 
 
 async def test_no_credential_is_an_argument_of_a_process(charts: Charts, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Arguments can be seen by everybody on the host, and the environment by whoever is the same user."""
+    """Every user on the host can read the arguments of a process, and the same user can read its environment."""
     started: list[str] = []
     create = asyncio.create_subprocess_exec
 

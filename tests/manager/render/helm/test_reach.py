@@ -1,4 +1,4 @@
-"""What a pull does not reach, and whom it does not trust."""
+"""The addresses that a pull refuses, and the certificates that it does not trust."""
 
 import socket
 import threading
@@ -26,14 +26,12 @@ SCHEMES = pytest.mark.parametrize("scheme", ["http", "https", "oci"])
 @SCHEMES
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "2130706433", "[::ffff:127.0.0.1]"])
 async def test_a_loopback_address_is_not_reached(start: Start, scheme: str, host: str) -> None:
-    """Unless it is allowed; the message names the address and the flag."""
     problem = await refused(start(allowed=[]), ChartRef(f"{scheme}://{host}:1/charts", "hello", "1.0.0"))
     assert "a loopback address" in problem.message
     assert "--chart-address" in problem.message
 
 
 async def test_an_api_server_is_not_reached(start: Start) -> None:
-    """The process that pulls is given the addresses of the API servers."""
     problem = await refused(start(allowed=[], servers=["127.0.0.2"]), ChartRef("https://127.0.0.2:1/charts", "hello", "1.0.0"))
     assert "the address of an API server" in problem.message
 
@@ -68,7 +66,6 @@ def failure(url: str, folder: Path) -> str:
     ],
 )
 def test_a_refused_address_is_not_dialled(dialled: list[Any], tmp_path: Path, scheme: str, host: str, what: str) -> None:
-    """The message names the address and the flag."""
     message = failure(f"{scheme}://{host}:1/charts", tmp_path)
     assert what in message
     assert "--chart-address" in message
@@ -85,8 +82,9 @@ def test_the_stand_in_sees_every_connection(dialled: list[Any], tmp_path: Path, 
     assert dialled == [("127.0.0.1", 1)]
 
 
-async def test_a_redirect_inside_is_not_followed(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
-    """What the first host answers leads no further than an author might go directly."""
+async def test_redirect_to_an_internal_address_is_not_followed(
+    start: Start, repository: Repository, host: Host, hello: Hello
+) -> None:
     with served(lambda _: Answer(body=b"credentials")) as inside:
         there = f"http://127.0.0.2:{inside.port}/"
         repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": there})
@@ -95,21 +93,18 @@ async def test_a_redirect_inside_is_not_followed(start: Start, repository: Repos
     assert inside.asked == []
 
 
-async def test_an_index_leads_to_no_address_inside(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
-    """An absolute URL in an index is looked at like any other."""
+async def test_internal_address_in_an_index_is_refused(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
     repository.add(chart(), url="http://127.0.0.2:1/hello-1.0.0.tgz")
     problem = await refused(start(allowed=[ip_network("127.0.0.1/32")]), hello().chart)
     assert "127.0.0.2, a loopback address" in problem.message
 
 
-async def test_redirects_come_to_an_end(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """A circle is noticed."""
+async def test_redirect_loop_is_detected(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "/index.yaml"})
     assert "more than 5 redirects" in (await refused(charts, hello().chart)).message
 
 
 async def test_a_redirect_never_leaves_tls(charts: Charts, registry_host: Serve, repository: Repository, tls: Any) -> None:
-    """What began in secret does not go on in the open."""
     repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "http://localhost:1/"})
     with served(repository, tls) as host:
         problem = await refused(
@@ -118,10 +113,7 @@ async def test_a_redirect_never_leaves_tls(charts: Charts, registry_host: Serve,
     assert "redirects from HTTPS to something else" in problem.message
 
 
-async def test_a_certificate_that_is_not_trusted_is_told(
-    charts: Charts, registry_host: Serve, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """And nothing is sent."""
+async def test_untrusted_certificate_is_reported(charts: Charts, registry_host: Serve, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSL_CERT_FILE")
     with registry_host(Registry(RIGHT)) as host:
         problem = await refused(charts, ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))

@@ -1,4 +1,4 @@
-"""Charts from OCI registries: logins, tags, and what is no chart."""
+"""Pulling charts from OCI registries: logins, tags, and other artifacts."""
 
 from collections.abc import Callable
 from typing import Any
@@ -16,7 +16,6 @@ Serve = Callable[[Callable[[Any], Answer]], Any]
 
 @pytest.mark.parametrize("bearer", [False, True])
 async def test_a_chart_comes_from_a_registry(charts: Charts, registry_host: Serve, bearer: bool) -> None:
-    """With a login of a Secret's user name and password, or with the token that is given for it."""
     registry = Registry(RIGHT, bearer=bearer)
     registry.add(chart())
     with registry_host(registry) as host:
@@ -26,7 +25,6 @@ async def test_a_chart_comes_from_a_registry(charts: Charts, registry_host: Serv
 
 @pytest.mark.parametrize("scope", ["localhost:{port}", "https://localhost:{port}", "localhost:{port}/team"])
 async def test_a_dockerconfigjson_is_a_login(charts: Charts, registry_host: Serve, scope: str) -> None:
-    """The entry for the registry is found in the forms in which it is written."""
     registry = Registry(RIGHT, bearer=True)
     registry.add(chart())
     with registry_host(registry) as host:
@@ -36,10 +34,7 @@ async def test_a_dockerconfigjson_is_a_login(charts: Charts, registry_host: Serv
 
 @pytest.mark.parametrize("config", [b"", dockerconfig("ghcr.io"), b"{}", b"no json", b'{"auths": {"localhost": {}}}'])
 @pytest.mark.parametrize("bearer", [False, True])
-async def test_a_registry_that_wants_another_login_says_so(
-    charts: Charts, registry_host: Serve, config: bytes, bearer: bool
-) -> None:
-    """A login for another registry is none, and one that cannot be read is told."""
+async def test_wrong_login_for_a_registry_is_reported(charts: Charts, registry_host: Serve, config: bytes, bearer: bool) -> None:
     registry = Registry(RIGHT, bearer=bearer)
     registry.add(chart())
     with registry_host(registry) as host:
@@ -55,7 +50,6 @@ async def test_a_registry_that_wants_another_login_says_so(
     ],
 )
 async def test_a_challenge_is_read_in_every_form(charts: Charts, registry_host: Serve, challenge: str) -> None:
-    """Names in any case, values with and without quotes; of several the first."""
     registry = Registry(RIGHT, bearer=True)
     registry.add(chart())
 
@@ -70,8 +64,7 @@ async def test_a_challenge_is_read_in_every_form(charts: Charts, registry_host: 
     assert "/token?service=registry&scope=repository%3Ateam%2Fhello%3Apull" in host.asked
 
 
-async def test_a_registry_without_a_login_gives_its_tokens_to_all(charts: Charts, registry_host: Serve) -> None:
-    """As public registries do."""
+async def test_public_registry_issues_an_anonymous_token(charts: Charts, registry_host: Serve) -> None:
     registry = Registry(bearer=True)
     registry.add(chart())
     with registry_host(registry) as host:
@@ -80,7 +73,6 @@ async def test_a_registry_without_a_login_gives_its_tokens_to_all(charts: Charts
 
 @pytest.mark.parametrize(("version", "tag"), [("", "1.10.0"), ("^1.2", "1.10.0"), ("1.3.0+build.7", "1.3.0_build.7")])
 async def test_a_version_is_a_tag(charts: Charts, registry_host: Serve, version: str, tag: str) -> None:
-    """A tag has no plus sign; without an exact version the tags are listed."""
     registry = Registry()
     for each in ("1.2.0", "1.10.0", "1.3.0_build.7", "2.0.0-rc.1", "latest"):
         registry.add(chart(version=each.replace("_", "+")), tag=each)
@@ -90,17 +82,16 @@ async def test_a_version_is_a_tag(charts: Charts, registry_host: Serve, version:
 
 
 async def test_the_url_of_a_registry_may_end_with_the_charts_name(charts: Charts, registry_host: Serve) -> None:
-    """Published Templates of the first version are written so."""
+    """Published v1 Templates use this form."""
     registry = Registry()
     registry.add(chart())
     with registry_host(registry) as host:
         await charts.check(ChartRef(f"oci://localhost:{host.port}/team/hello", "hello", "1.0.0"))
 
 
-async def test_a_repository_may_be_an_index_of_a_registry(
+async def test_repository_index_may_refer_to_a_registry(
     charts: Charts, registry_host: Serve, repository: Repository, hello: Hello
 ) -> None:
-    """Some indexes name archives in a registry."""
     registry = Registry()
     registry.add(chart())
     with registry_host(registry) as other:
@@ -108,8 +99,7 @@ async def test_a_repository_may_be_an_index_of_a_registry(
         await charts.check(hello().chart)
 
 
-async def test_an_image_is_no_chart(charts: Charts, registry_host: Serve) -> None:
-    """What a registry has under that name may be anything."""
+async def test_container_image_is_refused(charts: Charts, registry_host: Serve) -> None:
     registry = Registry()
     registry.add(b"layer", kind="application/vnd.oci.image.layer.v1.tar")
     with registry_host(registry) as host, pytest.raises(Invalid, match="is not a chart"):

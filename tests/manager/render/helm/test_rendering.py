@@ -1,4 +1,4 @@
-"""What helm makes of a chart, and what keeps it from doing more than that."""
+"""Rendering charts with helm, and the confinement of helm."""
 
 import re
 from collections.abc import Callable
@@ -39,7 +39,6 @@ def manifests(text: str) -> list[dict[str, Any]]:
 async def test_a_release_is_what_helm_template_prints(
     charts: Charts, repository: Repository, hello: Hello, major: int | None
 ) -> None:
-    """Values and sets reach the chart, under the release's name, in its namespace."""
     repository.add(chart(values={"greeting": "hello", "size": 1}))
     text = await charts.render(hello(values="greeting: good day", sets=(("size", "2", False),), major=major))
     (config_map,) = manifests(text)
@@ -51,7 +50,6 @@ async def test_a_release_is_what_helm_template_prints(
 async def test_a_set_is_a_string_only_when_that_is_forced(
     charts: Charts, repository: Repository, hello: Hello, as_string: bool
 ) -> None:
-    """`--set` reads the value as helm does, `--set-string` takes it as it is."""
     repository.add(chart(templates={"a.yaml": 'kind: A\nmetadata: {name: "{{ kindOf .Values.port }}"}\n'}))
     (found,) = manifests(await charts.render(hello(sets=(("port", "6379", as_string),))))
     assert found["metadata"]["name"] == ("string" if as_string else "int64")
@@ -59,7 +57,6 @@ async def test_a_set_is_a_string_only_when_that_is_forced(
 
 @pytest.mark.parametrize("major", MAJORS)
 async def test_crds_are_printed_and_tests_are_not(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
-    """What a chart's CRD folder holds belongs to the release; objects that test a release do not."""
     templates = {f"{event}.yaml": HOOK.format(event=event) for event in ("test", "pre-install")}
     repository.add(chart(templates=templates, files={"crds/things.yaml": CRD}))
     found = manifests(await charts.render(hello(major=major)))
@@ -67,8 +64,7 @@ async def test_crds_are_printed_and_tests_are_not(charts: Charts, repository: Re
 
 
 @pytest.mark.parametrize("major", MAJORS)
-async def test_the_version_that_is_asked_for_renders(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
-    """Two helm programs are told apart by what they say of themselves."""
+async def test_requested_helm_version_renders_the_chart(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
     repository.add(chart(templates={"a.yaml": "kind: A\nmetadata: {name: '{{ .Capabilities.HelmVersion.Version }}'}\n"}))
     (found,) = manifests(await charts.render(hello(major=major)))
     assert found["metadata"]["name"].startswith(f"v{major}.")
@@ -77,7 +73,6 @@ async def test_the_version_that_is_asked_for_renders(charts: Charts, repository:
 async def test_an_absent_version_of_helm_is_named_with_its_remedy(
     start: Callable[..., Charts], helm_programs: dict[int, str], hello: Hello
 ) -> None:
-    """Whoever runs the manager must act: the message says what to install and which flag names it."""
     with pytest.raises(Blocked, match=r"there is no helm 4 here \(.*helm is version 3\.\d+\): .*--helm PATH") as caught:
         await start(binaries=[helm_programs[3]]).render(hello(major=4))
     assert caught.value.reason == Reason.HELM_FAILED
@@ -87,7 +82,6 @@ async def test_an_absent_version_of_helm_is_named_with_its_remedy(
 async def test_a_helm_that_is_too_old_is_named_with_its_remedy(
     start: Callable[..., Charts], hello: Hello, tmp_path_factory: pytest.TempPathFactory, version: str, major: int | None
 ) -> None:
-    """It lacks options that a rendering may need: not the author of a Template learns so, but who runs the manager."""
     program = tmp_path_factory.mktemp("old") / "helm"
     program.write_text(f"#!/bin/sh\necho {version}\n")
     program.chmod(0o700)
@@ -99,8 +93,7 @@ async def test_a_helm_that_is_too_old_is_named_with_its_remedy(
 @pytest.mark.parametrize(
     ("binary", "said"), [("/no/such/helm", "is not an executable file"), ("/bin/true", "does not report a helm version")]
 )
-async def test_what_is_no_helm_is_refused(start: Callable[..., Charts], hello: Hello, binary: str, said: str) -> None:
-    """A path that is wrong is found out before anything is pulled."""
+async def test_program_that_is_not_helm_is_refused(start: Callable[..., Charts], hello: Hello, binary: str, said: str) -> None:
     with pytest.raises(Blocked, match=said):
         await start(binaries=[binary]).render(hello())
 
@@ -108,7 +101,6 @@ async def test_what_is_no_helm_is_refused(start: Callable[..., Charts], hello: H
 async def test_without_helm_on_path_the_remedy_is_named(
     start: Callable[..., Charts], hello: Hello, monkeypatch: pytest.MonkeyPatch, tmp_path: Any
 ) -> None:
-    """No flag and no program: the message names both ways out."""
     monkeypatch.setenv("PATH", "/no/such/folder")
     with pytest.raises(Blocked, match=r"no helm \(3\.16 or newer\) here: install it on the controller's PATH, or name it"):
         await start(binaries=[]).render(hello())
@@ -116,18 +108,16 @@ async def test_without_helm_on_path_the_remedy_is_named(
 
 @pytest.mark.parametrize("major", MAJORS)
 @pytest.mark.parametrize("values", ["- a list", "just text", "a: [unclosed"])
-async def test_values_that_are_no_mapping_are_named(
+async def test_values_that_are_not_a_mapping_are_reported(
     charts: Charts, repository: Repository, hello: Hello, values: str, major: int
 ) -> None:
-    """The author of the Template learns that it is the values, not the chart."""
     repository.add(chart())
     with pytest.raises(Invalid, match="the values are not a YAML mapping") as caught:
         await charts.render(hello(values=values, major=major))
     assert "copyhold-helm-" not in caught.value.message
 
 
-async def test_an_error_of_the_chart_is_told_on_one_short_line(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """helm's words, cut, with the chart in front."""
+async def test_chart_error_is_reported_on_one_short_line(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.add(chart(templates={"a.yaml": '{{ fail (repeat 5000 "no ") }}'}))
     with pytest.raises(Invalid, match=r"chart hello 1\.0\.0 from http://127\.0\.0\.1:\d+: execution error at .*no no") as caught:
         await charts.render(hello())
@@ -137,7 +127,6 @@ async def test_an_error_of_the_chart_is_told_on_one_short_line(charts: Charts, r
 
 
 async def test_an_error_never_quotes_what_came_from_a_secret(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """A schema's complaint quotes the value; where that is a Secret's it is left out."""
     schema = '{"properties": {"greeting": {"pattern": "^[0-9]+$"}}}'
     repository.add(chart(files={"values.schema.json": schema}))
     with pytest.raises(Invalid, match=r"greeting.*\(withheld\).*does not match pattern"):
@@ -161,10 +150,9 @@ ENDLESS = "{{ range until 100000 }}{{ range until 100000 }}{{ range until 100000
     ],
 )
 @pytest.mark.soak
-async def test_a_hostile_chart_ends_within_its_bounds(
+async def test_hostile_chart_stops_at_the_limits(
     start: Callable[..., Charts], repository: Repository, hello: Hello, template: str, said: str, major: int
 ) -> None:
-    """Whatever a template tries, the answer is a message, and the next chart renders."""
     limits = HelmLimits(wall=scaled(2 if template == ENDLESS else 15), cpu=5, data=256 * 1024 * 1024, output=1024 * 1024)
     charts = start(limits=limits)
     repository.add(chart(templates={"a.yaml": f"a: |\n  {template}\n"}))
@@ -176,7 +164,7 @@ async def test_a_hostile_chart_ends_within_its_bounds(
 
 @pytest.mark.parametrize("major", MAJORS)
 async def test_a_schema_fetches_nothing(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
-    """helm would ask loopback for what a schema refers to; such a schema is left out instead."""
+    """helm would fetch the references of a schema, so such a schema is omitted."""
     with served(lambda _: Answer(body=b"{}")) as inside:
         schema = f'{{"properties": {{"greeting": {{"\\u0024ref": "http://127.0.0.1:{inside.port}/credentials"}}}}}}'
         repository.add(chart(files={"values.schema.json": schema}))
@@ -184,8 +172,7 @@ async def test_a_schema_fetches_nothing(charts: Charts, repository: Repository, 
     assert inside.asked == []
 
 
-async def test_a_schema_of_the_chart_alone_is_kept(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """Values that the chart's own schema refuses are refused."""
+async def test_schema_without_external_references_is_enforced(charts: Charts, repository: Repository, hello: Hello) -> None:
     schema = (
         '{"$schema": "http://json-schema.org/draft-07/schema#", "definitions": {"n": {"type": "integer"}},'
         ' "properties": {"greeting": {"$ref": "#/definitions/n"}}}'
@@ -195,18 +182,16 @@ async def test_a_schema_of_the_chart_alone_is_kept(charts: Charts, repository: R
         await charts.render(hello())
 
 
-async def test_random_values_stay_while_the_result_is_kept(charts: Charts, repository: Repository, hello: Hello) -> None:
-    """The same release renders the same text: a password that a chart makes up does not change with each pass."""
+async def test_random_values_are_stable_while_the_result_is_cached(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.add(chart(templates={"a.yaml": "kind: A\nmetadata: {name: '{{ randAlphaNum 20 }}'}\n"}))
     first = await charts.render(hello())
     assert await charts.render(hello()) == first
     assert await charts.render(hello(namespace="other")) != first
 
 
-async def test_nothing_of_the_managers_surroundings_is_seen(
+async def test_helm_sees_no_environment_home_or_cluster_of_the_controller(
     charts: Charts, repository: Repository, hello: Hello, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """No variable of this process, no home and no cluster reach helm: a look-up finds nothing."""
     monkeypatch.setenv("HELM_NAMESPACE", "kube-system")
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
     monkeypatch.setenv("HELM_DEBUG", "true")
@@ -218,7 +203,6 @@ async def test_nothing_of_the_managers_surroundings_is_seen(
 
 @pytest.mark.parametrize("name", ["--post-renderer=/bin/sh", "-h", "UPPER"])
 async def test_a_release_name_is_never_an_option(charts: Charts, repository: Repository, hello: Hello, name: str) -> None:
-    """A name that looks like an option, or is none of helm's, is refused by helm as a name."""
     repository.add(chart())
     release = hello()
     with pytest.raises(Invalid, match="release name"):
@@ -226,10 +210,9 @@ async def test_a_release_name_is_never_an_option(charts: Charts, repository: Rep
 
 
 @pytest.mark.parametrize(("value", "said"), [("a\0b", "NUL"), ("a" * 200_000, "longer than an argument can be")])
-async def test_what_no_argument_can_hold_is_told(
+async def test_value_that_cannot_be_an_argument_is_a_spec_error(
     charts: Charts, repository: Repository, hello: Hello, value: str, said: str
 ) -> None:
-    """It is the author's mistake, and no failure of ours."""
     repository.add(chart())
     with pytest.raises(Invalid, match=said):
         await charts.render(hello(sets=(("greeting", value, True),)))
@@ -250,18 +233,16 @@ MANY = chart(files={f"f/{number}": "" for number in range(60)})
         pytest.param(chart()[:-20], "not a chart archive", id="cut"),
     ],
 )
-async def test_an_archive_is_looked_through_before_helm_has_it(
+async def test_archive_is_checked_before_helm_gets_it(
     start: Callable[..., Charts], repository: Repository, hello: Hello, archive: bytes, said: str
 ) -> None:
-    """A small archive that unpacks to much, or to nothing sensible, is refused."""
     repository.add(archive)
     charts = start(pulls=pulling.PullLimits(unpacked=2 * 1024 * 1024, entries=50))
     with pytest.raises(Invalid, match=said):
         await charts.render(hello())
 
 
-async def test_an_archive_has_a_bound(start: Callable[..., Charts], repository: Repository, host: Host, hello: Hello) -> None:
-    """What is sent beyond it is not read."""
+async def test_archive_size_is_limited(start: Callable[..., Charts], repository: Repository, host: Host, hello: Hello) -> None:
     repository.add(chart(files={"noise": bytes(range(256)) * 16}))
     with pytest.raises(Invalid, match="sends more than 100 bytes"):
         await start(pulls=pulling.PullLimits(archive=100)).render(hello())

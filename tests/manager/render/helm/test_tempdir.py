@@ -1,4 +1,4 @@
-"""The folder of what was pulled ends with its process."""
+"""The folder of pulled charts is removed after its process ends."""
 
 import subprocess
 import sys
@@ -23,7 +23,7 @@ sys.stdin.read()
 
 @pytest.fixture
 def other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple["subprocess.Popen[str]", Path]]:
-    """Another process with a folder beside ours, and that folder."""
+    """Another process, and its folder next to that of this process."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     command = [sys.executable, "-c", OTHER, str(tmp_path)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
@@ -32,10 +32,8 @@ def other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple["su
         process.kill()
 
 
-def test_what_a_killed_process_has_left_is_removed_by_the_next(
-    other: tuple["subprocess.Popen[str]", Path], tmp_path: Path
-) -> None:
-    """In a container temporary files outlive the process, and are memory."""
+def test_folder_of_a_killed_process_is_removed_by_the_next(other: tuple["subprocess.Popen[str]", Path], tmp_path: Path) -> None:
+    """In a container, temporary files outlive the process and use memory."""
     process, left = other
     process.kill()
     process.wait()
@@ -47,8 +45,7 @@ def test_what_a_killed_process_has_left_is_removed_by_the_next(
     assert list(tmp_path.iterdir()) == []
 
 
-def test_what_a_living_process_has_stays(other: tuple["subprocess.Popen[str]", Path]) -> None:
-    """However many begin beside it."""
+def test_folder_of_a_running_process_stays(other: tuple["subprocess.Popen[str]", Path]) -> None:
     _, theirs = other
     for _ in range(2):
         TempDir().remove()

@@ -57,7 +57,6 @@ ACCEPTED = {
 
 @pytest.mark.parametrize("constraint", ACCEPTED)
 def test_a_constraint_accepts_what_helm_accepts(constraint: str) -> None:
-    """Each operator, with and without a pre-release in its bound."""
     assert "".join("x" if choose(constraint, [version]) else "." for version in VERSIONS) == ACCEPTED[constraint]
 
 

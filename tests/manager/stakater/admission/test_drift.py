@@ -1,4 +1,4 @@
-"""What the drift webhook reads before its policy is asked: the instance whose output it is, and that one's Template."""
+"""The drift webhook reads the instance of an output and its Template."""
 
 from typing import Any
 
@@ -15,7 +15,7 @@ from tests.support.outputs import UID, output
 
 
 def world(named: Manifest, home: str) -> Objects:
-    """A server with an instance that names its Template so, and a strict Template in namespace `home`."""
+    """A server with an instance that has this Template reference, and a strict Template in the namespace `home`."""
     found = Objects(resource_of(INSTANCE), resource_of(TEMPLATE), NAMESPACES)
     for kind, namespace, uid, spec in (
         (INSTANCE, "team-a", UID, {"templateRef": named}),
@@ -33,15 +33,13 @@ def world(named: Manifest, home: str) -> Objects:
         pytest.param({"name": "app"}, "team-a", id="none: that of the instance"),
     ],
 )
-async def test_the_template_is_where_the_instance_says(named: Manifest, home: str) -> None:
-    """A strict one binds, and the answer names it."""
+async def test_template_is_read_from_the_namespace_in_the_reference(named: Manifest, home: str) -> None:
     request: dict[str, Any] = {"oldObject": output(), "userInfo": {"username": "alice"}, "namespace": "team-a"}
     answer = await Drift(world(named, home), Identity("copyhold-system", "templates")).review(request)
     assert not answer["allowed"]
     assert f"Template {home}/app is strict" in answer["status"]["message"]
 
 
-async def test_an_instance_that_names_no_template_binds_nobody() -> None:
-    """Nobody could tell whether it is strict."""
+async def test_output_of_an_instance_without_a_template_is_not_protected() -> None:
     request: dict[str, Any] = {"oldObject": output(), "userInfo": {"username": "alice"}, "namespace": "team-a"}
     assert (await Drift(world({}, "team-a"), None).review(request))["allowed"]

@@ -1,4 +1,4 @@
-"""The registrations, as published: names, paths, operations; and how far they reach."""
+"""The webhook registrations have Template Operator's names, paths and operations, and can be limited in scope."""
 
 import pytest
 
@@ -31,8 +31,9 @@ def hooks(families: frozenset[Family] = EVERY, reach: WebhookScope = EVERYWHERE)
 
 
 @pytest.mark.parametrize(("group", "name", "plural", "operations", "word"), PUBLISHED, ids=lambda value: str(value))
-def test_a_webhook_is_the_published_one(group: str, name: str, plural: str, operations: list[str], word: str) -> None:
-    """So that whoever looks for it finds it."""
+def test_webhook_matches_the_one_of_template_operator(
+    group: str, name: str, plural: str, operations: list[str], word: str
+) -> None:
     hook = hooks()[name]
     rule = {"apiGroups": [group], "apiVersions": ["v1alpha1"], "operations": operations, "resources": [plural], "scope": "*"}
     assert hook["rules"] == [rule]
@@ -40,8 +41,7 @@ def test_a_webhook_is_the_published_one(group: str, name: str, plural: str, oper
     assert (hook["failurePolicy"], hook["sideEffects"], hook["admissionReviewVersions"]) == ("Fail", "None", ["v1"])
 
 
-def test_there_are_no_other_webhooks_but_that_of_drift() -> None:
-    """It sees objects of any kind, and those alone that bear the label of strict outputs."""
+def test_drift_webhook_is_the_only_other_webhook() -> None:
     assert hooks().keys() - {name for _, name, *_ in PUBLISHED} == {"drift.templates.v2.stakater.com"}
     drift = hooks()["drift.templates.v2.stakater.com"]
     assert drift["rules"][0]["operations"] == ["UPDATE", "DELETE"]
@@ -49,8 +49,7 @@ def test_there_are_no_other_webhooks_but_that_of_drift() -> None:
     assert drift["objectSelector"] == {"matchLabels": {"copyhold.dev/strict": "true"}}
 
 
-def test_each_family_has_a_configuration_of_its_own() -> None:
-    """A process that serves one of them leaves those of the others alone."""
+def test_each_api_group_has_its_own_configuration() -> None:
     made = configurations(EVERY, PLACE, "CA", EVERYWHERE)
     names = [manifest["metadata"]["name"] for manifest in made]
     assert names == ["copyhold-stakater-legacy", "copyhold-stakater-v1", "copyhold-stakater-v2"]
@@ -58,14 +57,12 @@ def test_each_family_has_a_configuration_of_its_own() -> None:
 
 
 def test_every_webhook_has_a_handler() -> None:
-    """At the path that it leads to."""
     asked = {hook["clientConfig"]["url"].removeprefix("https://127.0.0.1:9443") for hook in hooks().values()}
     assert asked == set(handlers(Objects(), EVERY, Accounts()))
     assert handlers(Objects(), NATIVE, Accounts()) == {}
 
 
-def test_a_reach_narrows_every_webhook() -> None:
-    """To objects with its labels, beside those by which a webhook selects anyway; or to namespaces."""
+def test_scope_narrows_every_webhook() -> None:
     for name, hook in hooks(reach=WebhookScope("x", labels=(("test", "mine"),))).items():
         own = {"copyhold.dev/strict": "true"} if name.startswith("drift") else {}
         assert hook["objectSelector"] == {"matchLabels": {**own, "test": "mine"}}

@@ -1,4 +1,4 @@
-"""What the handlers answer, from what they read; the API server's side of it is in the scenarios."""
+"""The responses of the admission handlers. The scenario tests cover them behind an API server."""
 
 from typing import Any
 
@@ -17,14 +17,14 @@ MTO_TENANTS = Resource(LEGACY, "v1beta3", "Tenant", "tenants", namespaced=False)
 
 
 def kind(group: str, name: str) -> Kind:
-    """A kind of ours."""
+    """One of the kinds that Copyhold serves."""
     found = find(group, name)
     assert found is not None
     return found
 
 
 def stored(group: str, name: str, **fields: Any) -> Manifest:
-    """A Template as a server has it."""
+    """A Template as the server stores it."""
     of = kind(group, "Template")
     return {"apiVersion": of.api_version, "kind": of.kind, "metadata": {"name": name, "uid": name, **fields}}
 
@@ -38,7 +38,7 @@ def instance(group: str, template: str | None, name: str = "app", **fields: Any)
 
 
 def world(group: str, *objects: Manifest, tenants: bool = False) -> Objects:
-    """A server with these objects, and perhaps the kind of Tenants of the legacy group."""
+    """A server with these objects, and optionally the Tenant kind of the legacy API group."""
     served = [resource_of(each) for each in kinds(frozenset({kind(group, "Template").family}))]
     found = Objects(*served, *([MTO_TENANTS] if tenants else []))
     for each in objects:
@@ -64,10 +64,9 @@ GOING = {"deletionTimestamp": "now"}
         pytest.param(("missing", {}), ("other", GOING), "", id="it is being deleted itself"),
     ],
 )
-async def test_an_instance_is_judged_by_its_template(
+async def test_instance_is_validated_against_its_template(
     group: str, old: tuple[str | None, Any] | None, new: tuple[str | None, Any], says: str
 ) -> None:
-    """A refusal names the instance, the field and the remedy."""
     reads = world(group, stored(group, "there"), stored(group, "other"), stored(group, "going", finalizers=["x/y"], **GOING))
     request = {"object": instance(group, new[0], **new[1]), "oldObject": instance(group, old[0], **old[1]) if old else None}
     answer = await InstanceWebhook(reads, kind(group, "TemplateInstance")).review(request)
@@ -78,8 +77,7 @@ async def test_an_instance_is_judged_by_its_template(
         assert answer["status"]["code"] == 403
 
 
-async def test_an_edit_of_an_instance_whose_template_is_gone_is_refused() -> None:
-    """What it says could not be carried out."""
+async def test_edit_of_an_instance_with_a_deleted_template_is_refused() -> None:
     new = instance(V1, "gone") | {"spec": {"template": "gone", "sync": True}}
     answer = await InstanceWebhook(world(V1), kind(V1, "TemplateInstance")).review(
         {"object": new, "oldObject": instance(V1, "gone")}
@@ -88,7 +86,6 @@ async def test_an_edit_of_an_instance_whose_template_is_gone_is_refused() -> Non
 
 
 async def test_the_referrers_of_a_template_are_named_and_many_are_counted() -> None:
-    """Ten of them are enough to begin with."""
     template = stored(V1, "app")
     reads = world(V1, template, *(instance(V1, "app", f"i{number:02}") for number in range(12)), instance(V1, "other", "x"))
     answer = await TemplateWebhook(reads, kind(V1, "Template")).review({"oldObject": template})
@@ -98,8 +95,7 @@ async def test_the_referrers_of_a_template_are_named_and_many_are_counted() -> N
     assert "team/x" not in message
 
 
-async def test_a_template_that_nobody_names_goes_and_so_does_one_that_is_going() -> None:
-    """The second request to delete it asks for nothing new."""
+async def test_unused_or_terminating_template_can_be_deleted() -> None:
     of = kind(V1, "Template")
     assert (await TemplateWebhook(world(V1), of).review({"oldObject": stored(V1, "app")}))["allowed"]
     named = world(V1, instance(V1, "app"))
@@ -107,8 +103,7 @@ async def test_a_template_that_nobody_names_goes_and_so_does_one_that_is_going()
     assert not (await TemplateWebhook(named, of).review({"oldObject": stored(V1, "app")}))["allowed"]
 
 
-async def test_a_tenant_holds_a_template_of_the_legacy_group() -> None:
-    """Where that kind is served: it has instances made in its namespaces."""
+async def test_tenant_blocks_the_deletion_of_a_legacy_template() -> None:
     spec = {"templateInstances": [{"spec": {"template": "app", "sync": True}, "selector": {}}]}
     tenant = {"apiVersion": MTO_TENANTS.api_version, "kind": "Tenant", "metadata": {"name": "red", "uid": "red"}, "spec": spec}
     of = kind(LEGACY, "Template")

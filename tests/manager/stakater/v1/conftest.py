@@ -1,4 +1,4 @@
-"""What the rendering of v1 is tested over."""
+"""The fixture for rendering v1 instances."""
 
 import pytest
 
@@ -8,5 +8,5 @@ from tests.support import v1rendering
 
 @pytest.fixture
 def bench(renderer: Renderer) -> v1rendering.Bench:
-    """Nothing is there but namespaces."""
+    """A cluster that has only namespaces."""
     return v1rendering.bench(renderer)

@@ -1,4 +1,4 @@
-"""Copies of Secrets and ConfigMaps: who may have which, and what is told of one that cannot be had."""
+"""Copies of Secrets and ConfigMaps: allowed sources, and errors."""
 
 import base64
 
@@ -11,8 +11,8 @@ from manager.reconcile.rendered import MappedObject, RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 
-async def test_a_copy_has_the_name_type_and_content_of_its_original(bench: Bench) -> None:
-    """A11, A13: several are read once, as the account, and watched for all namespaces."""
+async def test_copy_has_the_name_type_and_content_of_its_source(bench: Bench) -> None:
+    """Cases A11 and A13."""
     bench.secret("other/pull", token="t0ken")
     bench.world.put(CONFIG_MAPS, {**config("settings", a="1"), "metadata": {"name": "settings", "namespace": "other"}})
     bench.template(
@@ -50,10 +50,9 @@ async def test_a_copy_has_the_name_type_and_content_of_its_original(bench: Bench
         pytest.param(Unavailable("timeout", retry_after=3), Unavailable, "timeout", id="no answer"),
     ],
 )
-async def test_a_mapping_that_fails_hides_nothing_of_the_others(
+async def test_failed_mapping_does_not_block_the_others(
     bench: Bench, kept: Problem | None, kind: type[Problem], said: str
 ) -> None:
-    """The rest is applied; the entry of the one tells what kept it, and who must act stays who it was."""
     bench.secret("other/good")
     if kept is not None:
         bench.world.problems["bad"] = kept
@@ -72,8 +71,8 @@ async def test_a_mapping_that_fails_hides_nothing_of_the_others(
 
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
-async def test_an_instance_in_a_namespace_maps_only_from_its_tenant(bench: Bench, group: str) -> None:
-    """What a cluster-scoped one may: everybody can name any Template that maps a Secret, and where it is read says nothing."""
+async def test_namespaced_instance_maps_only_from_its_tenant(bench: Bench, group: str) -> None:
+    """Any user can refer to any Template, including one that maps a Secret."""
     bench.secret("prod/pull")
     bench.template(group=group, resourceMappings={"secrets": [{"name": "pull", "namespace": "prod"}]})
     assert [one.problem for one in (await bench.one("build", group=group)).mapped] == [None]
@@ -85,7 +84,6 @@ async def test_an_instance_in_a_namespace_maps_only_from_its_tenant(bench: Bench
 
 
 async def test_no_object_is_copied_onto_itself(bench: Bench) -> None:
-    """The namespace of the original is among those that the selector matches."""
     bench.secret("dev/pull")
     bench.template(resourceMappings={"secrets": [{"name": "pull", "namespace": "dev"}]})
     home, away = await bench.made("dev", "other", kind="ClusterTemplateInstance")
@@ -95,8 +93,7 @@ async def test_no_object_is_copied_onto_itself(bench: Bench) -> None:
     assert len(away.documents) == 1
 
 
-async def test_the_managers_own_namespace_is_not_copied_from(bench: Bench) -> None:
-    """Its keys are nobody's, whatever the account may; they are not even read."""
+async def test_controller_namespace_cannot_be_a_source(bench: Bench) -> None:
     bench.secret("copyhold-system/keys", key="private")
     bench.template(resourceMappings={"secrets": [{"name": "keys", "namespace": "copyhold-system"}]})
     found = await bench.one(kind="ClusterTemplateInstance")

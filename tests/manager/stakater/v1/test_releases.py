@@ -1,4 +1,4 @@
-"""Charts of v1: what helm is asked for, and whose Secrets are read for it."""
+"""Charts of v1: the release that helm renders, and the Secrets that are read for it."""
 
 from dataclasses import replace
 
@@ -16,7 +16,7 @@ REPOSITORY = {"name": "redis", "repoUrl": "https://charts.example.com", "version
 
 
 async def test_a_chart_is_rendered_with_values_settings_and_credentials(bench: Bench) -> None:
-    """A7: parameters reach all fields; credentials are read where their reference says."""
+    """Case A7."""
     bench.secret("other/creds", user="u", password="p")
     key = {"name": "creds", "namespace": "other"}
     repository = {**REPOSITORY, "username": {**key, "key": "user"}, "password": {**key, "key": "password"}}
@@ -39,23 +39,21 @@ async def test_a_chart_is_rendered_with_values_settings_and_credentials(bench: B
     ("written", "forced"), [("${PATCH}", True), ("null", False), ("${{PATCH}}", False), ("${{UNSET}}", False)]
 )
 async def test_only_an_expression_can_remove_a_default_of_a_chart(bench: Bench, written: str, forced: bool) -> None:
-    """`--set x=null` does so; that is for the Template's author to say."""
+    """`--set x=null` removes a default, and only the author of the Template may decide that."""
     chart = {"chart": {"repository": REPOSITORY}, "setValues": [{"name": "x", "value": written}]}
     bench.template(parameters=[{"name": "PATCH", "value": "null"}, {"name": "UNSET"}], helm=chart)
     await bench.one()
     assert bench.helm.asked[0].sets == (("x", "null", forced),)
 
 
-async def test_a_release_is_called_like_its_template_and_needs_no_credentials(bench: Bench) -> None:
-    """Nothing is read then, and the latest version is asked for."""
+async def test_release_name_defaults_to_the_template_name_and_credentials_are_optional(bench: Bench) -> None:
     bench.template("redis", helm={"chart": {"repository": {"name": "redis", "repoUrl": "https://charts.example.com"}}})
     await bench.one(template="redis")
     assert bench.helm.asked == [Release(ChartRef("https://charts.example.com", "redis"), "redis", "dev")]
     assert bench.world.reads == []
 
 
-async def test_credentials_without_a_namespace_are_those_of_the_target(bench: Bench) -> None:
-    """Never the manager's own; each namespace is watched for itself."""
+async def test_credentials_default_to_the_target_namespace(bench: Bench) -> None:
     bench.secret("dev/creds", password="dev")
     bench.secret("build/creds", password="build")
     repository = {**REPOSITORY, "password": {"name": "creds", "key": "password"}}
@@ -70,7 +68,6 @@ async def test_credentials_without_a_namespace_are_those_of_the_target(bench: Be
 
 
 async def test_an_instance_does_not_choose_the_secret_that_is_read(bench: Bench) -> None:
-    """A parameter in the name of a Secret stays as it is written."""
     repository = {**REPOSITORY, "password": {"name": "${PATCH}", "key": "password", "namespace": "other"}}
     bench.template(parameters=[{"name": "PATCH"}], helm={"chart": {"repository": repository}})
     await bench.problem(PATCH="creds")
@@ -105,10 +102,9 @@ async def test_an_instance_does_not_choose_the_secret_that_is_read(bench: Bench)
         ),
     ],
 )
-async def test_a_chart_that_cannot_be_asked_for_says_what_is_missing(
+async def test_missing_chart_url_or_credentials_are_reported(
     bench: Bench, change: Manifest, kind: type[Problem], reason: Reason, said: str
 ) -> None:
-    """Template, field and remedy, and nothing of the Secret."""
     bench.secret("other/creds", password="s3cret")
     bench.template(helm={"chart": {"repository": {**REPOSITORY, **change}}}, manifests=[config()])
     problem = await bench.problem()
@@ -117,8 +113,7 @@ async def test_a_chart_that_cannot_be_asked_for_says_what_is_missing(
     assert bench.helm.asked == []
 
 
-async def test_what_helm_says_keeps_the_whole_template(bench: Bench) -> None:
-    """With the reason that it has, and its time to try again."""
+async def test_helm_error_fails_the_whole_template(bench: Bench) -> None:
     bench.template(helm={"chart": {"repository": REPOSITORY}}, manifests=[config()])
     bench.helm.problem = Unavailable("failed to pull chart", reason=Reason.REPOSITORY_UNREACHABLE, retry_after=60)
     problem = await bench.problem()
@@ -128,16 +123,15 @@ async def test_what_helm_says_keeps_the_whole_template(bench: Bench) -> None:
     assert (await bench.problem()).reason == Reason.HELM_FAILED
 
 
-async def test_hooks_of_other_times_are_no_objects(bench: Bench) -> None:
-    """A job for the deletion of a release would run at once."""
+async def test_hooks_for_other_events_are_not_rendered(bench: Bench) -> None:
+    """A Job for the deletion of a release would otherwise run at once."""
     job = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, annotations: {helm.sh/hook: pre-delete}}\n---\n"
     bench.helm.text = job + bench.helm.text
     bench.template(helm={"chart": {"repository": REPOSITORY}})
     assert [one["metadata"]["name"] for one in manifests(await bench.one())] == ["chart"]
 
 
-async def test_without_helm_the_remedy_is_told(bench: Bench) -> None:
-    """A manager without charts still renders everything else."""
+async def test_missing_helm_is_reported_with_the_remedy(bench: Bench) -> None:
     bench.plan_ctx = replace(bench.plan_ctx, instances=TemplateSource(library(bench.plan_ctx).templates))
     bench.template(helm={"chart": {"repository": REPOSITORY}})
     bench.template("plain", manifests=[config()])

@@ -1,4 +1,4 @@
-"""What instances of v1 render: their Template, for each namespace, from its texts, and how each document is written."""
+"""Rendering the Template of a v1 instance for each namespace, and the write options of each document."""
 
 import pytest
 
@@ -10,8 +10,7 @@ from manager.reconcile.rendered import RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 
-async def test_a_template_that_is_not_there_waits_for_it(bench: Bench) -> None:
-    """Somebody may create it: who wrote the instance need not act. A Template of the other group is another one."""
+async def test_instance_waits_for_a_missing_template(bench: Bench) -> None:
     bench.template(group=LEGACY)
     problem = await bench.problem()
     assert isinstance(problem, Blocked)
@@ -19,8 +18,8 @@ async def test_a_template_that_is_not_there_waits_for_it(bench: Bench) -> None:
     assert str(problem) == "Template limits does not exist: create it, or delete the instance"
 
 
-async def test_parameters_that_do_not_fit_keep_the_whole_template(bench: Bench) -> None:
-    """The published text, word for word."""
+async def test_invalid_parameters_fail_the_whole_template(bench: Bench) -> None:
+    """The message is the one in Template Operator's documentation."""
     bench.template(manifests=[config()])
     problem = await bench.problem(CIDR_IP="x")
     assert isinstance(problem, Invalid)
@@ -31,7 +30,6 @@ async def test_parameters_that_do_not_fit_keep_the_whole_template(bench: Bench) 
 
 
 async def test_each_namespace_is_rendered_on_its_own(bench: Bench) -> None:
-    """What is predefined is that of the target; one namespace that lacks it keeps no other from its objects."""
     bench.template(parameters=[{"name": "A", "value": "1"}], manifests=[config("x-${namespace}", a="${{A}}", t="${TENANT}")])
     dev, build, beta = await bench.made("dev", "build", "beta", kind="ClusterTemplateInstance")
     assert isinstance(dev, Blocked)
@@ -45,14 +43,13 @@ async def test_each_namespace_is_rendered_on_its_own(bench: Bench) -> None:
 
 
 async def test_a_template_without_resources_renders_nothing(bench: Bench) -> None:
-    """As the schema allows."""
     bench.template()
     found = await bench.one()
     assert (found.documents, found.mapped, found.problems) == ([], (), ())
 
 
-async def test_parameters_and_what_is_predefined_are_root_fields_of_a_go_template(bench: Bench) -> None:
-    """A10: the functions of Sprig; a parameter without a value is empty, so that a template can ask for it."""
+async def test_parameters_and_predefined_values_are_root_fields_of_a_go_template(bench: Bench) -> None:
+    """Case A10."""
     text = """
 apiVersion: v1
 kind: ConfigMap
@@ -89,8 +86,7 @@ data:
         pytest.param("{apiVersion: v1, kind: AList, metadata: 5, items: [{}]}", Reason.GOTEMPLATE_UNREADABLE, id="no list"),
     ],
 )
-async def test_a_go_template_fails_by_stages(bench: Bench, text: str, reason: Reason) -> None:
-    """What does not execute, and what executes to no object; half of the Template is not applied."""
+async def test_go_template_failure_has_the_reason_of_its_stage(bench: Bench, text: str, reason: Reason) -> None:
     bench.template(gotemplate=text, manifests=[config()])
     problem = await bench.problem()
     assert isinstance(problem, Invalid)
@@ -98,8 +94,7 @@ async def test_a_go_template_fails_by_stages(bench: Bench, text: str, reason: Re
     assert str(problem).startswith("Template limits, resources.gotemplate: ")
 
 
-async def test_a_manifest_that_a_parameter_makes_no_object_keeps_the_whole_template(bench: Bench) -> None:
-    """A name that is a number, say; it is told with the place, and no other namespace is concerned."""
+async def test_manifest_made_invalid_by_a_parameter_fails_the_whole_template(bench: Bench) -> None:
     bench.template(parameters=[{"name": "NAME"}], manifests=[config("fine"), config("${{NAME}}")])
     problem = await bench.problem(NAME="5")
     assert isinstance(problem, Invalid)
@@ -109,15 +104,13 @@ async def test_a_manifest_that_a_parameter_makes_no_object_keeps_the_whole_templ
 
 
 async def test_a_chart_that_prints_no_objects_fails_as_a_chart(bench: Bench) -> None:
-    """With the reason of charts."""
     bench.helm.text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, labels: 5}\n"
     bench.template(helm={"chart": {"repository": {"name": "redis", "repoUrl": "https://charts.example.com"}}})
     problem = await bench.problem()
     assert (problem.reason, "metadata.labels is not a map" in str(problem)) == (Reason.HELM_FAILED, True)
 
 
-async def test_all_sources_are_combined_and_written_in_their_manner(bench: Bench) -> None:
-    """Cluster-scoped objects of a namespaced instance belong to the Template; a copy loses what its original lost."""
+async def test_all_sources_are_combined_with_their_write_options(bench: Bench) -> None:
     bench.secret("other/pull")
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "reader"}}
     bench.template(
@@ -140,9 +133,7 @@ async def test_all_sources_are_combined_and_written_in_their_manner(bench: Bench
     assert found.documents[0].manifest["data"] == {"gone": None}
 
 
-async def test_a_kind_that_is_not_served_is_left_to_whoever_places_it(bench: Bench) -> None:
-    """Its document comes out, and is told there, beside the others."""
-
+async def test_document_of_an_unserved_kind_is_still_rendered(bench: Bench) -> None:
     async def resource(api_version: str, kind: str) -> Resource:
         if kind == "Sealed":
             raise Blocked(Reason.KIND_UNKNOWN, "not served")

@@ -1,4 +1,4 @@
-"""What the status of an instance of version 1 says: words, hashes and texts, and that a pass without a write changes nothing."""
+"""The status of a v1 instance: states, hashes and messages, which stay the same if nothing is written."""
 
 from dataclasses import replace
 from typing import Any
@@ -25,17 +25,16 @@ HELD = Blocked(Reason.ACCOUNT_MISSING, "no account acts for this parent")
 
 
 def made(*manifests: Manifest, **rest: Any) -> RenderedInstance:
-    """What a namespace's share came to."""
+    """The render result for one namespace."""
     return RenderedInstance(template(), tuple(Document(one, f"manifests[{n}]") for n, one in enumerate(manifests)), **rest)
 
 
 def config(name: str = "settings", **data: str) -> Manifest:
-    """A ConfigMap."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data}
 
 
 def target(name: str = "settings", unit: str = "build", *, kind: str = "ConfigMap", **known: Any) -> Record:
-    """What is recorded of a target in a namespace of the same name as its unit."""
+    """The record of a target in the namespace of its unit."""
     return record(want(name, kind=kind, namespace="" if unit == SHARED else unit, unit=unit), **known)
 
 
@@ -45,7 +44,7 @@ def ill(name: str = "settings", unit: str = "build", **known: Any) -> Record:
 
 
 def stand(parent: Parent, *records: Record, **rest: Any) -> StatusInput:
-    """How an instance with these records stands; its units were rendered unless it is said otherwise."""
+    """The status input of an instance with these records. By default its units are rendered."""
     rest.setdefault("instances", {unit: made() for unit in rest.get("units") or ()})
     return StatusInput(parent=parent, records={one.key: one for one in records}, now=NOW, **rest)
 
@@ -112,13 +111,11 @@ HOME = frozenset({"build"})
         pytest.param(stand(single(), hold=HELD), ("Failed", "AccountMissing"), id="held"),
     ],
 )
-def test_the_word_of_an_instance(standing: StatusInput, expected: tuple[str, str]) -> None:
-    """Deployed, Failed, or nothing while nothing is known; and why, in one word."""
+def test_instance_is_deployed_failed_or_without_a_state(standing: StatusInput, expected: tuple[str, str]) -> None:
     assert word(report(standing)) == expected
 
 
-def test_a_failure_says_why_in_a_sentence() -> None:
-    """The message is that of the problem; the conditions say the same."""
+def test_failure_has_the_message_of_its_problem() -> None:
     status = report(stand(single(), units=HOME, problems=(UnitProblem("build", UNRESOLVED),)))
     assert status["message"] == "parameter CPU does not exist in template limits"
     assert conditions(status) == {
@@ -146,14 +143,13 @@ DEPLOYED: Manifest = {
         pytest.param({"units": frozenset[str]()}, id="its namespace is going away"),
     ],
 )
-def test_what_is_deployed_without_sync_stays_deployed(trouble: dict[str, Any]) -> None:
-    """Whatever holds it now: a passing failure must not bring it to life again."""
+def test_deployed_instance_without_sync_stays_deployed(trouble: dict[str, Any]) -> None:
+    """A temporary failure must not unfreeze the instance."""
     status = report(stand(single(status=DEPLOYED), target(), **trouble))
     assert {field: status[field] for field in DEPLOYED} == {**DEPLOYED, "observedAt": "2026-01-01T00:00:00Z"}
 
 
-def test_a_wrong_spec_leaves_what_was_deployed() -> None:
-    """Nothing can be rendered from it, so that nothing was."""
+def test_invalid_spec_keeps_the_deployed_status() -> None:
     parent = single(status=DEPLOYED, template="", sync=True)
     status = report(stand(parent, hold=Invalid(Reason.INVALID, "spec.template: required")))
     assert word(status) == ("Deployed", "")
@@ -161,7 +157,6 @@ def test_a_wrong_spec_leaves_what_was_deployed() -> None:
 
 
 def test_with_sync_a_deployed_instance_can_fail() -> None:
-    """It says so, and keeps what it showed of the last success."""
     status = report(
         stand(single(status=DEPLOYED, sync=True), units=HOME, instances={}, problems=(UnitProblem("build", UNRESOLVED),))
     )
@@ -169,8 +164,7 @@ def test_with_sync_a_deployed_instance_can_fail() -> None:
     assert status["templateManifests"] == "{}"
 
 
-def test_what_was_rendered_is_shown() -> None:
-    """Its text, and a hash that changes with it."""
+def test_rendered_manifests_and_their_hash_are_shown() -> None:
     first = report(stand(single(), units=HOME, instances={"build": made(config(a="1"))}))
     second = report(stand(single(), units=HOME, instances={"build": made(config(a="2"))}))
     assert '"a":"1"' in first["templateManifests"]
@@ -178,8 +172,7 @@ def test_what_was_rendered_is_shown() -> None:
     assert len(first["templateHash"]) == 64
 
 
-def test_copies_are_told_one_by_one() -> None:
-    """What could not be read, what could not be written, and what is there."""
+def test_each_copy_has_its_own_entry() -> None:
     copies = (
         MappedObject("Secret", "gone", UNMAPPED),
         MappedObject("Secret", "refused"),
@@ -196,13 +189,11 @@ def test_copies_are_told_one_by_one() -> None:
 
 
 def test_observed_at_is_when_something_was_last_applied() -> None:
-    """Not when it was looked at."""
     status = report(stand(single(), target("a", last_apply=EARLIER), target("b", last_apply=NOW), units=HOME))
     assert status["observedAt"] == NOW
 
 
-def test_no_value_of_a_secret_is_told() -> None:
-    """Neither of one in the Template nor of a copy."""
+def test_status_has_no_secret_value() -> None:
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "data": {"a": "aHVudGVyMg=="}}
     assert "aHVudGVyMg" not in str(report(stand(single(), units=HOME, instances={"build": made(secret)})))
     assert "aHVudGVyMg" not in str(report(stand(spread(), units=HOME, instances={"build": made(secret)})))
@@ -219,7 +210,6 @@ def both(**given: RenderedInstance) -> dict[str, RenderedInstance]:
 
 
 def test_every_namespace_has_an_entry() -> None:
-    """With its own manifests, and the count of those that match."""
     status = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
     assert {space: word(one) for space, one in status["deployedNamespaces"].items()} == {
         "blue": ("Deployed", ""),
@@ -237,7 +227,6 @@ def test_every_namespace_has_an_entry() -> None:
 
 
 def test_a_failure_in_one_namespace_hides_no_success_elsewhere() -> None:
-    """Of a source, and of a target."""
     problems = (UnitProblem("red", UNMAPPED),)
     status = report(stand(spread(), target("x", "blue"), units=BOTH, instances=both(), problems=problems))
     assert {space: word(one) for space, one in status["deployedNamespaces"].items()} == {
@@ -250,13 +239,11 @@ def test_a_failure_in_one_namespace_hides_no_success_elsewhere() -> None:
 
 
 def test_a_target_of_several_namespaces_fails_in_all_of_them() -> None:
-    """A cluster-scoped object that they render alike."""
     status = report(stand(spread(), ill("role", SHARED, kind="ClusterRole"), units=BOTH, instances=both()))
     assert {word(one) for one in status["deployedNamespaces"].values()} == {("Failed", "ApplyFailed")}
 
 
-def test_a_frozen_namespace_keeps_what_it_shows() -> None:
-    """A new one comes beside it; the old one is not rendered again."""
+def test_frozen_namespace_keeps_its_entry() -> None:
     before = report(stand(spread(), target("x", "blue"), units=frozenset({"blue"}), instances={"blue": made(config(a="old"))}))
     status = report(
         stand(
@@ -268,8 +255,8 @@ def test_a_frozen_namespace_keeps_what_it_shows() -> None:
     assert status["namespaceCount"] == 2
 
 
-def test_a_namespace_that_joins_is_pending_while_the_pass_works() -> None:
-    """Only what has been applied is Deployed, so that a crash in between freezes nothing too early."""
+def test_joining_namespace_is_pending_during_the_reconcile() -> None:
+    """If it were Deployed before the apply, a crash would freeze it too early."""
     before = report(stand(spread(), target("x", "blue"), units=frozenset({"blue"}), instances={"blue": made(config())}))
     waiting = target("x", "red", ok=False, uid="", pending=True, reason=Reason.PROGRESSING)
     status = report(stand(spread(status=before), target("x", "blue"), waiting, units=BOTH, instances=both(), working=True))
@@ -278,8 +265,7 @@ def test_a_namespace_that_joins_is_pending_while_the_pass_works() -> None:
     assert conditions(status)["Running"] == ("True", "Progressing")
 
 
-def test_a_namespace_that_leaves_goes_with_its_last_target() -> None:
-    """Until then its entry says what is still there."""
+def test_entry_of_a_leaving_namespace_is_removed_with_its_last_target() -> None:
     before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
     parent, only = spread(status=before), frozenset({"blue"})
     stuck = report(stand(parent, target("x", "blue"), ill("x", "red"), units=only, instances={"blue": made(config())}))
@@ -291,8 +277,7 @@ def test_a_namespace_that_leaves_goes_with_its_last_target() -> None:
     assert [status["namespaceCount"] for status in (stuck, going, gone)] == [1, 1, 1]
 
 
-def test_nothing_is_forgotten_before_the_namespaces_are_known() -> None:
-    """A pass that is held before its selection keeps the entries and their number."""
+def test_entries_are_kept_until_the_namespaces_are_known() -> None:
     before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
     held = report(stand(spread(status=before, sync=True), target("x", "blue"), hold=HELD))
     assert set(held["deployedNamespaces"]) == set(BOTH)
@@ -300,8 +285,7 @@ def test_nothing_is_forgotten_before_the_namespaces_are_known() -> None:
     assert held["namespaceCount"] == 2
 
 
-def test_copies_are_told_by_namespace_and_name() -> None:
-    """Outer key namespace, inner key object."""
+def test_copies_are_listed_by_namespace_and_name() -> None:
     copies = (MappedObject("Secret", "pull"),)
     shares = {"blue": made(mapped=copies), "red": made(mapped=(MappedObject("Secret", "pull", UNMAPPED),))}
     status = report(stand(spread(), target("pull", "blue", kind="Secret"), units=BOTH, instances=shares))
@@ -313,7 +297,6 @@ def test_copies_are_told_by_namespace_and_name() -> None:
 
 
 def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
-    """An edit of one leaves the other's hash alone."""
     plain = template(manifests=[config()], resourceMappings={"secrets": [{"name": "a", "namespace": "b"}]})
     other = template(manifests=[config("x")], resourceMappings={"secrets": [{"name": "a", "namespace": "b"}]})
     first, second = (
@@ -323,7 +306,7 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
     assert first["templateResourceMappingHash"] == second["templateResourceMappingHash"]
 
 
-# Again.
+# Repeated reconciles.
 
 
 @pytest.mark.parametrize("parent", [single(), spread()], ids=["one", "many"])
@@ -335,8 +318,7 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
         pytest.param({"hold": HELD}, id="held"),
     ],
 )
-def test_a_second_pass_writes_the_same_status(parent: Parent, rest: dict[str, Any]) -> None:
-    """Nothing differs, so memory writes nothing, also a day later."""
+def test_second_reconcile_produces_the_same_status(parent: Parent, rest: dict[str, Any]) -> None:
     share = {
         "build": made(config(a="1"), mapped=(MappedObject("Secret", "gone", UNMAPPED), MappedObject("ConfigMap", "settings")))
     }
@@ -346,8 +328,7 @@ def test_a_second_pass_writes_the_same_status(parent: Parent, rest: dict[str, An
 
 
 @pytest.mark.parametrize("parent", [single(), spread()], ids=["one", "many"])
-def test_while_a_pass_tries_again_the_status_stays_as_it_was(parent: Parent) -> None:
-    """A copy that failed does not come and go with every attempt."""
+def test_status_is_unchanged_during_a_retry(parent: Parent) -> None:
     share = {"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}
     standing = stand(parent, ill(), units=HOME, instances=share)
     once = report(standing)
@@ -355,15 +336,13 @@ def test_while_a_pass_tries_again_the_status_stays_as_it_was(parent: Parent) -> 
     assert report(again)["mappedConfigmaps"] == once["mappedConfigmaps"]
 
 
-def test_what_the_original_has_left_in_a_status_is_no_hindrance() -> None:
-    """Words and fields that we do not know; conditions of its own types stay out."""
+def test_status_left_by_template_operator_is_tolerated() -> None:
     left = {"status": "Installing", "conditions": [], "deployedNamespaces": {"build": {"status": "Odd"}}}
     assert word(report(stand(single(status=left), units=HOME, working=True))) == ("", "")
     assert report(stand(spread(status=left), units=HOME))["deployedNamespaces"]["build"]["status"] == "Deployed"
 
 
 def test_problems_of_any_kind_have_their_own_reason() -> None:
-    """No text is parsed to learn what is wrong."""
     problems: list[Problem] = [UNRESOLVED, UNMAPPED, HELD, Unavailable("t")]
     told = [report(stand(single(), units=HOME, problems=(UnitProblem("build", problem),)))["reason"] for problem in problems]
     assert told == [str(problem.reason) for problem in problems]

@@ -1,4 +1,4 @@
-"""The finalizer of a Template of version 1 or of the legacy group: who keeps it, and when it goes."""
+"""When the finalizer of a v1 or legacy Template is added and removed."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -26,7 +26,7 @@ RESOURCES = {group: Resource(group, "v1alpha1", "Template", "templates", namespa
 
 
 def leaving(group: str = V1, *finalizers: str) -> Manifest:
-    """A Template that somebody has deleted."""
+    """A terminating Template."""
     found = template(group=group)
     found["metadata"] |= {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": list(finalizers or (FINALIZER[group],))}
     return found
@@ -43,20 +43,17 @@ def leaving(group: str = V1, *finalizers: str) -> Manifest:
         pytest.param(leaving(V1, "other"), False, None, id="going, and ours is off"),
     ],
 )
-def test_the_finalizers_that_a_template_should_have(found: Manifest, used: bool, expected: list[str] | None) -> None:
-    """Ours stands until nothing names it; others' are left alone."""
+def test_finalizer_stays_until_no_instance_uses_the_template(found: Manifest, used: bool, expected: list[str] | None) -> None:
     assert desired_finalizers(found, "f", used=used) == expected
 
 
-def test_a_template_that_has_it_is_left_alone() -> None:
-    """No write."""
+def test_template_with_its_finalizer_is_not_written() -> None:
     found = template()
     found["metadata"]["finalizers"] = ["f"]
     assert desired_finalizers(found, "f", used=False) is None
 
 
-def test_what_holds_a_template_is_named_and_counted() -> None:
-    """The first instances by name, and the remedy."""
+def test_instances_that_block_a_deletion_are_named_and_counted() -> None:
     users = [single(f"i{n:02}") for n in range(MAX_LISTED_USERS + 3)]
     text = blocked_message(Ref.of(template()).key, users)
     assert text.startswith("Template.templates.stakater.com limits is still used by TemplateInstance build/i00, TemplateInstance")
@@ -82,34 +79,34 @@ class Stand:
         )
 
     def put(self, found: Manifest) -> None:
-        """Somebody stores a Template, and the watch shows it."""
+        """Store a Template, and deliver its watch event."""
         group = found["apiVersion"].partition("/")[0]
         self.cluster.put(RESOURCES[group], found)
         self.shown(group)
 
     def shown(self, group: str = V1) -> None:
-        """The watch shows what is stored."""
+        """Deliver a watch event with the stored Template."""
         for found in self.cluster.objects(RESOURCES[group]):
             self.state.library[Ref.of(found).key] = found
             self.loop.changed(Ref.of(found).key)
 
     def name(self, parent: Parent) -> None:
-        """An instance names a Template."""
+        """Add an instance that refers to a Template."""
         self.state.parents[parent.uid] = parent
 
     def finalizers(self, group: str = V1) -> list[str] | None:
-        """Those that are stored; None when the Template is gone."""
+        """The stored finalizers, or None if the Template is deleted."""
         found = self.cluster.objects(RESOURCES[group])
         return (found[0]["metadata"].get("finalizers") or []) if found else None
 
     async def settle(self) -> None:
-        """Until there is nothing to do."""
+        """Wait until the loop is idle."""
         await asyncio.wait_for(self.loop.still(), scaled(5))
 
 
 @pytest.fixture
 async def stand() -> AsyncIterator[Stand]:
-    """A loop that works during the test."""
+    """A loop that runs during the test."""
     found = Stand()
     task = asyncio.create_task(found.loop.run())
     yield found
@@ -119,7 +116,6 @@ async def stand() -> AsyncIterator[Stand]:
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
 async def test_a_template_gets_the_finalizer_of_its_group(stand: Stand, group: str) -> None:
-    """Once: what stands there is not written again."""
     stand.put(template(group=group))
     await stand.settle()
     assert stand.finalizers(group) == [FINALIZER[group]]
@@ -129,8 +125,7 @@ async def test_a_template_gets_the_finalizer_of_its_group(stand: Stand, group: s
 
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
-async def test_a_template_that_nothing_names_goes(stand: Stand, group: str) -> None:
-    """Its finalizer comes off."""
+async def test_unused_template_loses_its_finalizer_on_deletion(stand: Stand, group: str) -> None:
     stand.put(leaving(group))
     await stand.settle()
     assert stand.finalizers(group) is None
@@ -138,7 +133,7 @@ async def test_a_template_that_nothing_names_goes(stand: Stand, group: str) -> N
 
 @pytest.mark.parametrize("parent", [single(), spread(), single(status={"status": "Deployed"})], ids=["one", "many", "frozen"])
 async def test_a_template_stays_while_an_instance_names_it(stand: Stand, parent: Parent) -> None:
-    """Also one that is frozen: its cluster-scoped objects belong to the Template. Then it goes."""
+    """This includes a frozen instance, whose cluster-scoped objects belong to the Template."""
     stand.name(parent)
     stand.put(leaving())
     await stand.settle()
@@ -149,16 +144,14 @@ async def test_a_template_stays_while_an_instance_names_it(stand: Stand, parent:
     assert stand.finalizers() is None
 
 
-async def test_an_instance_of_the_other_group_names_another_template(stand: Stand) -> None:
-    """Of the same name; it holds nothing."""
+async def test_instance_of_the_other_api_group_does_not_block_the_deletion(stand: Stand) -> None:
     stand.name(single(group=LEGACY))
     stand.put(leaving(V1))
     await stand.settle()
     assert stand.finalizers() is None
 
 
-async def test_a_write_on_a_state_that_is_behind_is_tried_again(stand: Stand, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The watch may have shown the newer state already."""
+async def test_write_that_conflicts_is_retried(stand: Stand, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.01)
     stand.put(template())
     behind = stand.cluster.objects(RESOURCES[V1])[0]
@@ -170,6 +163,5 @@ async def test_a_write_on_a_state_that_is_behind_is_tried_again(stand: Stand, mo
     assert stand.finalizers() == [FINALIZER[V1]]
 
 
-def test_both_groups_have_templates() -> None:
-    """With the finalizers that their documents name."""
+def test_both_api_groups_have_their_documented_finalizers() -> None:
     assert {group: kind.finalizer for group in FINALIZER if (kind := find(group, "Template"))} == FINALIZER

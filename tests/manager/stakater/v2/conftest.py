@@ -1,4 +1,4 @@
-"""What tests of v2 share: a bench over given objects."""
+"""The fixture for rendering v2 instances."""
 
 from collections.abc import Callable
 from typing import Any

@@ -1,4 +1,4 @@
-"""What rendering v2 needs in a test: a cluster of given objects, an instance and its Template, and charts that are recorded."""
+"""Helpers for rendering v2: a cluster of given objects, an instance, its Template, and a fake chart renderer."""
 
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
@@ -47,7 +47,7 @@ def helm(**helm: Any) -> Manifest:
 
 
 def instance(*parameters: Manifest, name: str = "my-app", labels: Mapping[str, str] | None = None) -> Parent:
-    """The instance of it in team-a."""
+    """An instance of that Template in team-a."""
     metadata = {"name": name, "namespace": "team-a", "uid": "i-1", "generation": 1, "labels": dict(labels or {})}
     spec = {"templateRef": {"name": "app", "namespace": "foo"}, "parameters": list(parameters)}
     return Parent(KIND, {"apiVersion": V2, "kind": "TemplateInstance", "metadata": metadata, "spec": spec})
@@ -65,18 +65,16 @@ def secret(name: str, namespace: str = "team-a", /, **data: str | bytes) -> Mani
 
 
 def config_map(name: str, namespace: str = "team-a", /, **data: str) -> Manifest:
-    """A ConfigMap."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace}, "data": data}
 
 
 def namespace(name: str, **labels: str) -> Manifest:
-    """A Namespace."""
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
 
 
 @dataclass
 class Recorder:
-    """Stands where charts are rendered: a release becomes one ConfigMap, unless there is a `text` or a `problem` instead."""
+    """A fake chart renderer. A release becomes one ConfigMap, unless `text` or `problem` is set."""
 
     text: str | None = None
     problem: Problem | None = None
@@ -92,7 +90,7 @@ class Recorder:
         return self.text if self.text is not None else orjson.dumps(shown).decode()
 
     async def check(self, chart: ChartRef) -> None:
-        """Note that it was asked for."""
+        """Record the call."""
         self.checked.append(chart)
         if self.problem is not None:
             raise self.problem
@@ -100,7 +98,7 @@ class Recorder:
 
 @dataclass
 class Bench:
-    """A cluster of given objects. `sources` are what the last rendering read, `actors` as whom."""
+    """A cluster of given objects. `sources` lists the reads of the last rendering, and `actors` their identities."""
 
     renderer: Renderer
     objects: Sequence[Manifest] = ()
@@ -113,7 +111,7 @@ class Bench:
         return Folder(Found(manifest, manifest["metadata"]["name"]) for manifest in self.objects)
 
     def plan_ctx(self, *templates: Manifest) -> PlanContext:
-        """What a pass sees."""
+        """The context of a reconcile."""
         world = self.world
         spaces = {item["metadata"]["name"]: item for item in self.objects if item["kind"] == "Namespace"}
         spaces.setdefault("team-a", namespace("team-a"))
@@ -138,7 +136,7 @@ class Bench:
         )
 
     async def made(self, template: Manifest | None, parent: Parent) -> RenderedInstance | Problem:
-        """What the instance comes to, or the problem of the stage that failed."""
+        """The render result, or the problem of the stage that failed."""
         plan_ctx = self.plan_ctx(*([template] if template else []))
         intent = parent.intent()
         actor = Actor(Identity("platform", "templates"), parent.uid)
@@ -149,13 +147,13 @@ class Bench:
         return answer
 
     async def manifests(self, template: Manifest, parent: Parent) -> list[Manifest]:
-        """The documents of an instance that renders, without the marks of their owner."""
+        """The rendered documents, without their ownership metadata."""
         answer = await self.made(template, parent)
         assert isinstance(answer, RenderedInstance), answer
         return [_bare(document.manifest) for document in answer.documents]
 
     async def problem(self, template: Manifest | None, parent: Parent) -> Problem:
-        """The problem of one that does not."""
+        """The problem of an instance that fails to render."""
         answer = await self.made(template, parent)
         assert isinstance(answer, Problem), answer
         return answer

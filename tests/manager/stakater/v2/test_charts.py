@@ -1,4 +1,4 @@
-"""Charts of v2: which release is asked for, with which values and credentials."""
+"""Charts of v2: the release, its values and its credentials."""
 
 from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any
@@ -27,12 +27,12 @@ NGINX = ChartRef("https://charts.example.com", "nginx", "18.1.0")
 
 @pytest.fixture
 def recorder() -> Recorder:
-    """Charts that are not rendered."""
+    """A fake chart renderer."""
     return Recorder()
 
 
 async def test_a_release_has_the_name_of_its_instance_and_rendered_values(bench: Make, recorder: Recorder) -> None:
-    """Helm 3 unless the Template says otherwise; into the instance's namespace (B20)."""
+    """Case B20."""
     found = await bench(charts=recorder).manifests(
         template(None, REPLICAS, helm=helm(valuesTemplate=VALUES)), instance({"name": "replicas", "value": "3"})
     )
@@ -46,15 +46,14 @@ async def test_a_release_has_the_name_of_its_instance_and_rendered_values(bench:
     ("given", "name", "major"),
     [(helm(releaseName="web", version="v4"), "web", 4), (helm(version="v3"), "my-app", 3)],
 )
-async def test_a_template_chooses_release_name_and_helm(
+async def test_template_can_set_the_release_name_and_the_helm_version(
     bench: Make, recorder: Recorder, given: Manifest, name: str, major: int
 ) -> None:
-    """Where it does."""
     await bench(charts=recorder).manifests(template(None, helm=given), instance())
     assert [(release.name, release.major, release.values) for release in recorder.releases] == [(name, major, "")]
 
 
-async def test_a_release_name_that_helm_refuses_is_told(bench: Make, recorder: Recorder) -> None:
+async def test_invalid_release_name_is_reported(bench: Make, recorder: Recorder) -> None:
     """An instance may have a longer name than a release."""
     problem = await bench(charts=recorder).problem(template(None, helm=helm()), instance(name="a" * 54))
     assert problem.reason is Reason.TEMPLATE_EXECUTION_FAILED
@@ -69,10 +68,9 @@ async def test_a_release_name_that_helm_refuses_is_told(bench: Make, recorder: R
         ("a: {", "helm.valuesTemplate, line 2 of the rendered text"),
     ],
 )
-async def test_values_that_are_no_mapping_fail_before_anything_is_pulled(
+async def test_values_that_are_not_a_mapping_fail_before_the_pull(
     bench: Make, recorder: Recorder, values: str, message: str
 ) -> None:
-    """As does a template that cannot be executed."""
     problem = await bench(charts=recorder).problem(template(None, helm=helm(valuesTemplate=values)), instance())
     assert (problem.reason, recorder.releases) == (Reason.TEMPLATE_EXECUTION_FAILED, [])
     assert message in str(problem)
@@ -92,7 +90,7 @@ async def test_values_that_are_no_mapping_fail_before_anything_is_pulled(
 async def test_credentials_come_from_the_namespace_of_the_template(
     bench: Make, recorder: Recorder, data: dict[str, str], expected: tuple[str, str, bytes]
 ) -> None:
-    """They are watched, so that a new password is tried at once (B21)."""
+    """Case B21."""
     used = bench(secret("creds", "foo", **data), secret("creds", "team-a", username="wrong", password="wrong"), charts=recorder)
     await used.manifests(template(None, helm=helm(repository=AUTH)), instance())
     pulled = recorder.releases[0].chart
@@ -115,18 +113,16 @@ async def test_credentials_come_from_the_namespace_of_the_template(
         ),
     ],
 )
-async def test_credentials_that_are_of_no_use_are_told_without_showing_them(
+async def test_unusable_credentials_are_reported_without_their_values(
     bench: Make, recorder: Recorder, objects: list[Manifest], message: str
 ) -> None:
-    """Whoever owns the Template must act."""
     problem = await bench(*objects, charts=recorder).problem(template(None, helm=helm(repository=AUTH)), instance())
     assert isinstance(problem, Blocked)
     assert (problem.reason, recorder.releases) == (Reason.REPOSITORY_UNREACHABLE, [])
     assert str(problem) == f"failed to pull chart: its credentials: {message}"
 
 
-async def test_a_chart_that_cannot_be_had_is_told_from_one_that_cannot_be_rendered(bench: Make) -> None:
-    """The first is tried again."""
+async def test_pull_failure_and_render_failure_are_distinguished(bench: Make) -> None:
     gone = Recorder(problem=RepositoryUnreachable("failed to pull chart nginx 18.1.0: unauthorized"))
     refused = Recorder(problem=Invalid(Reason.HELM_FAILED, "helm: no"))
     problems = [await bench(charts=charts).problem(template(None, helm=helm()), instance()) for charts in (gone, refused, None)]
@@ -139,9 +135,7 @@ async def test_a_chart_that_cannot_be_had_is_told_from_one_that_cannot_be_render
     assert "add it to the image, or pass its path with --helm" in str(problems[2])
 
 
-async def test_no_hook_is_an_object_of_the_instance(bench: Make) -> None:
-    """A hook needs no name. A file in the folder `crds` is never a hook."""
-
+async def test_hooks_are_not_objects_of_the_instance(bench: Make) -> None:
     def hook(path: str, kind: str, name: str, event: str = "pre-install") -> str:
         metadata = f"{{{name}, annotations: {{helm.sh/hook: {event}}}}}"
         return f"---\n# Source: app/{path}.yaml\napiVersion: v1\nkind: {kind}\nmetadata: {metadata}\n"
@@ -158,8 +152,7 @@ async def test_no_hook_is_an_object_of_the_instance(bench: Make) -> None:
     assert [one.name for one in made.hooks] == ["templated", "migrate-", "cleanup"]
 
 
-async def test_values_of_secrets_are_withheld_from_what_helm_says(bench: Make, recorder: Recorder) -> None:
-    """Literals and ConfigMaps are not."""
+async def test_secret_values_are_removed_from_helm_errors(bench: Make, recorder: Recorder) -> None:
     parameters = ({"name": "a"}, {"name": "b"})
     given = ({"name": "a", "valueFrom": {"secretKeyRef": {"name": "db", "key": "k"}}}, {"name": "b", "value": "shown"})
     await bench(secret("db", k="swordfish"), charts=recorder).manifests(
@@ -181,7 +174,7 @@ async def charts(helm_programs: dict[int, str]) -> AsyncIterator[Charts]:
 
 @pytest.fixture
 def host() -> Iterator[Host]:
-    """A repository that wants a login."""
+    """A repository that requires a login."""
     repository = Repository(Login())
     repository.add(chart(), "hello", "1.0.0")
     with served(repository) as host:
@@ -190,7 +183,6 @@ def host() -> Iterator[Host]:
 
 @pytest.mark.parametrize("version", ["v3", pytest.param("v4", marks=pytest.mark.soak)])
 async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Charts, host: Host, version: str) -> None:
-    """With the credentials of the Template's namespace, by the helm that the Template asks for."""
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}
     creds = secret("creds", "foo", username="robot", password=Login().password)
     given = template(None, helm=helm(repository=of_chart, version=version, valuesTemplate="greeting: {{ .instance.name }}"))
@@ -198,8 +190,8 @@ async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Chart
     assert [(one["metadata"]["name"], one["data"]) for one in found] == [("my-app-settings", {"greeting": "my-app"})]
 
 
-async def test_a_wrong_password_is_told_as_unauthorized(bench: Make, charts: Charts, host: Host) -> None:
-    """B21: what the repository answers is not shown."""
+async def test_wrong_password_is_reported_as_unauthorized(bench: Make, charts: Charts, host: Host) -> None:
+    """Case B21."""
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}
     creds = secret("creds", "foo", username="robot", password="wrong")
     problem = await bench(creds, charts=charts).problem(template(None, helm=helm(repository=of_chart)), instance())

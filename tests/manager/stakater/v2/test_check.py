@@ -1,4 +1,4 @@
-"""What a look at a v2 Template finds before any instance uses it."""
+"""The validation of a v2 Template before any instance uses it."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -23,7 +23,7 @@ AUTH = {"auth": {"secretRef": {"name": "creds"}}}
 
 
 async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
-    """What is found."""
+    """The result of the validation."""
     return await check_template(bench.plan_ctx(), given, NOW)
 
 
@@ -62,10 +62,10 @@ async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
         pytest.param(template(POD, {**NAME, "required": True}), TemplateVerdict(dry_run=""), id="required, with a literal"),
     ],
 )
-async def test_a_go_template_is_parsed_and_rendered_where_its_literals_are_enough(
+async def test_go_template_is_parsed_and_rendered_if_its_literals_suffice(
     bench: Make, given: Manifest, expected: TemplateVerdict
 ) -> None:
-    """Specification 4.6; an instance of a dry run has every label that the text asks for."""
+    """Specification 4.6."""
     assert await verdict(bench(), given) == expected
 
 
@@ -77,8 +77,8 @@ async def test_a_go_template_is_parsed_and_rendered_where_its_literals_are_enoug
         ({"parameters": [{**NAME, "required": True, "disableOverride": True}]}, "cannot be both required and non-overridable"),
     ],
 )
-async def test_a_spec_that_does_not_fit_together_is_told_apart(bench: Make, spec: dict[str, Any], message: str) -> None:
-    """SpecInvalid, where a server without our schemas has stored it."""
+async def test_inconsistent_spec_is_reported_as_spec_invalid(bench: Make, spec: dict[str, Any], message: str) -> None:
+    """Only a server without Copyhold's schemas can store such a spec."""
     found = await verdict(bench(), template(POD, **spec))
     assert found.structural
     assert message in found.invalid
@@ -150,13 +150,12 @@ VALUES = "name: {{ .parameters.name }}"
 async def test_a_chart_is_pulled_and_rendered(
     bench: Make, given: Manifest, charts: Recorder, expected: TemplateVerdict, asked: tuple[int, list[str]]
 ) -> None:
-    """Specification 4.7: values, pull, render, in this order."""
+    """Specification 4.7."""
     assert await verdict(bench(charts=charts), given) == expected
     assert (len(charts.checked), [release.values for release in charts.releases]) == asked
 
 
-async def test_a_chart_without_helm_says_what_is_missing(bench: Make) -> None:
-    """Nothing about the Template is wrong."""
+async def test_missing_helm_is_reported_for_a_chart(bench: Make) -> None:
     found = await verdict(bench(), template(None, helm=helm()))
     assert found.source == (
         "source access failed: failed to pull chart: the controller has no helm program: "
@@ -164,8 +163,7 @@ async def test_a_chart_without_helm_says_what_is_missing(bench: Make) -> None:
     )
 
 
-async def test_credentials_are_read_as_the_account_of_the_family(bench: Make) -> None:
-    """Without one there is nobody to read them."""
+async def test_credentials_are_read_as_the_service_account_of_the_api_group(bench: Make) -> None:
     recorder = Recorder()
     used = bench(secret("creds", "foo", username="u", password="p"), charts=recorder)
     given = template(None, helm=helm(repository=AUTH))
@@ -175,8 +173,7 @@ async def test_credentials_are_read_as_the_account_of_the_family(bench: Make) ->
     assert "--template-v2-service-account NAMESPACE/NAME" in ((await check_template(nobody, given, NOW)).source or "")
 
 
-async def test_credentials_of_the_manager_are_not_sent_anywhere(bench: Make) -> None:
-    """A Template in the manager's own namespace names none of its Secrets."""
+async def test_secrets_of_the_controller_namespace_are_not_used_as_credentials(bench: Make) -> None:
     recorder = Recorder()
     given = template(None, helm=helm(repository=AUTH))
     given["metadata"]["namespace"] = "copyhold-system"
@@ -185,8 +182,7 @@ async def test_credentials_of_the_manager_are_not_sent_anywhere(bench: Make) -> 
     assert recorder.checked == []
 
 
-async def test_trouble_that_passes_says_nothing_about_the_template() -> None:
-    """Whoever asked tries again."""
+async def test_transient_error_does_not_make_the_template_invalid() -> None:
     renderer = Renderer()
     await renderer.close()
     with pytest.raises(Unavailable):

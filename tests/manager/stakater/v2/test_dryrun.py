@@ -1,4 +1,4 @@
-"""What is found out before anything of a rendering is applied: refusals, and what its own parts make possible."""
+"""The server-side dry runs before a rendering is applied."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -23,14 +23,14 @@ from tests.support.build import INSTANCE, SHARED_MANAGER, hold, item, live, reco
 
 
 class Answers:
-    """A cluster that answers dry runs; whatever is no dry run is an error of the code."""
+    """A cluster that accepts only dry runs."""
 
     def __init__(self, refusals: Mapping[str, Problem]) -> None:
         self.refusals = refusals
         self.asked: list[str] = []
 
     async def apply(self, _resource: object, _namespace: str, name: str, _body: bytes, **how: Any) -> Applied:
-        """Refuses what it was told to refuse."""
+        """Raise the configured refusal for the object, if any."""
         assert how["dry_run"] is True
         self.asked.append(name)
         if name in self.refusals:
@@ -39,27 +39,26 @@ class Answers:
 
 
 def target(name: str, **more: Any) -> Desired:
-    """A ConfigMap as v2 wants it."""
+    """A desired ConfigMap of a v2 instance."""
     return want(name, creation="Merge", protect=False, force=True, **more)
 
 
 def create(name: str, **more: Any) -> Decision:
-    """It is not there."""
+    """The decision to create a missing ConfigMap."""
     return decide(item(target(name, **more)), INSTANCE)
 
 
 async def rehearsed(
     *decisions: Decision, refusals: Mapping[str, Problem] | None = None, proposal: Proposal | None = None
 ) -> tuple[DryRunVerdict, list[str]]:
-    """The verdict on a plan, and what was tried."""
+    """The result of the dry runs for a plan, and the objects that were tried."""
     cluster = Answers(refusals or {})
     ctx = ReconcileContext(cast(Cluster, cluster), Clock(lambda: datetime(2026, 1, 1, tzinfo=UTC)), cast(Any, None))
     plan = Plan(INSTANCE, in_apply_order(decisions))
     return await dry_run(ctx, plan, proposal or Proposal(plan)), sorted(cluster.asked)
 
 
-async def test_what_the_server_would_take_is_applied() -> None:
-    """Every write is tried, and what is as it should be is not."""
+async def test_plan_is_accepted_if_all_dry_runs_pass() -> None:
     same = target("same")
     kept = decide(item(same, live(hold(house=SHARED_MANAGER)), record(same)), INSTANCE)
     verdict, asked = await rehearsed(create("a"), create("b"), kept)
@@ -76,21 +75,18 @@ async def test_what_the_server_would_take_is_applied() -> None:
         pytest.param(Gone("namespaces x not found", what="namespace"), Blocked, id="a namespace that nobody has made"),
     ],
 )
-async def test_one_refusal_is_enough(problem: Problem, class_: type[Problem]) -> None:
-    """It is told by object and reason; what must be made by somebody is not tried again at once."""
+async def test_one_refusal_fails_the_whole_plan(problem: Problem, class_: type[Problem]) -> None:
     verdict, _ = await rehearsed(create("a"), create("b"), refusals={"b": problem})
     assert [type(each) for each in verdict.refused] == [class_]
     assert verdict.lines == (f"ConfigMap solar-dev/b: {problem.reason}: {problem}",)
 
 
-async def test_what_moved_meanwhile_is_no_refusal() -> None:
-    """It is read, decided and tried again."""
+async def test_concurrent_change_is_not_a_refusal() -> None:
     verdict, _ = await rehearsed(create("a"), create("b"), refusals={"b": Stale("it is there already")})
     assert verdict == DryRunVerdict(stale=frozenset({Key("", "ConfigMap", "solar-dev", "b")}))
 
 
 async def test_a_conflict_is_known_without_a_dry_run_and_waits_for_the_object() -> None:
-    """Nothing is sent when the rendering cannot be applied as a whole anyway."""
     taken = replace(create("a"), verb=Verb.CONFLICT, reason=Reason.TAKEN_OVER, message="another has it")
     verdict, asked = await rehearsed(taken, create("b"))
     assert asked == []
@@ -98,16 +94,14 @@ async def test_a_conflict_is_known_without_a_dry_run_and_waits_for_the_object() 
     assert verdict.waits == {Wait(resource_of(target("a")), "solar-dev", "a", "solar-dev")}
 
 
-async def test_what_could_not_be_looked_at_is_a_refusal() -> None:
-    """Without its live state nobody knows what an apply would do."""
+async def test_unreadable_object_is_a_refusal() -> None:
     problem = Unavailable("the server is gone")
     verdict, asked = await rehearsed(decide(item(target("a"), condition=problem), INSTANCE), create("b"))
     assert verdict.refused == (problem,)
     assert asked == []
 
 
-async def test_nothing_is_tried_in_a_namespace_that_the_same_rendering_creates() -> None:
-    """It would be refused, and come true a moment later."""
+async def test_no_dry_run_is_sent_in_a_namespace_that_the_same_rendering_creates() -> None:
     space = create("new", kind="Namespace", namespace="", body={})
     verdict, asked = await rehearsed(space, create("inner", namespace="new"), create("outer"))
     assert verdict == DryRunVerdict()
@@ -115,7 +109,7 @@ async def test_nothing_is_tried_in_a_namespace_that_the_same_rendering_creates()
 
 
 def definition(group: str, kind: str) -> Manifest:
-    """The part of a definition that says what it defines."""
+    """The fields of a CRD that name its kind."""
     return {"spec": {"group": group, "names": {"kind": kind}}}
 
 
@@ -126,8 +120,7 @@ def definition(group: str, kind: str) -> Manifest:
         pytest.param("Gadget", False, id="it defines another one"),
     ],
 )
-async def test_a_kind_that_the_same_rendering_defines_comes_later(defined: str, later: bool) -> None:
-    """Everything else is applied first; an unknown kind that nobody defines keeps all of it from being applied."""
+async def test_kind_defined_by_the_same_rendering_is_applied_later(defined: str, later: bool) -> None:
     api = "apiextensions.k8s.io/v1"
     made = create("defs", kind="CustomResourceDefinition", namespace="", api=api, body=definition("example.com", defined))
     problem = Blocked(Reason.KIND_UNKNOWN, "Widget is not served")

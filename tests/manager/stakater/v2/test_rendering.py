@@ -29,7 +29,7 @@ SECRET_NAME = {"name": "name", "valueFrom": {"secretKeyRef": {"name": "db", "key
 
 
 async def test_a_template_renders_documents_for_an_instance(bench: Make) -> None:
-    """Parameters and the instance's metadata; a number that is not quoted in YAML is one (B5)."""
+    """Case B5."""
     parameters = ({"name": "name"}, {"name": "port", "type": "number", "value": 8080})
     parent = instance({"name": "name", "value": "x"}, labels={"team": "red"})
     assert await bench().manifests(template(BUNDLE, *parameters), parent) == [
@@ -43,8 +43,7 @@ def config_of(name: str) -> Manifest:
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}}
 
 
-async def test_documents_bear_their_owner_and_how_they_are_written(bench: Make) -> None:
-    """The Template's mode decides whether they are guarded, its ignoreFields what others may change."""
+async def test_documents_have_their_owner_and_their_write_options(bench: Make) -> None:
     sync = {"mode": "strict", "ignoreFields": ["data.a"]}
     made = await bench().made(template(CONFIG, {"name": "name", "value": "x"}, sync=sync), instance())
     assert isinstance(made, RenderedInstance)
@@ -61,8 +60,7 @@ async def test_documents_bear_their_owner_and_how_they_are_written(bench: Make) 
     }
 
 
-async def test_what_was_resolved_is_told_with_its_source(bench: Make) -> None:
-    """The source as written; whether the value is shown is for the status to decide."""
+async def test_resolved_parameter_has_its_source(bench: Make) -> None:
     made = await bench(secret("db", name="x")).made(
         template(CONFIG, {"name": "name"}, {"name": "port", "value": "80"}), instance(SECRET_NAME)
     )
@@ -142,16 +140,14 @@ async def test_what_was_resolved_is_told_with_its_source(bench: Make) -> None:
         ),
     ],
 )
-async def test_the_first_stage_that_fails_is_told_by_its_reason(
+async def test_first_failing_stage_determines_the_reason(
     bench: Make, given: Manifest | None, parent: Any, reason: Reason, message: str
 ) -> None:
-    """Nothing that a later stage would say hides it."""
     problem = await bench().problem(given, parent)
     assert (problem.reason, str(problem)) == (reason, message)
 
 
-async def test_a_secret_that_a_template_refuses_is_not_quoted(bench: Make) -> None:
-    """Its words of failure are; those over literals are shown."""
+async def test_template_failure_does_not_quote_a_secret(bench: Make) -> None:
     failing = template('{{ fail (print "no " .parameters.name) }}', {"name": "name"})
     hidden = await bench(secret("db", name="swordfish")).problem(failing, instance(SECRET_NAME))
     told = await bench().problem(failing, instance({"name": "name", "value": "shark"}))
@@ -161,8 +157,8 @@ async def test_a_secret_that_a_template_refuses_is_not_quoted(bench: Make) -> No
 
 
 @pytest.mark.parametrize(("parameter", "secret_"), [(SECRET_NAME, True), ({"name": "name", "value": "x"}, False)])
-async def test_targets_that_may_hold_a_secret_say_so(bench: Make, parameter: Manifest, secret_: bool) -> None:
-    """What the API server says of them is not repeated."""
+async def test_targets_that_may_contain_a_secret_are_flagged(bench: Make, parameter: Manifest, secret_: bool) -> None:
+    """The API server's errors about these targets are then not repeated."""
     made = await bench(secret("db", name="x")).made(template(CONFIG, {"name": "name"}), instance(parameter))
     assert isinstance(made, RenderedInstance)
     assert [document.write_options.secret for document in made.documents] == [secret_]
@@ -172,13 +168,13 @@ async def test_targets_that_may_hold_a_secret_say_so(bench: Make, parameter: Man
 
 
 def reference(**source: Any) -> Manifest:
-    """A parameter that is read."""
+    """A parameter with `valueFrom`."""
     default = {"defaultValue": source.pop("default")} if "default" in source else {}
     return {"name": "name", "valueFrom": source, **default}
 
 
 async def resolved(bench: Bench, parameter: Manifest, **declared: Any) -> Any:
-    """What it comes to."""
+    """The resolved value of the parameter."""
     made = await bench.made(template("", {"name": "name", **declared}), instance(parameter))
     assert isinstance(made, RenderedInstance), made
     return made.parameters[0].value
@@ -279,10 +275,9 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
         ),
     ],
 )
-async def test_a_parameter_is_what_its_source_holds(
+async def test_parameter_gets_the_value_of_its_source(
     bench: Make, objects: list[Manifest], parameter: Manifest, expected: Any
 ) -> None:
-    """A default stands in for whatever is not found, and for nothing else."""
     assert await resolved(bench(*objects), parameter) == expected
 
 
@@ -326,7 +321,6 @@ async def test_a_parameter_is_what_its_source_holds(
 async def test_a_source_that_cannot_be_read_names_parameter_object_and_remedy(
     bench: Make, objects: list[Manifest], parameter: Manifest, message: str
 ) -> None:
-    """Without a default nothing renders."""
     problem = await bench(*objects).problem(template("", {"name": "name"}), instance(parameter))
     assert (problem.reason, str(problem)) == (Reason.PARAMETER_RESOLUTION_FAILED, f'parameter "name": {message}')
 
@@ -347,23 +341,21 @@ async def test_a_source_that_cannot_be_read_names_parameter_object_and_remedy(
         {"objectFieldRef": {"apiVersion": "v1", "kind": "Secret", "namespace": "copyhold-system", "jsonPath": ".items[*].data"}},
     ],
 )
-async def test_secrets_of_the_manager_are_read_for_nobody(bench: Make, source: Manifest) -> None:
-    """Whatever the account may: its keys sign what reviewers agree to."""
+async def test_secrets_of_the_controller_namespace_cannot_be_read(bench: Make, source: Manifest) -> None:
+    """That namespace contains the keys that sign approvals."""
     used = bench(secret("db", "copyhold-system", password="p"))
     problem = await used.problem(template("", {"name": "name"}), instance(reference(**source)))
     assert "Secrets of namespace copyhold-system belong to the controller: use another namespace" in str(problem)
     assert used.sources == {}
 
 
-async def test_a_list_of_all_secrets_leaves_out_those_of_the_manager(bench: Make) -> None:
-    """Those of other namespaces are found."""
+async def test_list_of_all_secrets_omits_the_controller_namespace(bench: Make) -> None:
     names = {"apiVersion": "v1", "kind": "Secret", "jsonPath": ".items[*].metadata.name"}
     used = bench(secret("keys", "copyhold-system"), secret("db"))
     assert await resolved(used, reference(objectFieldRef=names)) == ["db"]
 
 
 async def test_selector_lists_matching_namespaces_except_for_secrets_of_the_controller(bench: Make) -> None:
-    """The namespaces are watched by their labels, and the objects for each namespace that matched."""
     spaces = [namespace(name, shared="true") for name in ("team-b", "team-c", "copyhold-system")]
     used = bench(*spaces, secret("keys", "copyhold-system"), secret("a"), secret("b", "team-b"))
     source = {**NAMES, "kind": "Secret", "namespaceSelector": {"matchLabels": {"shared": "true"}}}
@@ -372,8 +364,7 @@ async def test_selector_lists_matching_namespaces_except_for_secrets_of_the_cont
     assert watched == {"namespaces shared in (true)": {""}, "secrets": {"team-b", "team-c"}}
 
 
-async def test_what_was_read_is_noted_to_be_watched(bench: Make) -> None:
-    """One object by its name, a list as a whole, also where there is nothing yet."""
+async def test_sources_are_recorded_for_watching(bench: Make) -> None:
     parameters = ({"name": "name"}, {"name": "names"})
     used = bench()
     await used.made(
@@ -385,8 +376,8 @@ async def test_what_was_read_is_noted_to_be_watched(bench: Make) -> None:
 
 
 @pytest.mark.parametrize(("version", "unserved"), [("v1", False), ("v2", True)])
-async def test_a_kind_that_is_not_served_is_told_although_a_default_stands_in(bench: Make, version: str, unserved: bool) -> None:
-    """Its coming is the only thing that tells that the value can be read now."""
+async def test_unserved_kind_is_recorded_although_a_default_replaces_the_value(bench: Make, version: str, unserved: bool) -> None:
+    """The installation of the kind is the only event that shows that the value can now be read."""
     source = {"apiVersion": version, "kind": "ConfigMap", "namespace": "team-a", "name": "texts", "jsonPath": ".data.a"}
     parent = instance({"name": "name", "defaultValue": "d", "valueFrom": {"objectFieldRef": source}})
     answer = await bench().made(template("", {"name": "name"}), parent)
@@ -394,8 +385,7 @@ async def test_a_kind_that_is_not_served_is_told_although_a_default_stands_in(be
     assert ([one.value for one in answer.parameters], answer.unserved) == (["d"], unserved)
 
 
-async def test_nothing_is_read_for_a_spec_that_is_wrong(bench: Make) -> None:
-    """The check of names and literals comes first."""
+async def test_nothing_is_read_for_an_invalid_spec(bench: Make) -> None:
     used = bench(secret("db", password="p"))
     problem = await used.problem(template("", {"name": "other"}), instance(reference(secretKeyRef=KEY)))
     assert problem.reason is Reason.INVALID_PARAMETER
@@ -412,7 +402,7 @@ metadata: {name: cluster-info, namespace: {{ .metadata.name }}}
 
 
 async def test_a_list_of_namespaces_fans_out(bench: Make) -> None:
-    """One object for each that bears a label, in the namespace that the template names (B33)."""
+    """Case B33."""
     going = {
         **namespace("going", team="x"),
         "metadata": {"name": "going", "labels": {"team": "x"}, "deletionTimestamp": "2026-01-01"},
@@ -425,7 +415,6 @@ async def test_a_list_of_namespaces_fans_out(bench: Make) -> None:
 
 
 async def test_a_template_that_is_not_valid_renders_nothing(bench: Make) -> None:
-    """As when files hold what no server would have stored."""
     problem = await bench().problem(template(), instance())
     assert problem.reason is Reason.TEMPLATE_EXECUTION_FAILED
     assert "set exactly one of gotemplate and helm" in str(problem)

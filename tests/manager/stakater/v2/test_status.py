@@ -1,4 +1,4 @@
-"""The status of a v2 instance: what it shows of its parameters, and what stays when a pass does not come so far."""
+"""The status of a v2 instance: its parameters, and the fields that survive a failed reconcile."""
 
 from dataclasses import replace
 from typing import Any, cast
@@ -50,8 +50,7 @@ def parent_state(**status: Any) -> ParentState:
     return ParentState(Parent(KIND, manifest), cast(Inventory, None), {one.key: one})
 
 
-def test_the_source_of_a_value_is_shown_and_the_value_where_the_template_asks_for_it() -> None:
-    """So that a Secret is never shown by accident; lists are JSON."""
+def test_parameter_shows_its_source_and_its_value_only_if_exposed() -> None:
     assert resolved_parameters(MADE) == [
         {"name": "shown", "value": '["a",1]'},
         {"name": "hidden"},
@@ -59,8 +58,7 @@ def test_the_source_of_a_value_is_shown_and_the_value_where_the_template_asks_fo
     ]
 
 
-def test_a_good_pass_says_what_it_used_and_when_all_was_first_applied() -> None:
-    """And which generation that was."""
+def test_successful_reconcile_reports_its_inputs_and_the_time_of_the_first_apply() -> None:
     status = build_status(parent_state(), GOOD, ["/v1/ConfigMap"], MADE, OutputValues({"ip": {"a": "1"}}, ()))
     assert status["observedGeneration"] == 4
     assert status["phase"] == "Ready"
@@ -74,8 +72,7 @@ def test_a_good_pass_says_what_it_used_and_when_all_was_first_applied() -> None:
 @pytest.mark.parametrize(
     "field", ["observedGeneration", "firstAppliedAt", "resolvedParameters", "resolvedTemplateRef", "outputs"]
 )
-def test_what_a_failed_pass_did_not_come_to_stays_as_it_was(field: str) -> None:
-    """A failure takes nothing away from what was told before."""
+def test_failed_reconcile_keeps_the_fields_of_later_stages(field: str) -> None:
     before = build_status(parent_state(), GOOD, ["/v1/ConfigMap"], MADE, OutputValues({"ip": {"a": "1"}}, ()))
     after = build_status(parent_state(**before), replace(BAD, generation=5), ["/v1/ConfigMap"], None, None)
     assert after[field] == before[field]
@@ -83,8 +80,6 @@ def test_what_a_failed_pass_did_not_come_to_stays_as_it_was(field: str) -> None:
 
 
 def test_outputs_observed_at_changes_only_with_the_values() -> None:
-    """A new message of the condition does not change it."""
-
     def after(before: Manifest, now: str, outputs: OutputValues) -> Manifest:
         return build_status(parent_state(**before), replace(GOOD, now=now, outputs=outputs.failures), [], MADE, outputs)
 
@@ -95,7 +90,6 @@ def test_outputs_observed_at_changes_only_with_the_values() -> None:
 
 
 def test_matched_namespaces_are_limited_and_stay_when_the_instance_is_frozen() -> None:
-    """The condition reports how many there are."""
     state, names = parent_state(), [f"team-{number:03}" for number in range(101)]
     sources = {Source(NAMESPACES, "", "", "team"): frozenset({""}), Source(CONFIG_MAPS, "", "", ""): frozenset(names)}
     state.last_plan = LastPlan(sources=sources)
@@ -106,7 +100,7 @@ def test_matched_namespaces_are_limited_and_stay_when_the_instance_is_frozen() -
 
 
 def test_generation_of_an_object_survives_a_restart() -> None:
-    """The inventory does not store it."""
+    """The inventory does not store the generation."""
     state = parent_state()
     state.put_all({key: replace(one, generation=7) for key, one in state.records.items()})
     status = build_status(state, GOOD, [], MADE, None)
@@ -115,19 +109,17 @@ def test_generation_of_an_object_survives_a_restart() -> None:
 
 
 def test_an_instance_that_never_succeeded_has_observed_no_generation() -> None:
-    """It is that of the last success."""
     status = build_status(parent_state(), BAD, [], None, None)
     assert "observedGeneration" not in status
     assert "firstAppliedAt" not in status
 
 
-def test_a_pass_that_is_not_clean_freezes_nothing() -> None:
-    """Something is still on its way out."""
+def test_reconcile_with_pending_cleanup_does_not_freeze_the_instance() -> None:
     assert "firstAppliedAt" not in build_status(parent_state(), replace(GOOD, clean=False), [], MADE, None)
 
 
-def test_outputs_of_a_frozen_instance_know_what_the_status_shows() -> None:
-    """Also on the very pass that freezes it, so that what works at first works afterwards."""
+def test_outputs_of_a_frozen_instance_use_only_the_parameters_in_the_status() -> None:
+    """This already applies to the reconcile that freezes it, so that an output does not break later."""
     parent = parent_state(resolvedParameters=[{"name": "shown", "value": "old"}, {"name": "hidden"}]).parent
     assert parameters_of(MADE, parent, resolved_parameters(MADE), frozen=False) == {
         "shown": ["a", 1],

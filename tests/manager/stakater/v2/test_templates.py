@@ -1,4 +1,4 @@
-"""The Templates of v2: what their keeper writes, when it judges again, and what holds a deletion."""
+"""The reconciler of v2 Templates: its writes, repeated validation, and blocked deletions."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -29,20 +29,20 @@ UNREACHABLE = TemplateVerdict(source="source access failed: failed to pull chart
 
 
 def template(**metadata: object) -> Manifest:
-    """A Template as its author makes it."""
+    """A new Template."""
     place = {"name": "app", "namespace": "provider", "uid": "u", "generation": 1}
     return {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": place | metadata, "spec": {"gotemplate": "x"}}
 
 
 def instance(name: str) -> Parent:
-    """An instance that names it."""
+    """An instance that refers to the Template."""
     spec = {"templateRef": {"name": "app", "namespace": "provider"}}
     metadata = {"name": name, "namespace": "team", "uid": f"uid-{name}", "generation": 1}
     return Parent(INSTANCE, {"apiVersion": INSTANCE.api_version, "kind": INSTANCE.kind, "metadata": metadata, "spec": spec})
 
 
 class Stand:
-    """A keeper over Templates in memory, with verdicts that a test hands out."""
+    """The Template reconciler with in-memory Templates, and validation results that the test sets."""
 
     def __init__(self) -> None:
         self.cluster = Objects(RESOURCE)
@@ -55,23 +55,23 @@ class Stand:
         self.keeper = V2TemplateLoop(cast(Cluster, self.cluster), self.state, NoElection(), lambda: self.now, plan_ctx, self.tell)
 
     def tell(self, template: Key, failed: bool, _seconds: float) -> None:
-        """What a metric would count."""
+        """Record a call of the metrics callback."""
         self.told.append((template.name, failed))
 
     async def check(self, _plan_ctx: object, _template: Manifest, _now: datetime) -> TemplateVerdict:
-        """In place of the real check."""
+        """Replaces the real validation."""
         self.judged += 1
         if isinstance(self.verdict, Exception):
             raise self.verdict
         return self.verdict
 
     async def put(self, manifest: Manifest) -> None:
-        """Somebody stores it."""
+        """Store a Template."""
         self.cluster.put(RESOURCE, manifest)
         await self.settle()
 
     async def settle(self) -> None:
-        """The watch shows what is stored, until nothing changes any more."""
+        """Deliver watch events until nothing changes."""
         before = None
         while before != (before := self.cluster.objects(RESOURCE)):
             self.state.library = {Ref.of(each).key: each for each in before}
@@ -80,13 +80,13 @@ class Stand:
 
     @property
     def stored(self) -> Manifest:
-        """The Template as it is."""
+        """The stored Template."""
         return self.cluster.objects(RESOURCE)[0]
 
 
 @pytest.fixture
 async def stand(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Stand]:
-    """A keeper that works during the test."""
+    """A reconciler that runs during the test."""
     made = Stand()
     monkeypatch.setattr(templates, "check_template", made.check)
     working = asyncio.create_task(made.keeper.run())
@@ -96,7 +96,6 @@ async def stand(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Stand]:
 
 
 async def test_a_template_gets_its_finalizer_before_its_status(stand: Stand) -> None:
-    """And then neither is written again."""
     await stand.put(template())
     assert stand.stored["metadata"]["finalizers"] == [FINALIZER]
     assert stand.stored["status"]["phase"] == "Valid"
@@ -106,8 +105,7 @@ async def test_a_template_gets_its_finalizer_before_its_status(stand: Stand) -> 
     assert stand.judged == 1
 
 
-async def test_each_generation_is_judged_once(stand: Stand) -> None:
-    """A changed status or a new user is no reason to look into the text again; another generation, or object, is."""
+async def test_each_generation_is_validated_once(stand: Stand) -> None:
     await stand.put(template())
     stand.state.parents["uid-a"] = instance("a")
     await stand.settle()
@@ -117,8 +115,7 @@ async def test_each_generation_is_judged_once(stand: Stand) -> None:
     assert stand.stored["status"]["observedGeneration"] == 2
 
 
-async def test_a_repository_that_does_not_answer_is_asked_again_after_its_time(stand: Stand) -> None:
-    """Not because its failure was written down."""
+async def test_unreachable_repository_is_retried_after_its_delay(stand: Stand) -> None:
     stand.verdict = UNREACHABLE
     await stand.put(template())
     assert stand.stored["status"]["phase"] == "Error"
@@ -130,15 +127,13 @@ async def test_a_repository_that_does_not_answer_is_asked_again_after_its_time(s
     assert stand.stored["status"]["phase"] == "Valid"
 
 
-async def test_what_passes_by_itself_is_not_told_of_the_template(stand: Stand) -> None:
-    """A busy worker says nothing about the text."""
+async def test_transient_error_is_not_written_to_the_status(stand: Stand) -> None:
     stand.verdict = Unavailable("the workers are busy")
     await stand.put(template())
     assert "status" not in stand.stored
 
 
-async def test_a_template_in_use_is_held_and_says_by_how_many(stand: Stand) -> None:
-    """The finalizer goes with the last instance that names it."""
+async def test_template_in_use_is_not_deleted_and_reports_the_number_of_instances(stand: Stand) -> None:
     stand.state.parents |= {"uid-a": instance("a"), "uid-b": instance("b")}
     await stand.put(template(finalizers=["other", FINALIZER], deletionTimestamp="2026-09-01T10:00:00Z"))
     assert stand.stored["status"]["conditions"][-1]["message"].startswith("Template is referenced by 2 TemplateInstance(s)")
@@ -150,14 +145,12 @@ async def test_a_template_in_use_is_held_and_says_by_how_many(stand: Stand) -> N
     assert stand.stored["metadata"]["finalizers"] == ["other"]
 
 
-async def test_a_template_that_goes_gets_no_finalizer(stand: Stand) -> None:
-    """An API server would refuse it anyway."""
+async def test_terminating_template_gets_no_finalizer(stand: Stand) -> None:
     await stand.put(template(finalizers=["other"], deletionTimestamp="2026-09-01T10:00:00Z"))
     assert stand.stored["metadata"]["finalizers"] == ["other"]
 
 
-async def test_each_look_at_a_template_is_told(stand: Stand) -> None:
-    """With what came of it: one that somebody else's write made void, or that a defect ended, has failed."""
+async def test_each_reconcile_of_a_template_is_reported_with_its_result(stand: Stand) -> None:
     await stand.put(template())
     assert set(stand.told) == {("app", False)}
     stand.told.clear()
@@ -166,8 +159,7 @@ async def test_each_look_at_a_template_is_told(stand: Stand) -> None:
     assert set(stand.told) == {("app", True)}
 
 
-async def test_a_defect_at_one_template_stalls_no_other(stand: Stand) -> None:
-    """It is logged, and the next one is looked at."""
+async def test_exception_at_one_template_stalls_no_other(stand: Stand) -> None:
     stand.verdict = ZeroDivisionError("a defect")
     await stand.put(template())
     stand.verdict = TemplateVerdict(dry_run="")
