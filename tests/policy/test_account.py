@@ -1,4 +1,4 @@
-"""Who acts for a parent, and which accounts are never lent."""
+"""The ServiceAccount that is impersonated for a parent, and those that are always refused."""
 
 import pytest
 
@@ -12,7 +12,7 @@ NAMED = Identity("platform", "deployer")
 
 
 def intent(identity: Identity | None = None) -> Intent:
-    """An intent that names this account, or none."""
+    """An intent that names this ServiceAccount, or none."""
     return Intent((), Scope(ScopeKind.NAMESPACE), identity)
 
 
@@ -33,8 +33,9 @@ def intent(identity: Identity | None = None) -> Intent:
         ),
     ],
 )
-def test_an_account_is_chosen(named: Identity | None, namespace: str, accounts: Accounts, expected: Identity) -> None:
-    """The named account, else `default` in the parent's own namespace, else the configured one."""
+def test_service_account_is_the_named_one_or_the_default(
+    named: Identity | None, namespace: str, accounts: Accounts, expected: Identity
+) -> None:
     assert account(intent(named), namespace, accounts) == expected
 
 
@@ -74,18 +75,17 @@ def test_an_account_is_chosen(named: Identity | None, namespace: str, accounts: 
         ),
     ],
 )
-def test_no_account_is_a_problem_with_a_remedy(
+def test_missing_or_refused_service_account_blocks_with_a_remedy(
     named: Identity | None, namespace: str, accounts: Accounts, reason: Reason, remedy: str
 ) -> None:
-    """Blocked: somebody has to name another account, or start the manager otherwise."""
     with pytest.raises(Blocked) as refusal:
         account(intent(named), namespace, accounts)
     assert refusal.value.reason is reason
     assert remedy in str(refusal.value)
 
 
-def test_an_account_of_the_same_name_elsewhere_is_another_one() -> None:
-    """Case 100: what is allowed in one namespace is not allowed in another."""
+def test_allowed_service_account_is_matched_with_its_namespace() -> None:
+    """Case 100."""
     allowed = Accounts(allowed=frozenset({Identity("kube-system", "x")}), manager_namespace="beside")
     with pytest.raises(Blocked, match="beside/x"):
         account(intent(Identity("beside", "x")), "", allowed)
@@ -93,8 +93,7 @@ def test_an_account_of_the_same_name_elsewhere_is_another_one() -> None:
 
 @pytest.mark.parametrize("namespace", ["", "solar-dev"])
 @pytest.mark.parametrize("family", [Family.V1, Family.LEGACY, Family.V2])
-def test_a_family_without_accounts_acts_as_the_one_that_is_configured(family: Family, namespace: str) -> None:
-    """Never as its namespace's `default`, and also as one beside the manager: an administrator chose it."""
+def test_template_api_group_uses_its_configured_service_account(family: Family, namespace: str) -> None:
     of = Intent((), Scope(ScopeKind.ALL_NAMESPACES), family=family)
     own = Identity("copyhold-system", "templates")
     assert account(of, namespace, Accounts(DEFAULT, families={family: own})) == own
@@ -108,8 +107,7 @@ def test_a_family_without_accounts_acts_as_the_one_that_is_configured(family: Fa
         (Family.V2, "--template-v2-service-account"),
     ],
 )
-def test_a_family_without_its_account_is_blocked_by_name(family: Family, flag: str) -> None:
-    """The default of the native family is no stand-in."""
+def test_template_api_group_without_a_service_account_is_blocked(family: Family, flag: str) -> None:
     of = Intent((), Scope(ScopeKind.ALL_NAMESPACES), family=family)
     with pytest.raises(Blocked, match=f"start the controller with {flag} NAMESPACE/NAME") as caught:
         account(of, "solar-dev", Accounts(DEFAULT))
@@ -117,8 +115,7 @@ def test_a_family_without_its_account_is_blocked_by_name(family: Family, flag: s
 
 
 @pytest.mark.parametrize("family", list(Family))
-def test_who_has_acted_so_far_stands_in_for_a_flag_that_is_not_given(family: Family) -> None:
-    """For one parent, when its records agree; whoever is configured goes before."""
+def test_recorded_service_account_replaces_a_missing_flag(family: Family) -> None:
     of = Intent((), Scope(ScopeKind.ALL_NAMESPACES), family=family)
     assert account(of, "", with_recorded(Accounts(), family, {"build/templates"})) == Identity("build", "templates")
     configured = Accounts(DEFAULT, families={family: DEFAULT})

@@ -31,8 +31,7 @@ def test_a_recreated_tenant_does_not_inherit_namespaces() -> None:
 
 
 @pytest.mark.parametrize(("source", "remedy"), [(CAPSULE, "an owner reference"), (COPYHOLD, "--tenants capsule")])
-def test_no_tenant_names_the_remedy(source, remedy) -> None:
-    """The namespace of the TenantResource has only Capsule's label."""
+def test_no_tenant_error_names_the_remedy(source, remedy) -> None:
     with pytest.raises(Blocked, match=remedy):
         select(intent(ScopeKind.NAMESPACE, home="a"), Tenancy({}, {"a": NAMESPACE}, source=source))
 
@@ -54,7 +53,6 @@ def test_no_object_is_mapped_between_unknown_tenants() -> None:
         pytest.param(PERMIT, CAPSULE, {"labels": CORDONED}, False, id="a permit"),
     ],
 )
-def test_which_writes_wait_for_a_cordon(kind, source, metadata, waits) -> None:
-    """In every other case, Copyhold sends the write."""
+def test_write_waits_only_in_a_cordoned_capsule_namespace(kind, source, metadata, waits) -> None:
     parent = Parent(kind, {"metadata": {"name": "p", "uid": "1"}})
     assert bool(cordon(parent, "a", Tenancy({}, {"a": {"metadata": metadata}}, source=source))) == waits

@@ -1,4 +1,4 @@
-"""Which addresses charts are not pulled from."""
+"""The addresses from which charts are not pulled."""
 
 from ipaddress import ip_address, ip_network
 
@@ -43,8 +43,7 @@ SERVER = ip_address("10.96.0.1")
         ("::ffff:10.96.0.1", "the address of an API server"),
     ],
 )
-def test_what_would_lend_the_managers_place_is_refused(address: str, expected: str) -> None:
-    """In whatever form the address is written."""
+def test_internal_addresses_are_refused(address: str, expected: str) -> None:
     assert refusal(ip_address(address), servers=[SERVER]) == expected
 
 
@@ -61,18 +60,15 @@ def test_what_would_lend_the_managers_place_is_refused(address: str, expected: s
     ],
 )
 def test_an_administrator_may_allow_a_network(address: str, network: str, allowed: bool) -> None:
-    """And no more than that network."""
     assert (refusal(ip_address(address), [ip_network(network)], [SERVER]) == "") is allowed
 
 
 @given(ip_addresses())
 def test_an_allowed_address_is_never_refused(address: object) -> None:
-    """Allowing exactly what the message names lets it through."""
     found = ip_address(str(address))
     assert refusal(found, [ip_network(str(found))]) == ""
 
 
 @given(ip_addresses(v=4))
-def test_an_address_of_ipv4_is_judged_the_same_in_ipv6(address: object) -> None:
-    """No way of writing it leads around the rule."""
+def test_ipv4_address_is_treated_the_same_in_ipv6_notation(address: object) -> None:
     assert refusal(ip_address(f"::ffff:{address}")) == refusal(ip_address(str(address)))

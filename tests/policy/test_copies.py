@@ -56,7 +56,6 @@ def inherited(kind: str, key: str) -> bool:
     ],
 )
 def test_tracking_metadata_and_controller_state_are_removed(kind: str, key: str) -> None:
-    """As a label and as an annotation."""
     assert not inherited(kind, key)
 
 
@@ -76,7 +75,7 @@ def test_tracking_metadata_and_controller_state_are_removed(kind: str, key: str)
     ],
 )
 def test_settings_for_the_same_tools_are_kept(kind: str, key: str) -> None:
-    """A user wrote them, and they mean the same on a copy."""
+    """A user wrote these settings, and they mean the same on a copy."""
     assert inherited(kind, key)
 
 
@@ -151,7 +150,6 @@ SLICER = "endpointslice.kubernetes.io/managed-by"
     ],
 )
 def test_fields_that_belong_to_the_source_are_removed(original: Manifest, copy: Manifest, sticky: tuple[str, ...]) -> None:
-    """The source itself is not changed."""
     before = deepcopy(original)
     assert (copy_of(original), sticky_fields(original), original) == (copy, sticky, before)
 
@@ -167,7 +165,6 @@ def test_fields_that_belong_to_the_source_are_removed(original: Manifest, copy: 
     ],
 )
 def test_fields_that_a_user_chose_are_kept(original: Manifest) -> None:
-    """The rules look at the API group and at the content."""
     assert copy_of(original) == original
 
 

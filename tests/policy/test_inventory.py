@@ -1,4 +1,4 @@
-"""Memory in its stored forms: nothing is lost on the way there and back, or by a crash in between."""
+"""The stored forms of the inventory lose nothing in a round trip or in a crash."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -62,7 +62,7 @@ RECORDS = st.builds(
 
 
 def record(namespace: str, name: str, **fields) -> Record:
-    """A ConfigMap that is as it should be, unless `fields` say otherwise."""
+    """The record of an applied ConfigMap, with `fields` overridden."""
     given = {"ok": True, "reason": Reason.UNCHANGED} | fields
     return Record(
         Ref("", "v1", "ConfigMap", namespace, name), "configmaps", cluster_scoped=False, unit=namespace, tenant="", **given
@@ -70,7 +70,7 @@ def record(namespace: str, name: str, **fields) -> Record:
 
 
 def many(count: int, *, each: int = 10, **fields) -> dict[Key, Record]:
-    """So many ConfigMaps, `each` of them in a namespace."""
+    """Records of `count` ConfigMaps, `each` of them in one namespace."""
     return keyed(record(f"team-{n // each}", f"settings-{n % each}", **fields) for n in range(count))
 
 
@@ -80,13 +80,13 @@ def keyed(records: Iterator[Record]) -> dict[Key, Record]:
 
 
 class Store:
-    """What a server holds for one parent, written one write at a time and read as the manager does after a crash."""
+    """The stored objects of one parent. They are written one at a time, and read as by a restarted controller."""
 
     def __init__(self) -> None:
         self.shards, self.status = {}, {}
 
     def write(self, after, *, stop: int = -1, inline: bool = True) -> int:
-        """Write `after` up to the write number `stop`; the number of writes that the whole takes."""
+        """Write `after`, but stop at write number `stop`. Returns the number of writes that are needed in total."""
         plan = plan_write(UID, self.stored(), after, inline=inline)
         writes = [
             *(lambda shard=shard: self.shards.__setitem__(shard.name, shard) for shard in plan.puts),
@@ -98,13 +98,13 @@ class Store:
         return len(writes)
 
     def stored(self) -> StoredInventory:
-        """What a manager that starts now knows to be stored."""
+        """The stored inventory as a new controller sees it."""
         index = index_of(UID, self.status)
         parts = {name: StoredShard(decode(self.shards[name]), self.shards[name].digest) for name in index.names}
         return StoredInventory(index.layout, parts)
 
     def read(self) -> dict[Key, Record]:
-        """What a manager that starts now remembers."""
+        """The records that a new controller loads."""
         stored = self.stored()
         if not stored.layout.shards:
             return records_of(self.status.get("processedItems", []))
@@ -116,29 +116,25 @@ class Store:
 
 @given(st.lists(RECORDS, max_size=8))
 def test_status_items_read_back_exactly(records):
-    """Whatever a record holds survives the inline form, and a server that stores JSON."""
     wanted = keyed(records)
     assert records_of(orjson.loads(orjson.dumps(status_items(wanted.values())))) == wanted
 
 
 @given(st.lists(RECORDS, max_size=8))
 def test_a_shard_reads_back_exactly(records):
-    """Whatever a record holds survives a shard."""
     wanted = keyed(records)
     assert decode(encode("shard", 1, wanted)) == wanted
 
 
 @given(st.lists(RECORDS, max_size=8), st.randoms())
 def test_the_same_records_in_any_order_give_the_same_bytes(records, random):
-    """A second pass in another order writes nothing."""
     wanted = keyed(records)
     shuffled = dict(random.sample(list(wanted.items()), len(wanted)))
     assert encode("shard", 1, shuffled) == encode("shard", 1, wanted)
     assert status_items(shuffled.values()) == status_items(wanted.values())
 
 
-def test_an_item_shows_what_its_readers_look_for():
-    """The inline form is part of the API: names, nesting, and nothing that is empty."""
+def test_status_item_has_the_fields_of_the_api():
     item = record("solar", "settings", uid="u-1", created=True, last_apply="2026-01-01T00:00:00Z")
     assert status_items([item]) == [
         {
@@ -170,40 +166,38 @@ def test_an_item_shows_what_its_readers_look_for():
         pytest.param({"ok": False, "reason": Reason.UNRESOLVED}, "Unknown", id="source failed"),
     ],
 )
-def test_the_verdict_on_an_item(fields, status):
-    """Unknown is what nobody has tried, False is what failed."""
+def test_item_status_is_unknown_before_an_attempt_and_false_after_a_failure(fields, status):
     assert status_items([record("a", "b", **fields)])[0]["status"]["status"] == status
 
 
 def test_a_reason_of_a_newer_version_is_read_as_waiting():
-    """After a downgrade the word is lost, the target is not."""
+    """This happens after a downgrade."""
     items = status_items([record("a", "b", ok=False, reason=Reason.FORBIDDEN)])
     items[0]["status"]["reason"] = "FromTheFuture"
     assert [each.reason for each in records_of(items).values()] == [Reason.WAITING]
 
 
 @pytest.mark.parametrize("spoil", [{"kind": None}, {"status": {}}, {"status": None}], ids=str)
-def test_an_item_that_nobody_can_have_written_is_unresolved(spoil):
-    """A damaged item is a problem, not a missing target."""
+def test_damaged_item_is_unresolved(spoil):
     item = {key: value for key, value in (status_items([record("a", "b")])[0] | spoil).items() if value is not None}
     with pytest.raises(Blocked) as caught:
         records_of([item])
     assert caught.value.reason is Reason.UNRESOLVED
 
 
-# Bounds
+# Limits
 
 
 @given(st.text(max_size=200), st.integers(16, 64))
 def test_a_cut_message_fits_and_keeps_its_beginning(message, limit):
-    """The bound is on bytes of JSON, so that no character is dearer than it looks."""
+    """The limit counts bytes of JSON, including escapes."""
     short = cut(message, limit)
     assert len(orjson.dumps(short)) - 2 <= limit
     assert short == message or message.startswith(short[:-1])
 
 
 def test_ten_thousand_targets_with_long_errors_fit_one_parent():
-    """Case 065: the parent stays far below the limit of a server, and so does each shard."""
+    """Case 065."""
     records = keyed(
         replace(each, ok=False, reason=Reason.REFUSED, message=f"{n} " + "\x01é" * 5_000)
         for n, each in enumerate(many(10_000).values())
@@ -215,8 +209,7 @@ def test_ten_thousand_targets_with_long_errors_fit_one_parent():
     assert max(len(shard.data) for shard in plan.puts) < 1_000_000
 
 
-def test_the_longest_inline_status_is_bounded():
-    """200 targets, each with an error of the dearest characters, cost their cut messages and no more."""
+def test_size_of_the_largest_inline_status_is_limited():
     records = many(INLINE, ok=False, reason=Reason.REFUSED, message="\x01" * 5_000)
     size = len(orjson.dumps(plan_write(UID, StoredInventory(), records).status))
     assert size < INLINE * (MESSAGE + 600)
@@ -237,13 +230,11 @@ def test_the_longest_inline_status_is_bounded():
         pytest.param(Layout(4), 999, Layout(1), id="less than a quarter: shrinks"),
     ],
 )
-def test_the_number_of_shards(current, count, expected):
-    """Shards double when they are full and are joined only when three quarters would be empty."""
+def test_shards_double_when_full_and_merge_when_mostly_empty(current, count, expected):
     assert choose(current, many(count)) == expected
 
 
 def test_one_large_namespace_is_split_by_name():
-    """A namespace that would make a shard too large is spread over all shards, and stays so until the split would be even."""
     large = many(4_500, each=4_500)
     assert choose(Layout(), large) == Layout(8, ShardBy.NAME)
     smaller = many(1_500, each=1_500)
@@ -259,7 +250,7 @@ def test_no_two_layouts_share_a_name():
 
 
 def test_kinds_without_items_have_shards_from_the_first_record():
-    """A published status of another project has no place for our items."""
+    """The status of another project's API has no field for the items."""
     plan = plan_write(UID, StoredInventory(), many(1), inline=False)
     assert [shard.count for shard in plan.puts] == [1]
     assert "processedItems" not in plan.status
@@ -270,7 +261,6 @@ def test_kinds_without_items_have_shards_from_the_first_record():
 
 
 def test_only_the_shard_that_changed_is_written():
-    """A target's new state costs one shard, an unchanged memory none."""
     records = many(3_000)
     plan = plan_write(UID, StoredInventory(), records)
     assert not plan_write(UID, plan.stored, dict(records)).puts
@@ -301,8 +291,7 @@ def small() -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("small")
-def test_the_small_sizes_have_every_layout():
-    """The crash tests go between all layouts that there are."""
+def test_small_shard_size_covers_every_layout():
     layouts = {choose(Layout(), records) for records in SIZES.values()}
     assert layouts == {Layout(), Layout(1), Layout(2), Layout(4), Layout(4, ShardBy.NAME)}
 
@@ -313,7 +302,6 @@ def test_the_small_sizes_have_every_layout():
 @pytest.mark.parametrize("before", SIZES)
 @pytest.mark.parametrize("after", SIZES)
 def test_no_crash_between_two_writes_loses_a_record(before, after, inline):
-    """Whatever was remembered before and after a write is remembered at every point of it, and the next write completes it."""
     old, new = SIZES[before], SIZES[after]
     start = Store()
     start.write(old, inline=inline)
@@ -337,8 +325,7 @@ def test_no_crash_between_two_writes_loses_a_record(before, after, inline):
 @pytest.mark.usefixtures("small")
 @settings(max_examples=30, deadline=None)
 @given(st.lists(st.tuples(st.sampled_from(sorted(SIZES)), st.integers(0, 8)), max_size=6), st.sampled_from(sorted(SIZES)))
-def test_crash_after_crash_never_loses_what_stayed(steps, last):
-    """A record that every state wanted survives any number of interrupted writes, and a write that is completed is exact."""
+def test_repeated_crashes_never_lose_a_wanted_record(steps, last):
     store = Store()
     common = set(SIZES[steps[0][0]]) if steps else set()
     for n, (name, stop) in enumerate(steps):
@@ -353,7 +340,6 @@ def test_crash_after_crash_never_loses_what_stayed(steps, last):
 
 
 def test_a_damaged_shard_is_unresolved():
-    """Data, digest, count and form are checked: what is not whole is not read."""
     shard = encode("shard", 1, many(3))
     other = encode("shard", 1, many(4))
     broken = [
@@ -380,7 +366,6 @@ def test_a_damaged_shard_is_unresolved():
     ],
 )
 def test_a_damaged_index_is_unresolved(index):
-    """An index that cannot have been written is a problem, not an empty memory."""
     with pytest.raises(Blocked) as caught:
         index_of(UID, {"records": index})
     assert caught.value.reason is Reason.UNRESOLVED

@@ -21,16 +21,14 @@ SIZE = stored_size(status_items(RECORDS.values()))
     ("sharded_before", "room", "sharded"),
     [(False, SIZE, False), (False, SIZE - 1, True), (False, -1, True), (True, SIZE, True), (True, 2 * SIZE, False)],
 )
-def test_records_move_to_a_shard_by_size_and_return_only_with_room_to_spare(
+def test_records_move_to_a_shard_by_size_and_return_only_well_below_the_limit(
     sharded_before: bool, room: int, sharded: bool
 ) -> None:
-    """There are far fewer than 200 of them."""
     before = plan_write("uid", StoredInventory(), RECORDS, room=0).stored if sharded_before else StoredInventory()
     assert ("records" in plan_write("uid", before, RECORDS, room=room).status) is sharded
 
 
 def test_the_status_lists_as_many_failures_as_fit() -> None:
-    """Messages count too."""
     failed = {key: replace(record, ok=False, reason=Reason.INVALID, message="x" * 1000) for key, record in RECORDS.items()}
     assert len(plan_write("uid", StoredInventory(), failed, room=3000).status["processedItems"]) == 2
 

@@ -34,8 +34,7 @@ def test_a_limit_is_divided(limit: int, wanted: Budget, files: int, expected: Bu
 
 
 @pytest.mark.parametrize("wanted", [NATIVE, FOUR_WORKERS, CHARTS])
-def test_the_shares_fit_unless_they_are_the_smallest(wanted: Budget) -> None:
-    """The limit that `needed` recommends is enough for everything."""
+def test_shares_fit_the_limit_unless_they_are_at_their_minimum(wanted: Budget) -> None:
     files = 256 * MIB
     for limit in range(0, 6000 * MIB, 37 * MIB):
         chosen = divide(limit, wanted, files)

@@ -55,12 +55,10 @@ def served(intent: Intent, group: Group) -> list[str]:
     ],
 )
 def test_a_group_serves_the_namespaces_that_pass_its_filters(scope: Scope, group: Group, namespaces: list[str]) -> None:
-    """A `kube-*` namespace also needs its exact name in a GlobalTenantResource."""
     assert served(Intent((group,), scope), group) == namespaces
 
 
 def test_a_reserved_namespace_is_served_only_by_the_group_that_names_it() -> None:
-    """The other groups of the parent stay out of it."""
     groups = named("kube-system"), Group(""), named("kube-*")
     assert ["kube-system" in served(Intent(groups, ALL), group) for group in groups] == [True, False, False]
 
@@ -76,6 +74,5 @@ GROUPS = st.builds(
 
 @given(st.builds(Intent, st.lists(GROUPS, max_size=2).map(tuple), st.sampled_from([ALL, TENANTS, LOCAL])))
 def test_the_triggers_agree_with_the_selection(intent: Intent) -> None:
-    """`covers` is true exactly for the units."""
     units = select(intent, WORLD, reserved=RESERVED).units
     assert {name for name in WORLD.namespaces if covers(intent, WORLD, name, reserved=RESERVED)} == set(units)

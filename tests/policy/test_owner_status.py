@@ -12,7 +12,6 @@ UID = "0" * 36
 
 
 def test_the_reconciler_sees_neither_the_spec_nor_the_owners_fields() -> None:
-    """A Ready condition of another client may lack the time."""
     status = {"size": "1Gi", "records": 7, "processedItems": [], "targetRecords": {"count": 300}, "conditions": [OTHER, READY]}
     metadata = {"generation": 3, "creationTimestamp": "then"}
     owner = {"apiVersion": "a.b/v1", "kind": "C", "metadata": metadata, "spec": {"cordoned": True}, "status": status}
@@ -33,12 +32,10 @@ def test_the_reconciler_sees_neither_the_spec_nor_the_owners_fields() -> None:
     ],
 )
 def test_a_patch_changes_only_copyholds_part(stored: Manifest, patch: Manifest, expected: Manifest) -> None:
-    """The last row has a schema that prunes fields of the condition."""
     assert owner_patch(stored, patch) == expected
 
 
 def test_a_named_condition_is_ready_for_the_reconciler() -> None:
-    """The owner's own Ready is neither read nor written."""
     named, own = READY | {"type": "Applied", "lastTransitionTime": "then"}, READY | {"status": "False"}
     owner = {"apiVersion": "a.b/v1", "kind": "C", "metadata": {"creationTimestamp": ""}, "status": {"conditions": [own, named]}}
     seen = as_parent(owner, 2, "Applied")["status"]
@@ -48,7 +45,6 @@ def test_a_named_condition_is_ready_for_the_reconciler() -> None:
 
 
 def test_one_pruned_field_of_an_item_is_found() -> None:
-    """A default that the schema adds is no loss."""
     sent = owner_patch({}, sample("now", sharded=True))
     [item] = sent["processedItems"]
     assert pruned_fields(sent, sent | {"processedItems": [item | {"default": 1}]}) == []
@@ -61,7 +57,6 @@ def test_one_pruned_field_of_an_item_is_found() -> None:
 @pytest.mark.parametrize("group", ["a.b", "x" * 60 + ".example.com", ".".join(["x" * 62] * 4)])
 @pytest.mark.parametrize("kind", ["database", "k" * 63])
 def test_the_field_manager_of_an_owner_fits_and_counts_as_existing(group: str, kind: str) -> None:
-    """A shortened group is still unique."""
     holder = f"{library_prefix(group, kind)}/{kind}/{UID}"
     assert len(holder) <= 128
     assert library_prefix(group, kind) != library_prefix(group[:-1] + "y", kind)

@@ -31,7 +31,6 @@ def change(records, one, present) -> None:
 
 @given(CHANGES)
 def test_each_lookup_equals_a_scan_of_all_records(changes) -> None:
-    """Nothing stays in the indexes after the last record."""
     index, plain = RecordIndex(), {}
     for each in changes:
         change(index, *each)
@@ -52,7 +51,6 @@ def test_each_lookup_equals_a_scan_of_all_records(changes) -> None:
 
 @given(CHANGES)
 def test_an_update_writes_what_a_comparison_of_all_records_would(changes) -> None:
-    """It declines whenever the layout changes."""
     records = RecordIndex({(one := record(want(namespace=f"n{number}"))).key: one for number in range(13)})
     with patch.multiple(inventory, INLINE=2, SHARD=4, FULL=12):
         stored, updates = plan_write("uid", StoredInventory(), records).stored, []
@@ -66,7 +64,6 @@ def test_an_update_writes_what_a_comparison_of_all_records_would(changes) -> Non
 
 
 def test_the_shard_order_visits_each_shard_once() -> None:
-    """A batch of neighbours therefore writes few TargetRecords."""
     names = sorted((f"team-{number}" for number in range(300)), key=shard_order)
     for shards in (2, 16):
         numbers = [Layout(shards).number(Key("", "", name, "")) for name in names]

@@ -17,7 +17,6 @@ from policy.sign_in import displaced, local_path
     ],
 )
 def test_a_sign_in_returns_to_a_page(target: str) -> None:
-    """With its query."""
     assert local_path(target) == target
 
 
@@ -41,8 +40,8 @@ def test_a_sign_in_returns_to_a_page(target: str) -> None:
         "/permits/" + "x" * 600,
     ],
 )
-def test_any_other_target_is_the_start_page(target: str) -> None:
-    """A browser drops tabs and resolves dots before it reads the address."""
+def test_any_other_return_address_leads_to_the_start_page(target: str) -> None:
+    """A browser removes tabs and resolves dot segments before it follows an address."""
     assert local_path(target) == "/"
 
 
@@ -59,5 +58,5 @@ def test_any_other_target_is_the_start_page(target: str) -> None:
     ],
 )
 def test_a_new_session_displaces_its_users_own_first(users: str, limit: int, ended: list[int]) -> None:
-    """The user `a` signs in. One user therefore cannot end the sessions of all others."""
+    """Otherwise one user could end the sessions of all others."""
     assert displaced(users, "a", limit) == ended

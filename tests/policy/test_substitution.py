@@ -1,4 +1,4 @@
-"""What `${X}` stands for: what is predefined first, in any case of letters, then what was given."""
+"""`${X}` resolves to a predefined value, in any letter case, and otherwise to a parameter."""
 
 import pytest
 from hypothesis import given
@@ -36,8 +36,7 @@ BUILD = Values(
         pytest.param("namespace.metadata.labels", None, id="all labels are no text"),
     ],
 )
-def test_a_name_stands_for_what_is_predefined_then_for_what_was_given(name: str, expected: str | None) -> None:
-    """The order of the documents: predefined, given, and else the reference stays."""
+def test_predefined_value_takes_precedence_over_a_parameter(name: str, expected: str | None) -> None:
     assert BUILD.of(name) == expected
 
 
@@ -50,8 +49,7 @@ def test_a_name_stands_for_what_is_predefined_then_for_what_was_given(name: str,
         pytest.param("namespace.metadata.labels.CASE", "has no label CASE", id="two labels that differ in case only"),
     ],
 )
-def test_what_the_namespace_does_not_say_is_an_error_and_never_empty(name: str, said: str) -> None:
-    """Who can set it is not the author of the instance; the message names reference, namespace and remedy."""
+def test_missing_namespace_value_is_an_error_and_never_empty(name: str, said: str) -> None:
     values = Values({"TENANT": "given"}, "dev", labels={"Case": "1", "case": "2"})
     with pytest.raises(Blocked, match=said) as caught:
         values.of(name)
@@ -59,8 +57,7 @@ def test_what_the_namespace_does_not_say_is_an_error_and_never_empty(name: str, 
     assert f"${{{name}}}" in str(caught.value)
 
 
-def test_a_go_template_sees_what_is_predefined_as_root_fields() -> None:
-    """In the published spelling, winning over parameters of that name."""
+def test_go_template_gets_the_predefined_values_as_root_fields() -> None:
     metadata = {"name": "build", "labels": LABELS, "annotations": {"note": "a b", "empty": ""}}
     assert BUILD.roots == {
         "CIDR": "10.0.0.0/8",
@@ -72,13 +69,11 @@ def test_a_go_template_sees_what_is_predefined_as_root_fields() -> None:
 
 
 def test_a_go_template_of_a_namespace_without_tenant_has_no_tenant_field() -> None:
-    """So that to ask for it fails, also where a parameter has taken the name."""
     assert "TENANT" not in Values({"TENANT": "given"}, "dev").roots
 
 
 @given(st.dictionaries(st.text(min_size=1), st.text()), st.text())
-def test_no_parameter_stands_in_for_the_namespace(parameters: dict[str, str], name: str) -> None:
-    """Whatever is given, `${NAMESPACE}` is the target's."""
+def test_no_parameter_overrides_the_namespace(parameters: dict[str, str], name: str) -> None:
     values = Values({**parameters, "namespace": "x", "NAMESPACE": "x"}, "build")
     assert values.of("NAMESPACE") == values.of("namespace") == "build"
     assert name in parameters or name.lower() in ("namespace", "tenant") or values.of(name) is None

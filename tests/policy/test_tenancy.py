@@ -1,4 +1,4 @@
-"""Who owns which namespace, and which units a scope has."""
+"""Which Tenant owns each namespace, and which units a scope has."""
 
 from typing import Any
 
@@ -27,7 +27,7 @@ def tenant(name: str, *, made: str = EARLY, selects: dict[str, str] | None = Non
 
 
 def space(name: str, *, of: str = "", labels: dict[str, str] | None = None, **metadata: Any) -> Manifest:
-    """A namespace, with the label of a tenant if it is of one."""
+    """A namespace, optionally with the label of a Tenant."""
     return {"metadata": {"name": name, "labels": {**({TENANT_LABEL: of} if of else {}), **(labels or {})}, **metadata}}
 
 
@@ -70,15 +70,13 @@ WORLD = tenancy(
     ],
 )
 def test_a_namespace_that_two_tenants_match_belongs_to_the_older_one(tenants: list[Claim], owner: str, reason: str) -> None:
-    """Creation time, then name; never the order of a list."""
     claims = [(manifest, Selector.of({"env": "dev"})) for manifest, _ in tenants]
     namespaces = [space("shared", labels={"env": "dev"})]
     assert tenancy(claims, namespaces).owner == {"shared": owner}, reason
     assert tenancy(claims[::-1], namespaces).owner == {"shared": owner}, reason
 
 
-def test_the_younger_tenant_is_told_what_it_did_not_get() -> None:
-    """By name and sorted; the older one is told nothing."""
+def test_younger_tenant_lists_the_namespaces_that_it_did_not_get() -> None:
     world = tenancy(
         [tenant("a", selects={"env": "dev"}), tenant("b", made=LATE, selects={"env": "dev"})],
         [space("y", labels={"env": "dev"}), space("x", labels={"env": "dev"}), space("z")],
@@ -87,8 +85,8 @@ def test_the_younger_tenant_is_told_what_it_did_not_get() -> None:
     assert (world.members("a"), world.members("b")) == (("x", "y"), ())
 
 
-def test_a_tenant_that_is_not_dated_yet_is_the_oldest() -> None:
-    """In a folder of manifests nothing has a creation time: the name decides."""
+def test_tenant_without_a_creation_time_is_the_oldest() -> None:
+    """Objects in a folder of manifests have no creation time, so the name decides."""
     manifest, selector = tenant("b", selects={"env": "dev"})
     del manifest["metadata"]["creationTimestamp"]
     world = tenancy([tenant("a", selects={"env": "dev"}), (manifest, selector)], [space("x", labels={"env": "dev"})])
@@ -96,12 +94,10 @@ def test_a_tenant_that_is_not_dated_yet_is_the_oldest() -> None:
 
 
 def test_labels_may_be_null() -> None:
-    """An object without labels has none, however that is written."""
     assert tenancy([tenant("a")], [{"metadata": {"name": "x", "labels": None}}]).owner == {}
 
 
-def test_terminating_is_what_has_a_deletion_timestamp() -> None:
-    """Absence is not terminating."""
+def test_deletion_timestamp_means_terminating() -> None:
     assert [terminating(one) for one in (None, space("a"), space("a", **GOING))] == [False, False, True]
 
 
@@ -137,15 +133,13 @@ def test_terminating_is_what_has_a_deletion_timestamp() -> None:
         pytest.param(intent(ScopeKind.NONE), [""], (), id="once"),
     ],
 )
-def test_a_scope_has_units(of: Intent, units: list[str], tenants: tuple[str, ...]) -> None:
-    """Not those that are reserved, of the cluster, or going away; nor the namespaces of a tenant that is being deleted."""
+def test_scope_has_the_expected_units(of: Intent, units: list[str], tenants: tuple[str, ...]) -> None:
     selection = select(of, WORLD, reserved=RESERVED)
     assert list(selection.units) == units
     assert selection.tenants == tenants
 
 
 def test_a_unit_knows_its_tenant_and_namespace() -> None:
-    """A namespace without a tenant has none."""
     units = select(intent(ScopeKind.ALL_NAMESPACES), WORLD, reserved=RESERVED).units
     assert (units["solar-dev"], units["free"]) == (Unit("solar-dev", "solar", "solar-dev"), Unit("free", "", "free"))
     assert select(intent(ScopeKind.TENANT), WORLD).units["solar"] == Unit("solar", "solar", "")
@@ -153,20 +147,17 @@ def test_a_unit_knows_its_tenant_and_namespace() -> None:
 
 @pytest.mark.parametrize("home", ["free", "gone"])
 def test_a_parent_in_a_namespace_of_no_tenant_is_blocked(home: str) -> None:
-    """With the label that would help."""
     with pytest.raises(Blocked, match=f"namespace {home} belongs to no Tenant.*{TENANT_LABEL}") as hold:
         select(intent(home=home), WORLD)
     assert hold.value.reason is Reason.NO_TENANT
 
 
-def test_a_home_that_nobody_has_seen_yet_is_waited_for() -> None:
-    """The instance was seen before its namespace: nothing is rendered, and nothing is taken for done."""
+def test_parent_waits_until_its_own_namespace_is_cached() -> None:
     with pytest.raises(Unavailable, match="namespace new is not in the controller's cache yet"):
         select(intent(ScopeKind.ALL_NAMESPACES, home="new"), WORLD)
 
 
 def test_a_tenants_parent_may_name_only_its_own_namespaces() -> None:
-    """The message lists them."""
     unit = Unit("solar-dev", "solar", "solar-dev")
     check_reference(unit, "solar-prod", WORLD, "spec.resources[0]")
     with pytest.raises(Invalid) as mistake:
@@ -178,8 +169,7 @@ def test_a_tenants_parent_may_name_only_its_own_namespaces() -> None:
     )
 
 
-def test_the_list_of_namespaces_in_a_message_is_bounded() -> None:
-    """A tenant of a thousand namespaces does not fill a status."""
+def test_list_of_namespaces_in_a_message_is_limited() -> None:
     world = tenancy([tenant("a")], [space(f"a-{n:04}", of="a") for n in range(1000)])
     with pytest.raises(Invalid, match=r"a-0019 \.\.\.\)") as mistake:
         check_reference(Unit("a-0000", "a", "a-0000"), "b", world, "spec")
@@ -232,7 +222,6 @@ HOMES = st.builds(intent, st.just(ScopeKind.ALL_NAMESPACES), home=NAMES)
 
 @given(INTENTS | HOMES, WORLDS)
 def test_a_namespace_is_covered_exactly_when_it_is_a_unit(of: Intent, world: Tenancy) -> None:
-    """The wake-up and the pass never disagree about a namespace."""
     try:
         units = set(select(of, world, reserved=RESERVED).units)
     except (Blocked, Unavailable):
@@ -243,8 +232,7 @@ def test_a_namespace_is_covered_exactly_when_it_is_a_unit(of: Intent, world: Ten
 
 
 @given(INTENTS, WORLDS)
-def test_no_unit_is_reserved_or_going_away(of: Intent, world: Tenancy) -> None:
-    """Whatever is selected."""
+def test_no_unit_is_reserved_or_terminating(of: Intent, world: Tenancy) -> None:
     try:
         selection = select(of, world, reserved=RESERVED)
     except Blocked:
@@ -259,8 +247,7 @@ def test_no_unit_is_reserved_or_going_away(of: Intent, world: Tenancy) -> None:
 
 
 @given(WORLDS)
-def test_a_namespace_has_at_most_one_owner_and_every_loser_is_told(world: Tenancy) -> None:
-    """Owner and claimants are told apart, and all of them exist."""
+def test_namespace_has_at_most_one_owner_and_all_other_claimants_are_listed(world: Tenancy) -> None:
     for name, owner in world.owner.items():
         assert name in world.namespaces
         assert owner in world.tenants

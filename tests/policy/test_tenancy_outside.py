@@ -27,7 +27,6 @@ UNCLEAR = replace(WORLD, unclear=frozenset({"broken"}))
     ],
 )
 def test_a_namespace_is_outside_only_if_that_is_certain(of: Intent, namespace: str, outside: bool) -> None:
-    """While a Tenant is invalid, nothing is certain."""
     assert (is_outside(of, WORLD, namespace), is_outside(of, UNCLEAR, namespace)) == (outside, False)
 
 

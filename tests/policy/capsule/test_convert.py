@@ -58,7 +58,6 @@ def test_settings_become_the_policy_of_blocks_without_one(spec: Manifest, policy
 
 
 def test_fields_with_the_same_meaning_are_kept() -> None:
-    """Each generator gets the settings of its block."""
     spec = {
         "scope": "Namespace",
         "tenantSelector": SELECTOR,
@@ -97,7 +96,6 @@ def test_fields_with_the_same_meaning_are_kept() -> None:
     ],
 )
 def test_a_dropped_or_different_field_has_a_warning(block: Manifest, spec: Manifest, place: str) -> None:
-    """The result is valid without the field."""
     result = converted(RAW | block, **spec)
     assert (places(result.warnings), result.errors) == ([place], [])
 
@@ -135,25 +133,23 @@ def test_an_error_names_the_field_of_the_replication(block: Manifest, place: str
     ],
 )
 def test_placeholders_become_jinja2(scope: str, text: str, template: str, warnings: int) -> None:
-    """A warning does not quote the text."""
     result = converted({"rawItems": [config_map("x", {"a": text})]}, scope=scope)
     assert result.manifest["spec"]["resources"][0]["targets"][0]["data"] == {"a": template}
     assert (len(result.warnings), "hunter2" in str(result.warnings)) == (warnings, False)
 
 
 def test_only_an_empty_tenant_selector_is_dropped() -> None:
-    """A label outside `matchLabels` is an error even if its value is empty. Dropping it would select all tenants."""
+    """A label outside `matchLabels` is an error even if its value is empty. Dropping it would select all Tenants."""
     assert "tenantSelector" not in converted(tenantSelector={"matchLabels": {}, "matchExpressions": []}).manifest["spec"]
     assert places(converted(tenantSelector={"production": ""}).errors) == ["spec.tenantSelector.production"]
 
 
 def test_a_malformed_status_is_an_error() -> None:
-    """The permissions are built from it."""
+    """The permissions are derived from the status."""
     assert places(converted(status={"size": 1, "processedItems": ["..."]}).errors) == ["status.processedItems[0]"]
 
 
-def test_metadata_loses_what_the_server_and_capsule_have_set() -> None:
-    """Other losses have a warning."""
+def test_metadata_set_by_the_server_and_by_capsule_is_dropped() -> None:
     kept = {"name": "a", "labels": {"team": "a"}}
     annotations = {"kubectl.kubernetes.io/last-applied-configuration": "{}", "reconcile.projectcapsule.dev/requestedAt": "1"}
     more = {"namespace": "a", "uid": "1", "finalizers": ["controller.projectcapsule.dev/finalize"], "ownerReferences": [{}]}
@@ -164,7 +160,6 @@ def test_metadata_loses_what_the_server_and_capsule_have_set() -> None:
 
 @pytest.mark.parametrize(("last", "account"), [("solar-dev", {"name": "robot"}), ("capsule-system", None)])
 def test_a_tenant_resource_keeps_the_default_of_its_namespace(last: str, account: Manifest | None) -> None:
-    """It never gets the ServiceAccount of Capsule's controller."""
     result = converted(namespace="solar-dev", status={"serviceAccount": {"namespace": last, "name": "robot"}})
     assert result.manifest["spec"].get("serviceAccount") == account
 
@@ -175,7 +170,6 @@ def rbac(conversion: Conversion) -> tuple[list[Manifest], list[str]]:
 
 
 def test_the_cluster_role_covers_what_is_read_and_written() -> None:
-    """The status provides the kinds of a generator. Without it, they are reported as unknown."""
     block = {"rawItems": [BINDING], "context": {"resources": [SOURCE | {"index": "a"}]}}
     assert rbac(converted(block))[0][1]["rules"] == [
         {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"]},
@@ -189,7 +183,6 @@ def test_the_cluster_role_covers_what_is_read_and_written() -> None:
 
 
 def test_a_tenant_gets_no_permissions_outside_its_namespaces() -> None:
-    """It cannot bind further roles either, and the ServiceAccount that Capsule uses for it gets nothing."""
     status = {"processedItems": [{"group": RBAC, "kind": "RoleBinding", "namespace": "b"}]}
     (role, *bindings), _ = rbac(converted({"rawItems": [BINDING]}, namespace="a", status=status))
     assert [(one["kind"], one["metadata"]["namespace"]) for one in bindings] == [("RoleBinding", "a"), ("RoleBinding", "b")]
@@ -203,7 +196,7 @@ def test_the_prefix_is_that_of_capsule() -> None:
 
 
 def test_a_cluster_scoped_target_is_listed_once() -> None:
-    """Capsule lists it with each namespace that it was rendered for."""
+    """Capsule lists the target with each namespace that it was rendered for."""
     items = [
         {"kind": "Node", "name": "n", "namespace": at, "status": {"clusterScoped": True, "created": at == "a"}} for at in "ab"
     ]
@@ -211,7 +204,6 @@ def test_a_cluster_scoped_target_is_listed_once() -> None:
 
 
 def test_a_prepared_replication_converts_as_before() -> None:
-    """The saved settings must match the blocks."""
     original = replication(RAW | {"policy": {"deletion": "Remove"}}, RAW, RAW | {"policy": {"deletion": "Orphan"}})
     patch = prepared(parent(original), ACCOUNT)
     patched = original | {part: original[part] | patch[part] for part in patch}

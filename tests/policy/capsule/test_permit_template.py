@@ -27,7 +27,6 @@ def context(**reference: Any) -> Manifest:
 
 
 def test_equal_fields_are_kept_and_self_approval_stays_denied() -> None:
-    """Only the default of self-approval is reported."""
     spec = {
         "namespaceSelectors": [{"matchLabels": {"a": "b"}}],
         "paramSchema": closed("a", a={"type": "array", "uniqueItems": True, "items": TEXT}),
@@ -87,12 +86,10 @@ def test_a_difference_is_reported(given: Manifest, converted: Manifest, warning:
     ],
 )
 def test_a_field_that_could_grant_more_is_refused(given: Manifest, error: str) -> None:
-    """The message starts with the field."""
     assert [one[: len(error)] for one in convert(permit_template(**given)).errors] == [error]
 
 
 def test_the_option_names_the_service_account_of_a_template_without_one() -> None:
-    """A local template can use it only in its own namespace, and never falls back to `default`."""
     template, account = permit_template(impersonation=None), Identity("platform", "runner")
     assert convert(template, account).manifest["spec"]["impersonation"] == RUNNER
     local = convert(template | ref(ADD_ON, LOCAL, "a", "platform"), account)
@@ -101,7 +98,6 @@ def test_the_option_names_the_service_account_of_a_template_without_one() -> Non
 
 
 def test_the_description_comes_from_the_annotation() -> None:
-    """A longer one is cut."""
     result = convert(permit_template() | {"metadata": {"name": "a", "annotations": {DESCRIPTION: "x" * 1025}}})
     assert (result.manifest["metadata"], result.manifest["spec"]["description"]) == ({"name": "a"}, "x" * 1024)
     assert "cut to 1024 characters" in result.warnings[0]

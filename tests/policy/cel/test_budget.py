@@ -1,4 +1,4 @@
-"""The budget: what is too much ends at once, and without having taken the memory."""
+"""The cost budget stops an expensive expression at once, before it allocates memory."""
 
 import tracemalloc
 from typing import Any
@@ -13,7 +13,7 @@ BIG = "a" * 1_000_000
 
 
 def doubled(first: str, step: str, times: int = 40, last: str = "{}") -> str:
-    """`cel.bind` in `cel.bind`, each made of the one before."""
+    """Nested `cel.bind` calls, each of which builds on the previous value."""
     text = f"cel.bind(a0, {first}, "
     for number in range(times):
         text += f"cel.bind(a{number + 1}, {step.replace('@', f'a{number}')}, "
@@ -44,8 +44,7 @@ def doubled(first: str, step: str, times: int = 40, last: str = "{}") -> str:
         pytest.param("object.l.all(x, timestamp('2026-01-01T00:00:' + '00Z') > timestamp(x))", id="many times"),
     ],
 )
-def test_too_much_is_refused_at_once(text: str) -> None:
-    """Whoever may write an expression must not be able to stop the one who evaluates it."""
+def test_expensive_expression_is_refused_at_once(text: str) -> None:
     value = {"l": list(range(100_000)), "m": {f"k{number}": 1 for number in range(50_000)}, "big": BIG, "same": BIG[:-1] + "a"}
     program = cel.compile(text, VARIABLES)
     with pytest.raises(cel.Exhausted):
@@ -69,20 +68,18 @@ def test_too_much_is_refused_at_once(text: str) -> None:
         pytest.param("+".join(["1"] * 2000), None, 2000, id="a long chain"),
     ],
 )
-def test_what_is_large_but_bounded_has_a_result(text: str, value: Any, result: Any) -> None:
-    """An object may have a megabyte."""
+def test_large_input_within_the_budget_has_a_result(text: str, value: Any, result: Any) -> None:
+    """An object can have a megabyte."""
     assert cel.compile(text, VARIABLES).evaluate({"object": value}) == result
 
 
-def test_the_budget_is_never_absorbed() -> None:
-    """Otherwise `|| true` would buy more of it."""
+def test_budget_error_is_never_absorbed_by_a_logical_operator() -> None:
     for text in ("object.all(x, object.all(y, true)) || true", "[1].exists(z, object.all(x, object.all(y, true)) || true)"):
         with pytest.raises(cel.Exhausted):
             cel.compile(text, VARIABLES).evaluate({"object": list(range(1000))})
 
 
-def test_a_budget_can_be_given_and_tells_what_was_spent() -> None:
-    """Several evaluations may share one."""
+def test_given_budget_reports_the_cost_spent() -> None:
     program = cel.compile("object.all(x, x > 0)", VARIABLES)
     budget = cel.Budget(1000)
     assert program.evaluate({"object": [1, 2, 3]}, budget) is True
@@ -95,7 +92,6 @@ def test_a_budget_can_be_given_and_tells_what_was_spent() -> None:
 
 
 def test_the_cost_is_the_same_each_time() -> None:
-    """What passed once passes again."""
     program = cel.compile("object.filter(x, x.matches('a.*b')).size() + size(object[0] + 'x')", VARIABLES)
     budgets = [cel.Budget() for _ in range(3)]
     for budget in budgets:

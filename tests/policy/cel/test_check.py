@@ -1,4 +1,4 @@
-"""The checker: which type a text has, and what cannot be right, refused before anything is evaluated."""
+"""The type checker infers result types, and refuses invalid expressions before evaluation."""
 
 import pytest
 
@@ -56,8 +56,7 @@ VARIABLES = {
         ("int", "type(int)"),
     ],
 )
-def test_the_type_of_a_text_is_found(text: str, kind: str) -> None:
-    """What an author may rely on, and what places that want a bool ask for."""
+def test_result_type_is_inferred(text: str, kind: str) -> None:
     assert str(cel.compile(text, VARIABLES).result_type) == kind
 
 
@@ -97,8 +96,7 @@ def test_the_type_of_a_text_is_found(text: str, kind: str) -> None:
         pytest.param("s.matches('(')", 1, 11, "regular expression is malformed", id="literal pattern"),
     ],
 )
-def test_what_cannot_be_right_is_refused_with_its_place(text: str, line: int, column: int, message: str) -> None:
-    """A policy that is stored has been looked at."""
+def test_type_error_is_refused_with_its_position(text: str, line: int, column: int, message: str) -> None:
     with pytest.raises(cel.CelError, match=message) as caught:
         cel.compile(text, VARIABLES)
     assert (caught.value.line, caught.value.column) == (line, column)
@@ -107,39 +105,33 @@ def test_what_cannot_be_right_is_refused_with_its_place(text: str, line: int, co
 @pytest.mark.parametrize(
     "text", ["true", "object", "object.a", "object.a == 1", "l.exists(e, e == s)", "object.a ? true : object.b"]
 )
-def test_what_may_be_a_boolean_is_told(text: str) -> None:
-    """A comparison is one, and a field may hold one."""
+def test_possibly_boolean_expression_is_recognized(text: str) -> None:
     assert cel.compile(text, VARIABLES).boolean is True
 
 
 @pytest.mark.parametrize(
     "text", ["'yes'", "null", "-1", "1 + 1", "[true]", "{}", "now", "size(object)", "object.map(k, k)", "int"]
 )
-def test_what_is_surely_no_boolean_is_told(text: str) -> None:
-    """Nothing is evaluated to know it."""
+def test_non_boolean_expression_is_recognized(text: str) -> None:
     assert cel.compile(text, VARIABLES).boolean is False
 
 
-def test_a_program_knows_the_variables_that_it_reads() -> None:
-    """Variables of comprehensions are its own affair, also when they have the name of one outside."""
+def test_program_lists_the_variables_that_it_reads() -> None:
     assert cel.compile("object.l.all(s, s < now) && n > 1", VARIABLES).names == {"object", "now", "n"}
 
 
 @pytest.mark.parametrize("text", ["list(int", "map(string)", "a b", "list(int) x", "", "(int)"])
-def test_a_text_that_is_no_type_is_refused(text: str) -> None:
-    """Types of variables are written by hand, too."""
+def test_invalid_type_name_is_refused(text: str) -> None:
     with pytest.raises(cel.CelError):
         types.parse(text)
 
 
 @pytest.mark.parametrize("text", ["list(int)", "map(string, list(dyn))", "net.IP", "optional_type(type(int))"])
-def test_a_type_reads_as_it_writes(text: str) -> None:
-    """One spelling for declarations and messages."""
+def test_type_name_round_trips(text: str) -> None:
     assert str(types.parse(text)) == text
 
 
-def test_without_the_checker_the_values_decide() -> None:
-    """Expressions that are only parsed fail when they are evaluated, or not at all."""
+def test_unchecked_expression_fails_only_at_evaluation() -> None:
     loose = cel.Environment({"n": types.INT}, cel.default(), checked=False)
     assert cel.prepare("n == 1.0", loose).evaluate({"n": 1}) is True
     assert cel.prepare("nope || true", loose).evaluate({}) is True

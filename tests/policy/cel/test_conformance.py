@@ -1,4 +1,4 @@
-"""The conformance tests of the specification: every one passes, but for a short list with a reason for each."""
+"""All conformance tests of the CEL specification pass, except a short list with a reason for each."""
 
 import base64
 import json
@@ -26,7 +26,7 @@ EXCEPTIONS = {
     "parse/bytes_literals/triple_double_quoted_unescaped_punctuation": SLIP,
     "parse/bytes_literals/triple_single_quoted_unescaped_punctuation": SLIP,
 }
-MOST = 30  # exceptions that may be
+MOST = 30  # the maximum number of exceptions
 
 pytestmark = pytest.mark.skipif(not DATA.exists(), reason="the data of the CEL specification is not beside the repository")
 
@@ -75,7 +75,7 @@ def _key(value: Any) -> Any:
 
 
 def _exact(found: Any, wanted: Any) -> bool:
-    """Equal in value and in type, all the way down; NaN is itself."""
+    """Whether the values and their types are equal at every level. NaN equals NaN."""
     if name_of(found) != name_of(wanted):
         return False
     if isinstance(wanted, list):
@@ -88,8 +88,7 @@ def _exact(found: Any, wanted: Any) -> bool:
 
 
 @pytest.mark.parametrize("case", list(_cases()))
-def test_the_specification_is_kept(case: dict[str, Any]) -> None:
-    """The value or error that the specification wants, and the type that its checker finds."""
+def test_conformance_case_passes(case: dict[str, Any]) -> None:
     environment = Environment(
         {name: _type(kind) for name, kind in case["env"].items()},
         default(),
@@ -118,8 +117,7 @@ def test_the_specification_is_kept(case: dict[str, Any]) -> None:
     assert _exact(found, _value(want)), found
 
 
-def test_the_exceptions_are_few_and_all_there() -> None:
-    """A name that the data no longer has would hide that the list is too long."""
+def test_exceptions_are_few_and_name_existing_cases() -> None:
     cases = json.loads(DATA.read_text())
     names = {f"{case['file']}/{case['section']}/{case['name']}" for case in cases}
     assert set(EXCEPTIONS) <= names

@@ -1,4 +1,4 @@
-"""Objects whose fields are declared, and lists whose items have keys: what the checker finds, and how values are compared."""
+"""Type checking of declared objects, and comparison of keyed lists."""
 
 from typing import Any
 
@@ -38,7 +38,6 @@ VARIABLES: dict[str, Type | str] = {"self": THING, "old": optional_of(THING), "o
     ],
 )
 def test_a_field_has_the_type_that_is_declared(text: str, kind: str) -> None:
-    """Through lists, maps and optional values."""
     assert str(cel.compile(text, VARIABLES).result_type) == kind
 
 
@@ -64,8 +63,7 @@ def test_a_field_has_the_type_that_is_declared(text: str, kind: str) -> None:
         pytest.param("self.parts[?'a']", {11: "`[?]` takes"}, id="an optional item by name"),
     ],
 )
-def test_what_is_not_declared_is_refused_where_it_stands(text: str, places: dict[int, str]) -> None:
-    """Every mistake of a text is told, in its order."""
+def test_undeclared_field_is_refused_with_its_position(text: str, places: dict[int, str]) -> None:
     with pytest.raises(cel.CelError) as caught:
         cel.compile(text, VARIABLES)
     found = [caught.value, *caught.value.others]
@@ -74,8 +72,7 @@ def test_what_is_not_declared_is_refused_where_it_stands(text: str, places: dict
         assert words in error.message
 
 
-def test_programs_of_two_declared_types_are_two() -> None:
-    """Types of the same name may have other fields."""
+def test_programs_for_different_types_with_one_name_are_cached_separately() -> None:
     for known, unknown in (("a", "b"), ("b", "a")):
         variables = {"self": ObjectType("thing", fields={known: INT})}
         assert cel.compile("self.a" if known == "a" else "self.b", variables).result_type == INT
@@ -125,14 +122,12 @@ def named(**sizes: int) -> KeyedList:
     ],
 )
 def test_a_list_with_keys_has_no_order(text: str, answer: Any) -> None:
-    """What stands on the left decides, and in all else it is a list."""
     program = cel.compile(text, {"x": "list(string)", "m": "list(dyn)"})
     found = program.evaluate({"x": unordered("a", "b", "c"), "m": named(a=1, b=2)})
     assert (found, type(found)) == (answer, type(answer))
 
 
-def test_what_a_list_with_keys_costs_is_paid_before_it_is_done() -> None:
-    """Comparing and adding take a unit and more for each item."""
+def test_keyed_list_operations_are_charged_in_advance() -> None:
     for text in ("x == y", "x + y == []"):
         with pytest.raises(cel.Exhausted):
             cel.compile(text, {"x": "dyn", "y": "dyn"}).evaluate(
@@ -142,7 +137,6 @@ def test_what_a_list_with_keys_costs_is_paid_before_it_is_done() -> None:
 
 @given(st.lists(st.integers(-3, 3), unique=True), st.lists(st.integers(-3, 3), unique=True))
 def test_adding_to_a_set_is_a_union(a: list[int], b: list[int]) -> None:
-    """Of which the left one keeps its order."""
     found = cel.compile("x + y", {"x": "dyn", "y": "dyn"}).evaluate({"x": unordered(*a), "y": b})
     assert set(found) == set(a) | set(b)
     assert found[: len(a)] == a

@@ -1,8 +1,8 @@
-"""Expressions over times, unsigned numbers, bytes, strings, optionals and bindings beside Google's implementation in C++.
+"""Random expressions with libraries and rarer types, compared with Google's C++ implementation.
 
-`test_oracles` asks the same of the core of the language. Here, libraries and rarer types are drawn: texts are built from
-templates by type, values at the edges of their ranges. Where the two do not agree, a row of KNOWN names it with the reason and
-the templates leave it out; a test says that each row is still true. The order of a map's keys is nobody's promise: none is drawn.
+`test_oracles` does the same for the core language. Here, expressions are built from templates by type, with values at the edges
+of their ranges. KNOWN lists each disagreement with its reason, and the templates avoid it. No expression depends on the order of
+map keys, which is unspecified.
 """
 
 import logging
@@ -115,7 +115,7 @@ TEMPLATES: Mapping[str, list[str]] = {
 
 @st.composite
 def expressions(draw: Drawn, kind: str, depth: int = 3) -> str:
-    """A text of a type, at most so many calls deep."""
+    """An expression of a type, with at most `depth` nested calls."""
     if depth == 0 or draw(st.integers(0, 4)) == 0:
         return str(draw(st.sampled_from(LEAVES[kind])))
     first, *parts = draw(st.sampled_from(TEMPLATES[kind])).split("$")
@@ -142,7 +142,7 @@ SOUND = ["bool", "int", "uint", "double", "string", "bytes", "time", "span", "te
 
 @dataclass(frozen=True, slots=True)
 class Disagreement:
-    """A text on which the two do not agree, and who is right."""
+    """An expression on which the two implementations disagree, and which of them is right."""
 
     text: str
     ours: Any
@@ -179,7 +179,7 @@ KNOWN: Mapping[str, Disagreement] = {
 
 
 def ours(text: str, bindings: Mapping[str, Any]) -> Any:
-    """Our outcome. Not strict: what Kubernetes refuses beyond the specification is none of this test."""
+    """Copyhold's outcome, without the restrictions that Kubernetes adds to the specification."""
     try:
         program = cel.prepare(text, cel.Environment(typed(VARIABLES), default(), strict=False))
     except cel.CelError:
@@ -205,7 +205,7 @@ def _environment() -> Any:
 
 
 def theirs(text: str, bindings: Mapping[str, Any]) -> Any:
-    """The outcome of cel-expr-python. It has no exception of its own."""
+    """The outcome of cel-expr-python, which has no exception class of its own."""
     environment = _environment()
     try:
         program = environment.compile(text)
@@ -222,7 +222,7 @@ def theirs(text: str, bindings: Mapping[str, Any]) -> Any:
 
 
 def same(a: Any, b: Any) -> bool:
-    """The same value of the same type; NaN is itself."""
+    """Whether the values and their types are equal. NaN equals NaN."""
     if isinstance(a, float) and isinstance(b, float):
         return (math.isnan(a) and math.isnan(b)) or (a == b and math.copysign(1, a) == math.copysign(1, b))
     if isinstance(a, list) and isinstance(b, list):
@@ -232,15 +232,14 @@ def same(a: Any, b: Any) -> bool:
 
 @given(st.sampled_from(SOUND).flatmap(expressions), VALUES)
 @settings(max_examples=250, deadline=None)
-def test_libraries_and_rarer_types_have_the_outcome_of_google_s_implementation(text: str, bindings: dict[str, Any]) -> None:
-    """The value to the microsecond and to the sign of zero, a failure of the evaluation, or a refusal."""
+def test_libraries_and_rarer_types_match_googles_implementation(text: str, bindings: dict[str, Any]) -> None:
     found, wanted = ours(text, bindings), theirs(text, bindings)
     assert same(found, wanted), (text, bindings, found, wanted)
 
 
 @pytest.mark.parametrize("name", KNOWN)
-def test_a_known_disagreement_is_one_still(name: str) -> None:
-    """When this fails because they agree, the row goes, and texts like it are drawn."""
+def test_known_disagreement_still_exists(name: str) -> None:
+    """If this fails because the results agree, delete the row and let the templates generate such expressions."""
     known = KNOWN[name]
     assert same(ours(known.text, {}), known.ours)
     assert same(theirs(known.text, {}), known.theirs)
@@ -259,12 +258,12 @@ PYTHON: Mapping[str, Disagreement] = {
     ),
     "types": Disagreement("1 + 'a' == 1 || true", REFUSED, True, "it has no checker"),
 }
-"""Where cel-python is known to be wrong; `test_oracles` draws texts on which it should agree."""
+"""The known errors of cel-python. `test_oracles` generates expressions on which it should agree."""
 
 
 @pytest.mark.parametrize("name", PYTHON)
-def test_what_cel_python_answers_wrongly_is_right_here(name: str) -> None:
-    """Why conditions are not evaluated by it."""
+def test_known_errors_of_cel_python_have_correct_results_here(name: str) -> None:
+    """These errors are the reason why Copyhold does not use cel-python."""
     celpy = pytest.importorskip("celpy", reason="cel-python is not installed")
     known = PYTHON[name]
     assert same(ours(known.text, {"o": {}}), known.ours)
@@ -272,5 +271,5 @@ def test_what_cel_python_answers_wrongly_is_right_here(name: str) -> None:
     before = sys.getrecursionlimit()
     environment = celpy.Environment()
     value = environment.program(environment.compile(known.text)).evaluate({"o": celpy.json_to_cel({})})
-    sys.setrecursionlimit(before)  # it raises that of the whole process
+    sys.setrecursionlimit(before)  # cel-python raises the limit of the whole process
     assert value == known.theirs

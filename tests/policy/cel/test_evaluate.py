@@ -1,4 +1,4 @@
-"""The evaluation: results are plain Python, nothing missing ever counts as false, and nothing that is read is changed."""
+"""Evaluation returns plain Python values, never treats a missing value as false, and does not change its input."""
 
 import threading
 from collections.abc import Iterator, Mapping
@@ -85,7 +85,6 @@ def evaluate(text: str, value: Any = None) -> Any:
     ],
 )
 def test_expressions_have_the_results_of_the_language(text: str, value: Any, result: Any) -> None:
-    """Results are plain Python values of the exact type."""
     found = evaluate(text, value)
     assert (found, type(found)) == (result, type(result))
 
@@ -128,14 +127,13 @@ def test_expressions_have_the_results_of_the_language(text: str, value: Any, res
         pytest.param("object.t == 1", {"t": object()}, "does not know", id="a value that is none"),
     ],
 )
-def test_what_is_missing_or_malformed_is_an_error_and_never_false(text: str, value: Any, message: str) -> None:
-    """Failure case 80: a missing field read as false lets a policy decide on nothing."""
+def test_missing_or_malformed_value_is_an_error_and_never_false(text: str, value: Any, message: str) -> None:
+    """Case 80."""
     with pytest.raises(cel.CelError, match=message):
         evaluate(text, value)
 
 
-def test_an_error_of_evaluation_has_its_place() -> None:
-    """The author of a long policy finds the operation that failed."""
+def test_evaluation_error_has_its_position() -> None:
     with pytest.raises(cel.CelError) as caught:
         evaluate("object.a == 1 &&\n  object.b / 0 == 1", {"a": 1, "b": 2})
     assert (caught.value.line, caught.value.column) == (2, 12)
@@ -149,14 +147,12 @@ def test_an_error_of_evaluation_quotes_no_value() -> None:
         assert "hunter2" not in str(caught.value)
 
 
-def test_the_first_failure_is_told_when_nothing_decides() -> None:
-    """The one that the author meets first."""
+def test_first_error_is_reported_if_no_operand_decides_the_result() -> None:
     with pytest.raises(cel.CelError, match="`first`"):
         evaluate("object.first && object.second && true", {})
 
 
 def test_a_variable_without_a_value_fails_only_where_it_is_read() -> None:
-    """A place may leave out what it does not have."""
     program = cel.compile("object == 1 || now < now", VARIABLES)
     assert program.evaluate({"object": 1}) is True
     with pytest.raises(cel.CelError, match="the variable `now` has no value"):
@@ -185,28 +181,25 @@ class Lazy(Mapping[str, Any]):
         return len(self.texts)
 
 
-def test_a_mapping_computes_what_is_selected_and_nothing_else() -> None:
-    """The variables of an admission policy are expressions over each other."""
+def test_lazy_mapping_computes_only_the_selected_keys() -> None:
+    """The variables of an admission policy are expressions that refer to each other."""
     variables = Lazy(a="1 + 1", b="variables.a * 2", c="1 / 0")
     assert cel.compile("has(variables.c) && variables.b == 4", {"variables": "dyn"}).evaluate({"variables": variables}) is True
     assert variables.computed == ["b", "a"]
 
 
 def test_an_error_of_a_computed_value_is_absorbed_like_any_other() -> None:
-    """`||` does not care where a failure comes from."""
     variables = Lazy(c="1 / 0")
     assert cel.compile("variables.c == 1 || true", {"variables": "dyn"}).evaluate({"variables": variables}) is True
 
 
-def test_the_bindings_themselves_may_be_computed() -> None:
-    """A variable that is not read costs nothing."""
+def test_bindings_can_be_computed_lazily() -> None:
     bindings = Lazy(object="40 + 2", now="1 / 0")
     assert cel.compile("object == 42", VARIABLES).evaluate(bindings) is True
     assert bindings.computed == ["object"]
 
 
-def test_nothing_that_is_bound_is_changed_or_handed_out() -> None:
-    """A result can be kept and edited."""
+def test_bindings_are_neither_changed_nor_shared_with_the_result() -> None:
     value = {"l": [1, {"a": 2}]}
     found = evaluate("object", value)
     assert found == value
@@ -215,14 +208,12 @@ def test_nothing_that_is_bound_is_changed_or_handed_out() -> None:
     assert evaluate("[1, 2]") is not evaluate("[1, 2]")
 
 
-def test_the_value_of_cel_keeps_its_types() -> None:
-    """Who compares values and not JSON asks for them."""
+def test_raw_result_keeps_its_cel_types() -> None:
     program = cel.compile("[dyn(1u), dyn(timestamp(5)), dyn(duration('1ns')), dyn(optional.of(1))]", {})
     assert program.value({}, cel.Budget()) == [UInt(1), Timestamp(5 * 10**9), Duration(1), Optional(True, 1)]
 
 
 def test_a_program_is_evaluated_by_many_threads_at_once() -> None:
-    """Evaluations share nothing."""
     program = cel.compile("object.map(x, object.filter(y, y <= x).size())", VARIABLES)
     wrong: list[Any] = []
 
@@ -240,8 +231,7 @@ def test_a_program_is_evaluated_by_many_threads_at_once() -> None:
     assert not wrong
 
 
-def test_a_program_is_compiled_once_and_the_cache_is_bounded() -> None:
-    """The same text and variables give the same program."""
+def test_program_is_compiled_once_and_the_cache_is_limited() -> None:
     assert cel.compile("object == 1", VARIABLES) is cel.compile("object == 1", VARIABLES)
     assert cel.compile("object == 1", VARIABLES) is not cel.compile("object == 1", {**VARIABLES, "object": "int"})
     for number in range(cel.CACHED + 10):
@@ -258,8 +248,7 @@ JSON = st.recursive(
 
 @given(JSON)
 @settings(max_examples=50, deadline=None)
-def test_json_goes_in_and_comes_back_as_it_was(value: Any) -> None:
-    """Nothing is lost, and everything is equal to itself."""
+def test_json_values_round_trip(value: Any) -> None:
     assert evaluate("object", value) == value
     assert evaluate("object == object", value) is True
 
@@ -270,7 +259,6 @@ NUMBERS = st.integers(-(2**63), 2**63 - 1)
 @given(NUMBERS, NUMBERS, st.sampled_from("+-*/%"))
 @settings(max_examples=100, deadline=None)
 def test_arithmetic_is_exact_or_fails(a: int, b: int, operator: str) -> None:
-    """64 bits: the mathematical result, or an error; division and remainder go toward zero."""
     program = cel.compile(f"a {operator} b", {"a": "int", "b": "int"})
     whole = abs(a) // abs(b) * (1 if (a < 0) == (b < 0) else -1) if b else None
     exact = {"+": a + b, "-": a - b, "*": a * b, "/": whole, "%": a - b * whole if whole is not None else None}[operator]
@@ -287,12 +275,10 @@ SCALARS = st.none() | st.booleans() | st.integers(-3, 3) | st.floats(-3, 3) | st
 @given(SCALARS, SCALARS)
 @settings(max_examples=100, deadline=None)
 def test_equality_is_symmetric_and_agrees_with_membership(a: Any, b: Any) -> None:
-    """`a == b`, `b == a` and `a in [b]` are one question; `!=` is its opposite."""
     program = cel.compile("[a == b, b == a, a in [b], !(a != b), [a] == [b]]", {"a": "dyn", "b": "dyn"})
     assert len(set(program.evaluate({"a": a, "b": b}))) == 1
 
 
 def test_times_in_other_zones_are_the_same_moment() -> None:
-    """A datetime is read with its offset."""
     east = timezone(timedelta(hours=2))
     assert evaluate("object == now", datetime(2026, 1, 1, 2, tzinfo=east)) is True

@@ -1,6 +1,6 @@
-"""Nothing that somebody may write brings out another exception than ours, or takes more steps or memory than are allowed.
+"""No expression raises anything but CelError, or exceeds the limits on steps and memory.
 
-Steps are calls of functions, as a profiler sees them: their number is the same on every machine. Memory is what Python allocates.
+Steps are function calls, counted by a profiler, so their number is the same on every machine.
 """
 
 import sys
@@ -33,7 +33,7 @@ BINDINGS = {
 
 
 def error_of(action: Callable[[], object]) -> cel.CelError | None:
-    """The error of CEL that comes of it, if one does."""
+    """The CelError that the action raises, if any."""
     try:
         action()
     except cel.CelError as error:
@@ -65,7 +65,7 @@ Drawn = Callable[[st.SearchStrategy[Any]], Any]
 
 @st.composite
 def damaged(draw: Drawn) -> str:
-    """A text that was right, with some letters replaced, taken out or doubled."""
+    """A valid expression with some characters replaced, removed or doubled."""
     text: str = draw(st.sampled_from(SEEDS))
     for _ in range(draw(st.integers(1, 4))):
         start = draw(st.integers(0, len(text)))
@@ -87,7 +87,6 @@ TEXTS = (
 @given(TEXTS)
 @settings(max_examples=5 * EXAMPLES)
 def test_a_text_is_a_program_or_a_cel_error(text: str) -> None:
-    """Parser, checker, compiler and evaluation raise nothing else, and an error of the text has a place in it."""
     found = error_of(lambda: cel.compile(text, VARIABLES))
     if found is None:
         error_of(lambda: cel.compile(text, VARIABLES).evaluate(BINDINGS, cel.Budget(20_000)))
@@ -99,8 +98,7 @@ def test_a_text_is_a_program_or_a_cel_error(text: str) -> None:
 
 @given(TEXTS)
 @settings(max_examples=2 * EXAMPLES)
-def test_whether_a_condition_reads_now_is_never_missed(text: str) -> None:
-    """`uses_now` reads words, the compiler knows: what the compiler says, the words have to say too."""
+def test_uses_now_is_true_whenever_the_program_reads_now(text: str) -> None:
     try:
         program = cel.compile(text, apply_condition.VARIABLES)
     except cel.CelError:
@@ -134,7 +132,6 @@ QUESTIONS = (
 @given(st.sampled_from(QUESTIONS), JSON)
 @settings(max_examples=4 * EXAMPLES)
 def test_any_object_gives_a_value_or_a_cel_error(text: str, value: Any) -> None:
-    """What the checker cannot know is found out when it runs, for every function and every kind of value."""
     program = cel.compile(text, {"object": "dyn"})
     error_of(lambda: program.evaluate({"object": value}))
 
@@ -153,7 +150,7 @@ LARGE = {
 
 
 def steps(action: Callable[[], None]) -> int:
-    """How many functions are called: ours, and those of Python."""
+    """The number of function calls, including those of built-in functions."""
     count = 0
 
     def counted(frame: object, event: str, argument: object) -> None:
@@ -169,7 +166,7 @@ def steps(action: Callable[[], None]) -> int:
 
 
 def allocated(action: Callable[[], None]) -> float:
-    """The megabytes that are allocated at most at a time."""
+    """The peak of allocated memory in megabytes."""
     tracemalloc.start()
     try:
         action()
@@ -179,12 +176,12 @@ def allocated(action: Callable[[], None]) -> float:
 
 
 def nested(opening: str, inner: str, closing: str, times: int) -> str:
-    """`opening` so many times, and as often closed."""
+    """`inner`, wrapped `times` times in `opening` and `closing`."""
     return opening * times + inner + closing * times
 
 
 def doubled(first: str, step: str, times: int = 40) -> str:
-    """`cel.bind` in `cel.bind`, each made of the one before."""
+    """Nested `cel.bind` calls, each of which builds on the previous value."""
     binds = [f"cel.bind(a0, {first}, "] + [f"cel.bind(a{at + 1}, {step.replace('@', f'a{at}')}, " for at in range(times)]
     return f"{''.join(binds)}a{times} == a{times}{')' * len(binds)}"
 
@@ -233,8 +230,7 @@ HOSTILE = {
 
 @pytest.mark.parametrize("name", HOSTILE)
 @pytest.mark.soak
-def test_what_is_hostile_ends_within_the_steps_and_the_memory(name: str) -> None:
-    """By an answer or by an error: no one who may write a condition can stop who evaluates it."""
+def test_hostile_expression_ends_within_the_step_and_memory_limits(name: str) -> None:
     text = HOSTILE[name]
 
     def action() -> None:
@@ -263,8 +259,8 @@ def clocks(draw: Drawn) -> str:
 
 @given(clocks())
 @settings(max_examples=3 * EXAMPLES)
-def test_the_quick_way_to_read_a_time_is_right(text: str) -> None:
-    """Times of the usual form are read by Python, all others by a pattern; a fraction of zero takes the second way."""
+def test_fast_timestamp_parser_agrees_with_the_general_one(text: str) -> None:
+    """Appending a zero fraction forces the general parser."""
 
     def read(written: str) -> Any:
         try:

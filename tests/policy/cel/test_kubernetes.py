@@ -1,6 +1,6 @@
-"""The language itself: an expression has the same outcome in the real API server and in ours, value by value.
+"""Each expression has the same outcome in Copyhold's CEL and in the real API server.
 
-A policy holds all expressions; the one that an object's name asks for is the message with which the object is refused.
+One admission policy contains all expressions. An object's name selects one, whose value becomes the refusal message.
 """
 
 import re
@@ -318,7 +318,7 @@ SAME = r"""
     string(timestamp('9999-12-31T23:59:59-01:00'))
     string(timestamp(0) == timestamp('1970-01-01T01:00:00+01:00'))
 """
-"""Texts of strings, one a line; `object` is a ConfigMap with no more than a name."""
+"""String expressions, one on each line. `object` is a ConfigMap with only a name."""
 
 DIFFERENCES = {
     "string(duration(size('abcde')))": "an int is let pass there, and fails when it is evaluated",
@@ -340,7 +340,7 @@ DIFFERENCES = {
     "string({'a': 1}[dyn(b'a')])": "the same",
     "string(dyn([1,2])[?dyn(null)].hasValue())": "the same",
 }
-"""Where the outcome is another one, and why that is so."""
+"""The expressions with a different outcome, and the reason for each."""
 
 TEXTS = [line.strip() for line in SAME.splitlines() if line.strip()]
 REFUSED, FAILED = "<refused>", "<failed>"
@@ -349,7 +349,7 @@ OBJECT = {"metadata": {"name": "expression"}}
 
 @pytest.fixture(scope="module")
 def theirs(realserver: Access) -> Mapping[str, str]:
-    """What the API server makes of each expression."""
+    """The API server's outcome for each expression."""
     with Api(realserver.url, realserver.ca, realserver.token) as api:
         return _asked(api, [*TEXTS, *DIFFERENCES])
 
@@ -365,7 +365,7 @@ def _asked(api: Api, texts: Sequence[str]) -> dict[str, str]:
     api.create(policy).expect(201)
     api.create(binding).expect(201)
     try:
-        eventually(lambda: _answer(api, name, 0))  # a policy holds a moment after it was made
+        eventually(lambda: _answer(api, name, 0))  # a new policy takes effect after a short delay
         outcomes = {text: _answer(api, name, place) for place, text in enumerate(rest)}
     finally:
         api.delete(binding).expect(200)
@@ -409,11 +409,9 @@ def _ours(text: str) -> str:
 
 @pytest.mark.parametrize("text", TEXTS)
 def test_an_expression_has_the_outcome_of_the_api_server(theirs: Mapping[str, str], text: str) -> None:
-    """The value as text, an error when it is evaluated, or an error when it is compiled."""
     assert _ours(text) == theirs[text]
 
 
 @pytest.mark.parametrize("text", DIFFERENCES)
-def test_a_difference_is_one_still(theirs: Mapping[str, str], text: str) -> None:
-    """So that the list of differences says what is."""
+def test_known_difference_still_exists(theirs: Mapping[str, str], text: str) -> None:
     assert _ours(text) != theirs[text]

@@ -1,10 +1,10 @@
-"""Second and third opinions: generated expressions have the same outcome in cel-expr-python and in cel-python.
+"""Generated expressions have the same outcome in cel-expr-python and in cel-python.
 
-| oracle | agrees but for | because |
+| Oracle | Exceptions | Reason |
 | --- | --- | --- |
-| cel-expr-python (Python >= 3.12) | order with NaN | Kubernetes has an error there, which it does not |
-| cel-python | everything typed | it has no checker: a text that ours refuses is not asked |
-| | logic, equality, `has`, texts of bools, division by -0.0 | its answers there are known to be wrong: why ours exists |
+| cel-expr-python (Python >= 3.12) | ordering with NaN | Kubernetes returns an error there, and the oracle does not |
+| cel-python | type errors | it has no checker, so expressions that Copyhold refuses are skipped |
+| | logic, equality, `has`, bools as strings, division by -0.0 | its results there are known to be wrong |
 """
 
 import logging
@@ -36,7 +36,7 @@ Drawn = Callable[[st.SearchStrategy[Any]], Any]
 
 @st.composite
 def expressions(draw: Drawn, kind: str, depth: int = 3) -> str:
-    """A text of a type, mostly right."""
+    """An expression of a type that is usually valid."""
     if depth == 0 or draw(st.integers(0, 4)) == 0:
         return str(draw(LEAVES[kind]))
     template = draw(st.sampled_from(TEMPLATES[kind]))
@@ -92,7 +92,7 @@ FAILED = "failed"
 
 
 def ours(text: str, bindings: dict[str, Any]) -> Any:
-    """Our outcome."""
+    """Copyhold's outcome."""
     try:
         return cel.compile(text, VARIABLES).evaluate(bindings)
     except cel.CelError:
@@ -100,7 +100,7 @@ def ours(text: str, bindings: dict[str, Any]) -> Any:
 
 
 def same(a: Any, b: Any) -> bool:
-    """The same value of the same type; NaN is itself."""
+    """Whether the values and their types are equal. NaN equals NaN."""
     if isinstance(a, float) and isinstance(b, float):
         return a == b or (math.isnan(a) and math.isnan(b))
     if isinstance(a, list) and isinstance(b, list):
@@ -121,20 +121,19 @@ def _expr() -> Any:
 
 @given(ANY, BINDINGS)
 @settings(max_examples=400, deadline=None)
-def test_the_implementation_of_google_in_c_has_the_same_outcome(text: str, bindings: dict[str, Any]) -> None:
-    """The value, or a failure at compilation or evaluation."""
+def test_googles_cpp_implementation_has_the_same_outcome(text: str, bindings: dict[str, Any]) -> None:
     environment = _expr()
     try:
         value = environment.compile(text).eval(data=bindings)
         theirs = FAILED if value.type().name() == "ERROR" else value.plain_value()
-    except RuntimeError:  # it has no class of its own
+    except RuntimeError:  # it has no exception class of its own
         theirs = FAILED
     found = ours(text, bindings)
     assert same(found, theirs), (text, bindings, found, theirs)
 
 
 PLAIN = ("==", "!=", "&&", "||", "has(", "?", " in ", "!", "all(", "exists", "string(", "int(")
-"""What cel-python is known to answer wrongly with, somewhere."""
+"""The syntax for which cel-python is known to give wrong results."""
 
 
 @cache
@@ -150,7 +149,6 @@ SOUND = st.sampled_from(["int", "list", "map", "string"]).flatmap(lambda kind: e
 @given(SOUND.filter(lambda text: not any(word in text for word in PLAIN)), BINDINGS)
 @settings(max_examples=60, deadline=None)
 def test_cel_python_has_the_same_value(text: str, bindings: dict[str, Any]) -> None:
-    """Integers, texts, lists and maps; where ours fails, it may have an answer."""
     celpy = _celpy()
     found = ours(text, bindings)
     if found == FAILED:
@@ -159,5 +157,5 @@ def test_cel_python_has_the_same_value(text: str, bindings: dict[str, Any]) -> N
     environment = celpy.Environment()
     program = environment.program(environment.compile(text))
     theirs = program.evaluate({name: celpy.json_to_cel(value) for name, value in bindings.items()})
-    sys.setrecursionlimit(before)  # it raises that of the whole process
+    sys.setrecursionlimit(before)  # cel-python raises the limit of the whole process
     assert theirs == celpy.json_to_cel(found), (text, bindings, found, theirs)

@@ -1,4 +1,4 @@
-"""The parser: what literals mean, how operators bind, what is refused and where, and that no text breaks it."""
+"""The parser: literals, operator precedence, syntax errors and robustness."""
 
 from typing import Any
 
@@ -50,8 +50,7 @@ def value(text: str, bindings: Any = None) -> Any:
         pytest.param("{'in': 1, 'for': 2}.for", 2, id="a reserved word is a field"),
     ],
 )
-def test_a_text_means_what_the_grammar_says(text: str, result: Any) -> None:
-    """Literals, precedence and the optional syntax."""
+def test_literals_precedence_and_optional_syntax_follow_the_grammar(text: str, result: Any) -> None:
     found = value(text)
     assert (found, type(found)) == (result, type(result))
 
@@ -83,7 +82,6 @@ def test_a_text_means_what_the_grammar_says(text: str, result: Any) -> None:
     ],
 )
 def test_a_syntax_error_says_where_and_what_was_expected(text: str, line: int, column: int, message: str) -> None:
-    """Whoever wrote the text can find the place."""
     with pytest.raises(cel.CelError, match=message) as caught:
         cel.prepare(text, ENVIRONMENT)
     assert (caught.value.line, caught.value.column) == (line, column)
@@ -99,8 +97,7 @@ def test_a_syntax_error_says_where_and_what_was_expected(text: str, line: int, c
         pytest.param("!" * 10_000 + "true", id="not"),
     ],
 )
-def test_a_long_chain_is_not_deep(text: str) -> None:
-    """Generated policies are long; their length must not be nesting."""
+def test_long_operator_chain_does_not_count_as_nesting(text: str) -> None:
     assert value(text) is True
 
 
@@ -117,13 +114,12 @@ def test_a_long_chain_is_not_deep(text: str) -> None:
     ],
 )
 def test_deep_nesting_is_refused(text: str) -> None:
-    """What walks the tree recurses, and Python's stack is small."""
+    """The tree is walked recursively, and Python's stack is small."""
     with pytest.raises(cel.CelError, match="nested too deeply"):
         cel.prepare(text, ENVIRONMENT)
 
 
 def test_the_limits_are_those_of_the_environment() -> None:
-    """A condition may be shorter than a policy."""
     small = cel.Environment({}, default(), limits=cel.Limits(length=10, depth=3, words=7))
     cel.prepare("((1))", small)
     for text, message in (("'1234567890'", "10 characters"), ("1+1+1+1+1", "7 words"), ("(((1)))", "nested")):
@@ -139,8 +135,7 @@ WORDS = [
 
 @given(st.lists(st.sampled_from(WORDS), max_size=30).map("".join) | st.text(max_size=40))
 @settings(max_examples=300, deadline=None)
-def test_no_text_brings_out_another_exception(text: str) -> None:
-    """Parser and checker raise CelError or nothing; so does the evaluation of what they let pass."""
+def test_any_text_raises_at_most_a_cel_error(text: str) -> None:
     try:
         value(text, {"a": [1, {"b": None}], "s": "text"})
     except cel.CelError:

@@ -1,4 +1,4 @@
-"""Timestamps and durations: what is read, what is written, and that not a nanosecond is lost."""
+"""Parsing and formatting timestamps and durations, to the nanosecond."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -22,7 +22,6 @@ from policy.cel.times import Duration, Timestamp
     ],
 )
 def test_a_timestamp_is_read(text: str, nanos: int) -> None:
-    """RFC 3339, with any fraction and offset."""
     assert times.parse_timestamp(text) == Timestamp(nanos)
 
 
@@ -34,8 +33,8 @@ def test_a_timestamp_is_read(text: str, nanos: int) -> None:
         "2026-W01-1T00:00:00Z", "\uff12026-01-01T00:00:00Z",
     ],
 )  # fmt: skip
-def test_what_is_no_timestamp_is_refused(text: str) -> None:
-    """Python reads more than RFC 3339; Kubernetes does not."""
+def test_invalid_timestamp_is_refused(text: str) -> None:
+    """Python accepts more formats than RFC 3339, but Kubernetes does not."""
     with pytest.raises(CelError):
         times.parse_timestamp(text)
 
@@ -55,40 +54,34 @@ def test_what_is_no_timestamp_is_refused(text: str) -> None:
     ],
 )
 def test_a_duration_is_read_as_go_reads_it(text: str, nanos: int) -> None:
-    """Units and fractions; what is below a nanosecond is cut off."""
     assert times.parse_duration(text) == Duration(nanos)
 
 
 @pytest.mark.parametrize("text", ["", "-", "1", "1d", "s", ".s", "1h-1m", "1 h", "9223372036854775808ns", "9" * 50 + "s", "1es"])
-def test_what_is_no_duration_is_refused(text: str) -> None:
-    """Malformed, or more than 64 bits of nanoseconds."""
+def test_invalid_duration_is_refused(text: str) -> None:
     with pytest.raises(CelError):
         times.parse_duration(text)
 
 
 @given(st.integers(times.EARLIEST, times.LATEST))
 @settings(max_examples=200)
-def test_a_timestamp_reads_as_it_writes(nanos: int) -> None:
-    """The text holds the moment to the nanosecond."""
+def test_timestamp_round_trips(nanos: int) -> None:
     assert times.parse_timestamp(str(Timestamp(nanos))) == Timestamp(nanos)
 
 
 @given(st.integers(times.SHORTEST, times.LONGEST))
 @settings(max_examples=200)
-def test_a_duration_reads_as_it_writes(nanos: int) -> None:
-    """The text holds the span to the nanosecond."""
+def test_duration_round_trips(nanos: int) -> None:
     assert times.parse_duration(str(Duration(nanos))) == Duration(nanos)
 
 
 @given(st.datetimes(timezones=st.just(UTC)))
 @settings(max_examples=100)
-def test_a_datetime_is_the_same_moment(moment: datetime) -> None:
-    """There and back again."""
+def test_timestamp_round_trips_through_a_datetime(moment: datetime) -> None:
     assert times.from_datetime(moment).datetime == moment
 
 
-def test_values_of_time_are_frozen_and_compare_within_their_type() -> None:
-    """They are keys of caches, and a span is no moment."""
+def test_time_values_are_immutable_and_compare_only_within_their_type() -> None:
     moment = Timestamp(5)
     with pytest.raises(AttributeError, match="frozen"):
         moment.nanos = 6
@@ -101,23 +94,19 @@ def test_values_of_time_are_frozen_and_compare_within_their_type() -> None:
     ("zone", "hour"), [("", 0), ("UTC", 0), ("+02:00", 2), ("02:00", 2), ("-01:30", 22), ("25:00", 1), ("Europe/Berlin", 1)]
 )
 def test_a_zone_is_a_name_or_an_offset(zone: str, hour: int) -> None:
-    """As in `getHours('Europe/Berlin')`."""
     assert times.zoned(times.parse_timestamp("2026-01-01T00:00:00Z"), zone).hour == hour
 
 
 @pytest.mark.parametrize("zone", ["Mars/Base", "../etc/passwd", "/etc/passwd", "+12345:00", "1:2:3", "Europe", "\x00"])
-def test_what_is_no_zone_is_refused(zone: str) -> None:
-    """Also what looks like a path."""
+def test_invalid_zone_is_refused(zone: str) -> None:
     with pytest.raises(CelError):
         times.zoned(Timestamp(0), zone)
 
 
-def test_a_moment_before_its_zone_is_out_of_range() -> None:
-    """The first year has no hour before its first in a western zone."""
+def test_local_time_before_the_year_one_is_out_of_range() -> None:
     with pytest.raises(CelError):
         times.zoned(Timestamp(times.EARLIEST), "-01:00")
 
 
-def test_python_spans_are_read() -> None:
-    """A binding may hold them."""
+def test_python_timedelta_is_accepted() -> None:
     assert times.from_timedelta(timedelta(microseconds=-1)) == Duration(-1000)

@@ -6,7 +6,7 @@ LEASE = 35.0
 
 
 def test_a_failure_counts_at_once_only_before_the_first_success() -> None:
-    """Later it must last as long as a Lease."""
+    """After that, a failure counts once it has lasted for a Lease duration."""
     assert Attempts(0).failing(1, LEASE) == []
     assert Attempts(0).failed("a", "403", 1, LEASE).failing(1, LEASE) == ["no Lease has been written for 1 s: 403"]
     later = Attempts(0).succeeded("a", 0).failed("a", "403", 1, LEASE)

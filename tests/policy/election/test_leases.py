@@ -1,4 +1,4 @@
-"""Who holds which shard: single decisions by table, and whole histories of several members by simulation."""
+"""Shard ownership: tables of single decisions, and simulated histories of several members."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -53,18 +53,18 @@ def member_lease(identity: str, version: str = "1") -> Lease:
 
 
 def view(*leases: Lease, at: float = 0.0, shards: int = 99, **fields) -> ElectionState:
-    """What `ME` knows that has just seen these Leases, and has beaten itself."""
+    """The state of `ME` after it has listed these Leases and renewed its own member Lease."""
     start = ElectionState(ME, shards=shards, terms=SHORT, beaten=at, **fields)
     return observe(start, [member_lease(ME), *leases], at, at)
 
 
 def decisions(seen: ElectionState, now: float, shard: int) -> list[LeaseVerb]:
-    """What is decided about one shard."""
+    """The decisions about one shard."""
     return [action.do for action in step(seen, now)[1] if action.shard == shard]
 
 
 def holding(seen: ElectionState, shard: int, *, renewed: float, phase: LeasePhase = LeasePhase.HOLDING) -> ElectionState:
-    """The same view with a tenure in it."""
+    """The same state with a tenure of this shard."""
     tenure = LeaseTerm(acquired=renewed, renewed=renewed, tried=renewed, phase=phase, drain_by=renewed + 5)
     return replace(seen, tenures={shard: tenure})
 
@@ -83,8 +83,7 @@ def holding(seen: ElectionState, shard: int, *, renewed: float, phase: LeasePhas
         pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 4.0, [LeaseVerb.ACQUIRE], id="that member is dead"),
     ],
 )
-def test_when_a_shard_is_acquired(leases, shard, now, expected):
-    """A Lease is taken by who should have it, when it is free or has not changed for its duration on our own clock."""
+def test_shard_is_acquired_when_it_is_assigned_and_free_or_expired(leases, shard, now, expected):
     assert decisions(view(*leases), now, shard) == expected
 
 
@@ -107,8 +106,7 @@ def test_when_a_shard_is_acquired(leases, shard, now, expected):
         pytest.param([member_lease(OTHER)], THEIRS, LeasePhase.DRAINED, 0.5, [LeaseVerb.RELEASE], id="drained"),
     ],
 )
-def test_what_becomes_of_a_tenure(leases, shard, phase, now, expected):
-    """A tenure is renewed in time, drained when another should have it, and released after that."""
+def test_tenure_is_renewed_drained_and_released(leases, shard, phase, now, expected):
     seen = holding(view(shard_lease(shard, ME), *leases), shard, renewed=0.0, phase=phase)
     assert decisions(seen, now, shard) == expected
 
@@ -117,21 +115,19 @@ def test_what_becomes_of_a_tenure(leases, shard, phase, now, expected):
     ("fields", "expected"), [({}, []), ({"stopping": True}, [LeaseVerb.DRAIN]), ({"suspended": True}, [LeaseVerb.DRAIN])]
 )
 def test_an_older_release_gets_a_shard_only_from_a_replica_that_leaves(fields, expected):
-    """It cannot verify the permits that this release has signed, and would revoke them."""
+    """The older release cannot verify the permits that this release has signed, and would revoke them."""
     seen = view(shard_lease(THEIRS, ME), replace(member_lease(OTHER), outdated=True), **fields)
     assert decisions(holding(seen, THEIRS, renewed=0.0), 0.5, THEIRS) == expected
 
 
-def test_a_tenure_that_somebody_else_took_is_over():
-    """Whatever our clock says: the server says who has it."""
+def test_tenure_ends_when_another_replica_has_the_lease():
     seen = holding(view(shard_lease(MINE, OTHER)), MINE, renewed=0.0)
     after, actions = step(seen, 0.1)
     assert MINE not in after.tenures
     assert not [action for action in actions if action.shard == MINE]
 
 
-def test_draining_has_an_end():
-    """Work that does not end in time is cut off by the fence, and the shard is released."""
+def test_draining_has_a_time_limit():
     seen = holding(view(shard_lease(THEIRS, ME), member_lease(OTHER)), THEIRS, renewed=4.5, phase=LeasePhase.DRAINING)
     seen = replace(
         seen, tenures={THEIRS: replace(seen.tenures[THEIRS], drain_by=5.0)}, seen=view(member_lease(OTHER), at=4.5).seen
@@ -151,14 +147,12 @@ def test_the_fence_counts_from_the_start_of_the_request():
 
 
 def test_a_renewal_that_is_answered_too_late_does_not_reopen_the_fence():
-    """Once closed, a fence opens only with a new tenure."""
     seen = holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0)
     late = on_response(seen, LeaseAction(LeaseVerb.RENEW, shard_name(MINE), MINE), shard_lease(MINE, ME, "2"), asked=2.0, now=3.5)
     assert MINE not in step(late, 3.5)[0].tenures
 
 
-def test_a_list_that_was_asked_for_before_our_write_does_not_undo_it():
-    """What we wrote after the question is newer than the answer."""
+def test_list_requested_before_a_write_does_not_undo_it():
     acquire = LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE)
     seen = on_response(view(shard_lease(MINE, "")), acquire, shard_lease(MINE, ME, "2"), asked=1.0, now=1.2)
     after = observe(seen, [shard_lease(MINE, "")], asked=1.1, now=1.3)
@@ -166,7 +160,6 @@ def test_a_list_that_was_asked_for_before_our_write_does_not_undo_it():
 
 
 def test_after_a_refused_write_a_lease_is_left_alone_until_it_is_seen_again():
-    """Nobody hammers a Lease with a version that is known to be old."""
     free = shard_lease(MINE, "")
     seen = on_failure(view(free), LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE, free), stale=True)
     assert decisions(seen, 0.1, MINE) == []
@@ -174,23 +167,21 @@ def test_after_a_refused_write_a_lease_is_left_alone_until_it_is_seen_again():
 
 
 def test_a_renewal_without_an_answer_is_tried_again_soon():
-    """Three tries fit into the time that the fence leaves."""
     seen = holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0)
     tried = sent(seen, LeaseAction(LeaseVerb.RENEW, shard_name(MINE), MINE), 1.0)
     assert decisions(tried, 1.4, MINE) == []
     assert decisions(tried, 1.5, MINE) == [LeaseVerb.RENEW]
 
 
-def test_a_lease_that_somebody_deleted_is_not_free_at_once():
-    """Its holder does not know yet: its fence must close first."""
+def test_deleted_lease_is_not_free_at_once():
+    """Its holder does not know of the deletion yet, so its fence must close first."""
     seen = view(shard_lease(MINE, OTHER))
     gone = observe(seen, [member_lease(ME)], 1.0, 1.0)
     assert decisions(gone, 4.9, MINE) == []
     assert decisions(gone, 5.0, MINE) == [LeaseVerb.ACQUIRE]
 
 
-def test_the_newer_of_a_watch_event_and_a_response_counts():
-    """They arrive in any order."""
+def test_newer_of_a_watch_event_and_a_response_wins():
     released, taken = shard_lease(MINE, "", "2"), shard_lease(MINE, OTHER, "3")
     seen, release = view(shard_lease(MINE, ME)), LeaseAction(LeaseVerb.RELEASE, shard_name(MINE), MINE)
     for after in (
@@ -211,7 +202,6 @@ def test_a_conflict_that_the_watch_has_explained_blocks_nothing():
 
 
 def test_a_watch_reports_deleted_leases():
-    """A member has left at once. A shard is not free until the fence of its holder has closed."""
     seen = view(member_lease(OTHER), shard_lease(MINE, OTHER))
     for lease in (member_lease(OTHER, "2"), shard_lease(MINE, OTHER, "3")):
         seen = on_event(seen, lease, 1.0, deleted=True)
@@ -220,7 +210,6 @@ def test_a_watch_reports_deleted_leases():
 
 
 def test_a_suspended_replica_releases_everything_and_does_not_exit():
-    """It is no member until it is resumed."""
     seen = replace(holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0), suspended=True)
     assert [action.do for action in step(seen, 0.1)[1]] == [LeaseVerb.DRAIN, LeaseVerb.DELETE]
     empty = observe(ElectionState(ME, suspended=True), [], 0.0, 0.0)
@@ -228,7 +217,6 @@ def test_a_suspended_replica_releases_everything_and_does_not_exit():
 
 
 def test_the_default_terms_are_those_of_flux_and_cost_few_writes():
-    """A replica with all four shards renews five Leases."""
     assert Terms.of(35, 30, 5) == Terms()
     assert (Terms().lease, Terms().fence, Terms().retry) == (35, 30, 5)
     assert 5 * (60 / Terms().renew + 1) <= 60
@@ -245,18 +233,15 @@ def test_the_default_terms_are_those_of_flux_and_cost_few_writes():
     ],
 )
 def test_unsafe_terms_are_refused(times, message):
-    """The message names the values."""
     with pytest.raises(ValueError, match=message):
         Terms.of(*times)
 
 
-def test_nothing_is_done_before_the_first_look():
-    """Who knows nothing takes nothing."""
+def test_nothing_is_done_before_the_first_list():
     assert step(ElectionState(ME), 100.0)[1] == ()
 
 
 def test_a_member_that_has_long_been_silent_is_deleted():
-    """A replica that crashed leaves a Lease that somebody must remove; one that is only silent is merely not counted."""
     seen = view(member_lease(OTHER))
     assert members(seen, 3.9) == [ME, OTHER]
     assert members(seen, 4.0) == [ME]
@@ -264,8 +249,7 @@ def test_a_member_that_has_long_been_silent_is_deleted():
     assert [action.name for action in deleted] == [member_name(OTHER)]
 
 
-def test_leaving_gives_everything_back():
-    """The member goes first, so that the others know whose turn it is; then each shard is drained and released."""
+def test_leaving_deletes_the_member_and_releases_all_shards():
     seen = stopping(holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0))
     seen, actions = step(seen, 0.1)
     assert [action.do for action in actions] == [LeaseVerb.DRAIN, LeaseVerb.DELETE]
@@ -277,8 +261,7 @@ def test_leaving_gives_everything_back():
     assert is_released(on_response(seen, actions[0], shard_lease(MINE, "", "3"), 0.2, 0.3))
 
 
-def test_what_is_acquired_while_leaving_is_only_released():
-    """An acquisition that was under way gives no tenure in which anything is written."""
+def test_shard_acquired_while_leaving_is_only_released():
     seen = stopping(view(shard_lease(MINE, "")))
     after = on_response(seen, LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE), shard_lease(MINE, ME, "2"), 0.0, 0.1)
     assert open_until(after, MINE) is None
@@ -291,14 +274,14 @@ SHARDS = 3
 
 
 class Server:
-    """Serialises writes by resourceVersion; what a member is told is a copy."""
+    """Serializes writes by resourceVersion, and returns copies."""
 
     def __init__(self) -> None:
         self.leases: dict[str, Lease] = {}
         self.version = 0
 
     def act(self, action: LeaseAction, identity: str, duration: float) -> Lease | bool | None:
-        """The stored Lease, None when it was deleted, False when it is not what the action is based on."""
+        """The stored Lease, None after a deletion, or False on a conflict."""
         live = self.leases.get(action.name)
         if (live.version if live else None) != (action.lease.version if action.lease else None):
             return False
@@ -313,7 +296,7 @@ class Server:
 
 @dataclass
 class Process:
-    """One replica: its view, and a clock of its own that runs while the process is stopped."""
+    """One replica with its state and its own clock, which keeps running while the process is paused."""
 
     view: ElectionState
     rate: float
@@ -325,17 +308,17 @@ class Process:
     open: dict[int, list[float]] = field(default_factory=dict)
 
     def clock(self, real: float) -> float:
-        """What its clock shows."""
+        """Convert real time to the replica's clock."""
         return self.offset + self.rate * real
 
     def real(self, clock: float) -> float:
-        """When its clock shows that."""
+        """Convert the replica's clock to real time."""
         return (clock - self.offset) / self.rate
 
 
 @dataclass
 class World:
-    """A server, some replicas, and a network and a scheduler that do what they like until `calm`."""
+    """A server and some replicas, with random network and scheduling faults until `calm`."""
 
     random: Random
     terms: Terms
@@ -349,7 +332,7 @@ class World:
     count: int = 0
 
     def at(self, when: float, process: Process | None, act: Callable[[], None]) -> None:
-        """Do something later; what a stopped process does waits until it goes on."""
+        """Schedule an action. The actions of a paused process wait until it resumes."""
         self.count += 1
         heappush(self.events, (when, self.count, process, act))
 
@@ -368,7 +351,7 @@ class World:
                 self.note(process)
 
     def note(self, process: Process) -> None:
-        """Write down when which fence is open, as `Fence.remaining` would answer at any time."""
+        """Record when each fence is open, according to `Fence.remaining`."""
         for shard in range(SHARDS):
             until = open_until(process.view, shard)
             span = process.open.get(shard)
@@ -394,7 +377,7 @@ class World:
         self.at(self.now + self.random.uniform(1, 20), None, lambda: self.strike(process))
 
     def strike(self, process: Process) -> None:
-        """Stop, crash, or ask a process to leave."""
+        """Pause a process, crash it, or ask it to leave."""
         if self.now >= self.calm or process.dead:
             return
         fate = self.random.random()
@@ -411,7 +394,7 @@ class World:
         self.at(self.now + self.random.uniform(1, 12), None, lambda: self.strike(process))
 
     def delay(self) -> float:
-        """How long a message is under way."""
+        """A random network delay."""
         if self.now >= self.calm or self.random.random() < 0.9:
             return self.random.uniform(0.005, 0.05)
         return self.random.choice([0.4, 1.0, 2.0, 4.5, 8.0])
@@ -419,7 +402,7 @@ class World:
     def request(
         self, process: Process, serve: Callable[[], object], done: Callable[[object], None], failed: Callable[[], None]
     ) -> None:
-        """Send a request: it may arrive late, or its answer may be late or lost; the caller waits 1.5 s of its clock."""
+        """Send a request, which may be delayed or lose its response. The caller waits for 1.5 seconds of its clock."""
         finished = False
 
         def finish(act: Callable[[], None]) -> None:
@@ -460,7 +443,7 @@ class World:
             self.later(process)
 
     def later(self, process: Process) -> None:
-        """The next turn."""
+        """Schedule the next turn."""
         self.at(self.now + 0.2 / process.rate, process, lambda: self.turn(process))
 
     def drain(self, process: Process, shard: int) -> None:
@@ -508,7 +491,7 @@ def overlaps(world: World) -> list[tuple[list[float], list[float]]]:
 
 
 def simulate(seed: int, terms: Terms) -> World:
-    """A minute and a half of trouble, then forty seconds of calm."""
+    """Ninety seconds with faults, and then forty seconds without."""
     world = World(Random(seed), terms, calm=90.0)
     for n in range(3):
         world.start(f"m{n}")
@@ -520,7 +503,7 @@ def simulate(seed: int, terms: Terms) -> World:
 @given(st.integers(0, 2**32))
 @pytest.mark.soak
 def test_two_fences_of_one_shard_are_never_open_at_once(seed):
-    """Whatever is stopped, crashes, comes late or gets lost, with clocks that differ by a fifth; and afterwards all is held."""
+    """The simulation has pauses, crashes, delays, lost messages and 20% clock drift."""
     world = simulate(seed, SHORT)
     assert overlaps(world) == []
     alive = [process for process in world.processes if not process.dead and not process.view.stopping]
@@ -533,8 +516,8 @@ def test_two_fences_of_one_shard_are_never_open_at_once(seed):
 @given(st.integers(0, 2**32))
 @pytest.mark.soak
 def test_replicas_with_different_terms_never_have_one_shard_at_once(seed):
-    """As during a rolling upgrade: each replica respects the duration that the holder has stored."""
-    world = World(Random(seed), SHORT, calm=90.0, upgraded=replace(Terms(), margin=8.0))  # clocks differ by a fifth here
+    """This happens during a rolling upgrade."""
+    world = World(Random(seed), SHORT, calm=90.0, upgraded=replace(Terms(), margin=8.0))  # clock rates differ by 20% here
     for n in range(3):
         world.start(f"m{n}")
     world.run(90.0)
@@ -542,20 +525,19 @@ def test_replicas_with_different_terms_never_have_one_shard_at_once(seed):
 
 
 def crash(process: Process) -> None:
-    """It ends without a word."""
+    """End the process without releasing anything."""
     process.dead = True
 
 
 def leave(process: Process) -> None:
-    """It is told to go, and has no work to end."""
+    """Ask the process to leave. It has no work to finish."""
     process.view = stopping(process.view)
 
 
 @pytest.mark.parametrize(("end", "seconds"), [(leave, 2.0), (crash, 6.0)])
 @settings(max_examples=25)
 @given(seed=st.integers(0, 2**32), moment=st.floats(20, 21))
-def test_the_other_replica_has_all_shards_in_time(end, seconds, seed, moment):
-    """Within two seconds when a replica leaves and within six when it crashes, at whatever moment between two renewals."""
+def test_other_replica_takes_over_all_shards_in_time(end, seconds, seed, moment):
     world = World(Random(seed), SHORT, calm=0.0, drains=(0.0,))
     world.start("m0")
     world.start("m1")
@@ -567,13 +549,11 @@ def test_the_other_replica_has_all_shards_in_time(end, seconds, seed, moment):
     assert set(heir.open) == set(range(SHARDS))
 
 
-def test_the_simulation_would_notice():
-    """With a fence longer than the lease it finds the overlap that a margin prevents."""
+def test_simulation_detects_the_overlap_of_an_unsafe_fence():
     assert any(overlaps(simulate(seed, replace(SHORT, margin=-2.0))) for seed in range(20))
 
 
-def test_the_simulation_is_not_empty():
-    """Shards change hands in it, many times."""
+def test_shards_often_change_owners_in_the_simulation():
     world = simulate(1, SHORT)
     assert sum(len(process.spans) for process in world.processes) > 10
     assert all(isinstance(seen, ObservedLease) for process in world.processes for seen in process.view.seen.values())

@@ -1,4 +1,4 @@
-"""Numbers and booleans as Go's strconv takes them."""
+"""Parsing numbers and booleans as Go's strconv does."""
 
 import tracemalloc
 
@@ -49,19 +49,17 @@ NO_BOOLEANS = ["", "yes", "on", "tRUE", "2", " true", "00"]
 
 
 @pytest.mark.parametrize(("text", "taken"), [(text, True) for text in NUMBERS] + [(text, False) for text in NO_NUMBERS])
-def test_a_number_is_what_parsefloat_takes(text: str, taken: bool) -> None:
-    """Hexadecimal floats, infinity and NaN are numbers; what is too large is none."""
+def test_number_is_parsed_as_by_parsefloat(text: str, taken: bool) -> None:
     assert is_float(text) is taken
 
 
 @pytest.mark.parametrize(("text", "taken"), [(text, True) for text in BOOLEANS] + [(text, False) for text in NO_BOOLEANS])
-def test_a_boolean_is_what_parsebool_takes(text: str, taken: bool) -> None:
-    """Twelve words, no more."""
+def test_boolean_is_parsed_as_by_parsebool(text: str, taken: bool) -> None:
     assert is_bool(text) is taken
 
 
-def test_a_long_number_takes_no_memory_beside_its_own() -> None:
-    """It may come from whoever sets a parameter."""
+def test_long_number_needs_no_extra_memory() -> None:
+    """A user can pass it as a parameter."""
     tracemalloc.start()
     try:
         assert not is_float("9" * 1_000_000)

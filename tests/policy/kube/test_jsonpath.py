@@ -1,4 +1,4 @@
-"""JSONPath: what paths find was taken from a real server; what a user may write is bounded."""
+"""JSONPath results, taken from a real server, and the limits on user-written paths."""
 
 from contextlib import suppress
 from typing import Any
@@ -53,19 +53,17 @@ ROOT = {
     ],
 )
 def test_a_path_finds_what_the_server_finds(path: str, found: list[Any]):
-    """Quoted keys are read like paths: a dot in them is a step."""
     assert parse(path).find(ROOT) == found
 
 
 @pytest.mark.parametrize("path", [".list[", ".list[x]", "..", ".list[?(@.x==)]"])
-def test_what_is_no_path_is_refused(path: str):
-    """A definition with such a column is refused before."""
+def test_invalid_path_is_refused(path: str):
     with pytest.raises(BadPath):
         parse(path)
 
 
 def nested(depth: int) -> dict[str, Any]:
-    """A map in a map in a map."""
+    """Maps nested `depth` levels deep."""
     root: dict[str, Any] = {"x": 1}
     for _ in range(depth):
         root = {"x": root, "y": root}
@@ -80,14 +78,13 @@ def nested(depth: int) -> dict[str, Any]:
         pytest.param("['x','y']" * 40, id="unions of unions"),
     ],
 )
-def test_a_path_that_looks_at_too_much_is_stopped(path: str):
-    """One object of a few hundred bytes can hold a thousand million ways through it."""
+def test_path_that_visits_too_many_nodes_is_stopped(path: str):
+    """An object of a few hundred bytes can have a billion paths through it."""
     with pytest.raises(TooMuch, match="more than 1000000 values"):
         parse(path).find(nested(40))
 
 
 def test_a_deep_object_is_searched_without_recursion():
-    """An object may be deeper than the interpreter's stack."""
     root: dict[str, Any] = {"last": "found"}
     for _ in range(5000):
         root = {"x": root}
@@ -95,8 +92,8 @@ def test_a_deep_object_is_searched_without_recursion():
 
 
 @pytest.mark.parametrize("path", ["." + "a" * 2048, "[?(@" * 65 + ")]" * 65])
-def test_a_path_is_short(path: str):
-    """Filters within filters are followed by calls within calls."""
+def test_path_length_is_limited(path: str):
+    """Nested filters are evaluated recursively."""
     with pytest.raises(BadPath, match="at most 2048 characters and 64 brackets"):
         parse(path)
 
@@ -109,18 +106,15 @@ def test_path_can_match_several_values(path: str):
 
 @pytest.mark.parametrize("path", [".items", ".a[0].b", ".a[-1]", r".a.b\.c", r".a.b\..c", "['a:b']", ".a.b:c"])
 def test_path_matches_one_value_at_most(path: str):
-    """Special characters in a name have no meaning."""
     assert not parse(path).many
 
 
-def test_a_path_knows_whether_it_chooses():
-    """What is chosen by a condition may rightly be nothing."""
+def test_path_reports_whether_it_has_a_filter():
     assert [parse(path).filters for path in (".items[*].a", ".items[?(@.a)].b")] == [False, True]
 
 
 @pytest.mark.parametrize("inside", ["-", "-:", "0:-", "::-", "0,-"])
-def test_a_sign_without_a_number_is_no_subscript(inside: str):
-    """The message shows valid subscripts."""
+def test_sign_without_a_number_is_an_invalid_subscript(inside: str):
     with pytest.raises(BadPath, match=r"is not a valid subscript: write .*\[-1\]"):
         parse(f".items[{inside}]")
 
@@ -132,7 +126,6 @@ GARBAGE = st.lists(st.sampled_from(PIECES), max_size=6).map("".join)
 @settings(max_examples=500)
 @given(st.sampled_from(["%s", ".list[%s]", ".list[?(%s)]", ".list[?(@.n<%s)]", "['%s']"]), GARBAGE)
 @example(".items[%s]", "-")
-def test_any_text_is_a_path_or_a_bad_path(form: str, garbage: str):
-    """No other error leaves the parser, and a parsed path can be followed."""
+def test_any_text_is_parsed_or_raises_bad_path(form: str, garbage: str):
     with suppress(BadPath):
         assert isinstance(parse(form % garbage).find(ROOT), list)

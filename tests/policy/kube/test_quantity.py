@@ -1,4 +1,4 @@
-"""Quantities: read, written, compared and added as the API server does it."""
+"""Parsing, formatting, comparing and adding quantities as the API server does."""
 
 import pytest
 from hypothesis import given
@@ -41,13 +41,13 @@ def texts(draw: st.DrawFn) -> str:
         ("9Ei", "9223372036854775807"),
         ("-9Ei", "-9223372036854775807"),
         ("12345678901234567890", "12345678901234567890"),
-        # The server takes these over as they are.
+        # The server keeps these unchanged.
         ("+5", "+5"),
         ("1.500", "1.500"),
         ("007Ki", "007Ki"),
-        # And it writes no suffix where there is none for the number.
+        # It omits the suffix if none fits the number.
         ("1000E", "1"),
-        # A sign or a suffix alone is zero for it.
+        # It parses a sign or a suffix alone as zero.
         ("-", "0"),
         ("k", "0"),
         ("Mi", "0"),
@@ -55,7 +55,6 @@ def texts(draw: st.DrawFn) -> str:
     ],
 )
 def test_a_quantity_is_written_as_the_server_writes_it(text: str, canonical: str) -> None:
-    """The canonical form, with the server's own exceptions from it."""
     assert str(parse(text)) == canonical
 
 
@@ -86,8 +85,7 @@ def test_a_quantity_is_written_as_the_server_writes_it(text: str, canonical: str
         "1e99999999999999999999",
     ],
 )
-def test_a_text_that_is_no_quantity_is_refused(text: str) -> None:
-    """Spaces, unknown suffixes and other digits than 0 to 9."""
+def test_invalid_quantity_is_refused(text: str) -> None:
     with pytest.raises(NotAQuantity):
         parse(text)
 
@@ -99,7 +97,7 @@ def test_a_text_that_is_no_quantity_is_refused(text: str) -> None:
         ("-1", -1),
         ("1e3", 1000),
         ("8Ti", 8 * 2**40),
-        (str(INT64_MAX), None),  # 19 digits are more than the server trusts to fit
+        (str(INT64_MAX), None),  # the server does not treat 19 digits as an int64
         ("999999999999999999", 999999999999999999),
         ("1m", None),
         ("1000m", None),
@@ -109,13 +107,11 @@ def test_a_text_that_is_no_quantity_is_refused(text: str) -> None:
     ],
 )
 def test_only_a_small_whole_number_is_an_integer(text: str, number: int | None) -> None:
-    """What the server holds in another form is none, even where the number is whole."""
     assert parse(text).integer() == number
 
 
 @pytest.mark.parametrize(("text", "double"), [("1.1", 1.1), ("50k", 5e4), ("1e400", float("inf")), ("1n", 1e-9), ("0", 0.0)])
-def test_a_quantity_has_a_double_near_it(text: str, double: float) -> None:
-    """Infinity stands for what is too large."""
+def test_quantity_converts_to_an_approximate_float(text: str, double: float) -> None:
     assert parse(text).approximate() == double
 
 
@@ -134,7 +130,6 @@ def test_a_quantity_has_a_double_near_it(text: str, double: float) -> None:
     ],
 )
 def test_quantities_are_compared_by_their_numbers(left: str, right: str, order: int) -> None:
-    """Exponents that nobody could write out are no harm."""
     assert parse(left).compare(parse(right)) == order
     assert parse(right).compare(parse(left)) == -order
 
@@ -152,32 +147,28 @@ def test_quantities_are_compared_by_their_numbers(left: str, right: str, order: 
     ],
 )
 def test_a_sum_is_exact_and_keeps_the_format_of_the_first(left: str, right: str, total: str) -> None:
-    """A zero has no format of its own."""
     assert str(parse(left).add(parse(right))) == total
 
 
 def test_a_sum_that_would_fill_the_memory_is_refused() -> None:
-    """Two short texts could ask for two thousand million digits."""
+    """Two short texts could otherwise produce two billion digits."""
     with pytest.raises(NotAQuantity, match="4000 digits"):
         parse("1e2000000000").add(parse("1"))
 
 
-def test_rounding_goes_up_to_the_asked_place() -> None:
-    """Requests of a pod are rounded to milli; what is coarser stays as it was written."""
+def test_rounding_goes_up_to_the_requested_scale() -> None:
     assert str(parse("0.1m").rounded_up(-3)) == "1m"
     assert str(parse("-1.1m").rounded_up(-3)) == "-2m"
     assert str(parse("+5").rounded_up(-3)) == "+5"
 
 
-def test_equal_numbers_are_one_key() -> None:
-    """Equality and hash look at the number, not at the form."""
+def test_equal_numbers_have_the_same_hash() -> None:
     assert {parse("1"), parse("1000m"), parse("1e0"), of(1)} == {of(1)}
     assert parse("1") != "1"
 
 
 @given(texts())
 def test_the_canonical_form_means_the_same_number(text: str) -> None:
-    """Written and read again, the number and the text stay, but for suffixes that do not exist."""
     quantity = parse(text)
     if abs(quantity.unscaled) * 10 ** max(quantity.exponent, 0) < 10**20:
         again = parse(str(quantity))
@@ -187,13 +178,11 @@ def test_the_canonical_form_means_the_same_number(text: str) -> None:
 
 @given(texts(), texts())
 def test_a_difference_undoes_a_sum(left: str, right: str) -> None:
-    """Exactly: nothing is rounded after reading."""
     a, b = parse(left), parse(right)
     assert a.add(b).sub(b) == a
     assert a.add(b) == b.add(a)
     assert (a.compare(b) > 0) == (a.sub(b).sign > 0)
 
 
-def test_a_quantity_of_an_int_has_the_asked_format() -> None:
-    """What CEL adds to a quantity is of the exponent format, as in the server."""
+def test_quantity_from_an_int_has_the_requested_format() -> None:
     assert of(5, QuantityFormat.EXPONENT) == Quantity(5)

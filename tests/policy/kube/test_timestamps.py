@@ -14,8 +14,7 @@ NINE = datetime(2026, 8, 31, 9, tzinfo=UTC)
 @pytest.mark.parametrize(
     "text", ["2026-08-31T09:00:00Z", "2026-08-31t09:00:00z", "2026-08-31T09:00:00.000Z", "2026-08-31T11:00:00+02:00"]
 )
-def test_one_moment_has_many_texts(text: str) -> None:
-    """All of RFC 3339."""
+def test_all_rfc_3339_forms_of_a_time_are_parsed(text: str) -> None:
     assert parse_time(text) == NINE
     assert format_time(parse_time(text)) == "2026-08-31T09:00:00Z"
 
@@ -37,21 +36,19 @@ def test_one_moment_has_many_texts(text: str) -> None:
         "٢٠٢٦-08-31T09:00:00Z",
     ],
 )
-def test_what_is_no_moment_is_refused_with_an_example(text: str) -> None:
-    """Also what other readers of ISO 8601 would take."""
+def test_invalid_time_is_refused_with_an_example(text: str) -> None:
     with pytest.raises(ValueError, match="such as 2026-08-31T10:00:00Z"):
         parse_time(text)
 
 
-def test_a_begun_second_counts_as_its_beginning() -> None:
-    """So that nothing lasts longer for being rounded."""
+def test_fractions_of_a_second_are_truncated() -> None:
+    """Rounding up would make access last longer."""
     assert format_time(NINE.replace(microsecond=999_999)) == format_time(NINE)
     assert format_time(datetime(2026, 8, 31, 11, tzinfo=timezone(timedelta(hours=2)))) == format_time(NINE)
 
 
 @given(st.datetimes(datetime(1, 1, 2), datetime(9999, 12, 30)), st.floats(0, 1e10))
-def test_there_is_always_a_moment_later(start: datetime, seconds: float) -> None:
-    """At most the end of the last year."""
+def test_adding_a_duration_saturates_at_the_last_year(start: datetime, seconds: float) -> None:
     begin = start.replace(tzinfo=UTC, microsecond=0)
     assert begin <= later(begin, seconds) <= LATEST
     assert parse_time(format_time(begin)) == begin

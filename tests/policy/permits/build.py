@@ -1,4 +1,4 @@
-"""Builders for permits in each phase, as admission and the manager leave them."""
+"""Builders for permits in each phase, as admission and the controller store them."""
 
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -16,10 +16,10 @@ NOW = MADE + timedelta(minutes=5)
 UID = "5d0e2c9e-0000-4000-8000-000000000001"
 
 ALICE: Manifest = {"name": "alice", "type": "User", "uid": "u-alice", "groups": ["dev"]}
-"""Who asks."""
+"""The requester."""
 SUE: Manifest = {"name": "sue", "type": "User", "uid": "u-sue", "groups": ["sre"]}
 TOM: Manifest = {"name": "tom", "type": "User", "groups": ["sre"]}
-"""Who review."""
+"""The reviewers."""
 BOT: Manifest = {"name": "system:serviceaccount:ci:bot", "type": "ServiceAccount", "uid": "u-bot", "groups": ["sre"]}
 
 PODS = {"subject": "User/alice", "namespace": "solar-prod", "verbs": ["get"], "apiGroups": [""], "resources": ["pods"]}
@@ -28,12 +28,12 @@ SECRETS = PODS | {"resources": ["secrets"]}
 
 
 def at(minutes: float = 0, *, hours: float = 0) -> datetime:
-    """So long after the permit was made."""
+    """A time after the creation of the permit."""
     return MADE + timedelta(minutes=minutes, hours=hours)
 
 
 def rules(**changes: Any) -> Manifest:
-    """The rules of approval of the template."""
+    """The approval rules of the template."""
     return {"auto": False, "required": 1, "selfApproval": "Deny", "validFor": "24h"} | changes
 
 
@@ -53,7 +53,7 @@ def request(approvals: Manifest | None = None, **changes: Any) -> Manifest:
 
 
 def snapshot(approvals: Manifest | None = None, *, grants: Any = (PODS,), **changes: Any) -> Snapshot:
-    """What the manager found out when it rendered and tried."""
+    """The result of rendering and of the dry run."""
     preview = {"kind": "ConfigMap", "name": "a", "namespace": "solar-prod", "verb": "Create"}
     return Snapshot(request(approvals, **changes), [preview], list(grants), [ROLE])
 
@@ -74,7 +74,7 @@ def permit(status: Manifest | None = None, **metadata: Any) -> Manifest:
 
 
 def ended(stepped: tuple[Manifest, lifecycle.Transition]) -> Manifest:
-    """The status of a step, with a transition as it is in a trail, unsigned."""
+    """The status after a step, with an unsigned transition in its audit trail."""
     status, step = stepped
     transition: Manifest = {"type": str(step.type), "actor": step.actor, "reason": step.reason, "message": step.message}
     transition["timestamp"] = "2026-08-31T10:05:00Z"
@@ -84,7 +84,7 @@ def ended(stepped: tuple[Manifest, lifecycle.Transition]) -> Manifest:
 
 
 def created() -> Manifest:
-    """The status at first."""
+    """The initial status."""
     return ended(lifecycle.create(permit(), MADE))
 
 
@@ -106,13 +106,13 @@ def begun(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
 
 
 def active(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
-    """The status while the access is given; one target is recorded."""
+    """The status of an Active permit with one recorded target."""
     item = {"kind": "ConfigMap", "name": "a", "namespace": "solar-prod", "version": "v1", "uid": "x"}
     return ended(lifecycle.activate(begun(of, when=when) | {"processedItems": [item], "size": 1}, when))
 
 
 def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
-    """A status of each phase, reached by the steps that lead there; empty for a permit that nobody has seen yet."""
+    """The status in a phase, reached by the usual steps. It is empty for a permit that is not reconciled yet."""
     match phase:
         case None:
             return {}
@@ -143,13 +143,13 @@ def _asked(status: Manifest, phase: str) -> Manifest:
 
 
 def wish(status: Manifest, phase: str, **review: Any) -> Manifest:
-    """What a merge patch of the subresource makes of the stored status."""
+    """The stored status after a merge patch that requests a phase."""
     sent = status | {"phase": phase}
     return sent | {"review": status.get("review", {}) | review} if review else sent
 
 
 def refusal(status: Manifest, wanted: Any, actor: Manifest = SUE, now: datetime = NOW, **metadata: Any) -> Refused:
-    """The refusal that this must be."""
+    """The expected refusal of a request."""
     with pytest.raises(Refused) as caught:
         lifecycle.apply_request(permit(status, **metadata), wanted, actor, now)
     return caught.value

@@ -35,7 +35,6 @@ def status(*bound: str) -> Manifest:
     ids=["nothing", "one", "two namespaces", "two roles", "two subjects", "cluster-wide"],
 )
 def test_equal_rules_of_a_subject_are_listed_once(bound: list[str], groups: list[str], namespaces: list[str]) -> None:
-    """The most dangerous subject and role come first. No namespace means the whole cluster."""
     access = access_of({"status": status(*bound)})
     found = [(subject, each) for subject, rule_sets in access.subjects.items() for each in rule_sets]
     assert [f"{who}: {each.source.split()[1]} in {' '.join(each.namespaces)}" for who, each in found] == groups
@@ -43,8 +42,8 @@ def test_equal_rules_of_a_subject_are_listed_once(bound: list[str], groups: list
     assert namespaces_of(status(*bound)["grants"]) == namespaces
 
 
-def test_the_roles_are_ordered_by_risk_and_say_where_they_come_from() -> None:
-    """A shortened list then still has the most dangerous role. The permit's own role may have the name of a known one."""
+def test_roles_are_ordered_by_risk_and_name_their_origin() -> None:
+    """A shortened list then still has the most dangerous role."""
     given = status("al view a", "al edit a")
     given["roles"] = [{"kind": "ClusterRole", "name": name} for name in ("absent", "view")] + given["roles"][:1]
     given["request"]["resources"][0]["targets"].append(
@@ -58,7 +57,6 @@ def test_the_roles_are_ordered_by_risk_and_say_where_they_come_from() -> None:
 
 
 def test_a_grant_without_a_binding_names_its_object() -> None:
-    """Unknown subjects come first."""
     given = status("al edit a")
     given["grants"].append(unresolved(ANYBODY, "why", namespace="a", via="Application a/x"))
     assert [each[0].source for each in access_of({"status": given}).subjects.values()] == ["Application a/x", "ClusterRole edit"]

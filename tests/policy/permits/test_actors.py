@@ -1,4 +1,4 @@
-"""Who somebody is, from what the API server says of them."""
+"""The actor of a request, derived from the API server's user info."""
 
 from typing import Any
 
@@ -27,20 +27,18 @@ from tests.policy.permits.build import ALICE, permit
     ],
 )
 def test_an_actor_is_the_authenticated_user(user: Manifest, actor: Manifest) -> None:
-    """Nobody is the manager by their name."""
     assert actor_of(user) == actor
 
 
 @pytest.mark.parametrize("user", [{}, {"username": ""}, {"groups": ["system:masters"]}])
-def test_nobody_is_no_actor(user: Manifest) -> None:
-    """A request without a user is refused."""
+def test_request_without_a_user_is_refused(user: Manifest) -> None:
     with pytest.raises(Refused, match="names no user") as caught:
         actor_of(user)
     assert caught.value.code == 403
 
 
-def test_the_requester_comes_without_the_seal_and_with_groups() -> None:
-    """Conditions may ask for groups without looking whether there are any."""
+def test_requester_has_groups_and_no_signature() -> None:
+    """Conditions can then read the groups without checking that they exist."""
     assert requester_of(permit()) == ALICE
     bare = {"spec": {"requester": {"name": "a", "type": "User"}}}
     assert requester_of(bare) == {"name": "a", "type": "User", "groups": []}
@@ -50,7 +48,7 @@ def test_the_requester_comes_without_the_seal_and_with_groups() -> None:
     "spec", [None, {}, {"requester": None}, {"requester": {"name": "a"}}, {"requester": {"name": "", "type": "User"}}]
 )
 def test_a_permit_that_names_no_requester_is_refused(spec: Any) -> None:
-    """It was made past admission."""
+    """Such a permit has bypassed admission."""
     with pytest.raises(Refused, match=r"spec\.requester is missing"):
         requester_of({"spec": spec})
 
@@ -68,6 +66,5 @@ def test_a_permit_that_names_no_requester_is_refused(spec: Any) -> None:
         (SYSTEM, {"name": "copyhold", "type": "User"}, False),
     ],
 )
-def test_one_person_is_known_by_name_or_by_uid(one: Manifest, other: Manifest, verdict: bool) -> None:
-    """Either is enough, so that neither a new account of the same name nor a new name makes a second person."""
+def test_same_name_or_same_uid_means_the_same_person(one: Manifest, other: Manifest, verdict: bool) -> None:
     assert same(one, other) is same(other, one) is verdict

@@ -1,4 +1,4 @@
-"""Transitions that are requested with the annotation: who may, and that a signed request works once."""
+"""Transitions that are requested with the annotation: permissions, and single use of a signed request."""
 
 import json
 from hashlib import sha256
@@ -32,7 +32,7 @@ def at_head(status: Manifest, head: str, **metadata: str) -> Manifest:
 
 
 def value(phase: str, *, signer=sign) -> str:
-    """What admission stores for sue's request at the head `one`."""
+    """The annotation that admission stores for sue's request, when the last transition has the hash `one`."""
     stored = at_head(requested(), "one")
     return signed(stored, parse(phase, stored), SUE, NOW, signer)
 
@@ -52,7 +52,6 @@ def value(phase: str, *, signer=sign) -> str:
     ],
 )
 def test_the_controller_performs_only_what_admission_signed(stored: Manifest, annotation: str, expected: object) -> None:
-    """And only for this permit, at this point of its audit trail."""
     assert performed(stored, annotation) == expected
 
 
@@ -67,8 +66,9 @@ def test_the_controller_performs_only_what_admission_signed(stored: Manifest, an
     ],
 )
 @pytest.mark.parametrize("phase", ["Approved", "Denied", "Expired", "Retrying"])
-def test_who_may_request_what(kind: str, actor: Manifest, may_review: bool, allowed: set[str], phase: str) -> None:
-    """The requester may end a permit. The verb `review` covers only local templates."""
+def test_allowed_phases_depend_on_the_role_of_the_user(
+    kind: str, actor: Manifest, may_review: bool, allowed: set[str], phase: str
+) -> None:
     stored = permit(requested())
     stored["spec"]["template"]["kind"] = kind
     try:
@@ -83,14 +83,12 @@ def test_who_may_request_what(kind: str, actor: Manifest, may_review: bool, allo
     "text", ["", "expired", "{", "{}", '{"phase": ["Expired"]}', value("Expired"), pytest.param("{" + '"a":[' * 9999, id="deep")]
 )
 def test_a_malformed_value_is_refused(text: str) -> None:
-    """A signed value is not accepted as a request again."""
     with pytest.raises(Refused) as caught:
         parse(text, permit(requested()))
     assert caught.value.code == 422
 
 
 def test_only_the_fields_of_a_status_patch_are_signed() -> None:
-    """A submitted reviewer or snapshot is dropped."""
     sent = {"phase": "Approved", "review": {"message": "ok", "reviewer": TOM}, "request": {"duration": "5m", "resources": []}}
     expected = {"phase": "Approved", "review": {"message": "ok", "digest": ""}, "request": {"duration": "5m"}}
     assert parse(json.dumps(sent), permit(requested())) == expected

@@ -1,4 +1,4 @@
-"""Who may approve, and which conditions hold: approvers and conditions must both agree, of several one is enough."""
+"""An approval needs a listed approver and at least one true condition."""
 
 from typing import Any
 
@@ -35,7 +35,7 @@ NAMESAKE = {"kind": "ServiceAccount", "name": "system:serviceaccount:other:bot"}
 
 
 def refused(*arguments: Any) -> str:
-    """Why a reviewer may not approve; empty when they may."""
+    """The reason why a reviewer may not approve, or an empty string."""
     try:
         check_reviewer(*arguments)
     except Refused as refusal:
@@ -67,7 +67,6 @@ def refused(*arguments: Any) -> str:
     ],
 )
 def test_an_approver_is_named_by_kind_and_name(approvers: Any, reviewer: Manifest, may: bool) -> None:
-    """The text of the refusal names the subject and the template."""
     given = rules() if approvers is None else rules(approvers=approvers)
     said = refused(given, reviewer, ALICE, "pod-reader")
     text = f'403: subject "{reviewer["name"]}" is not permitted to approve requests for template pod-reader'
@@ -79,8 +78,7 @@ def test_an_approver_is_named_by_kind_and_name(approvers: Any, reviewer: Manifes
 @pytest.mark.parametrize(
     "approvals", [rules(), {}, rules(approvers=[{"kind": "User", "name": "alice"}])], ids=["Deny", "none", "named"]
 )
-def test_the_requester_is_no_reviewer(approvals: Manifest, again: Manifest) -> None:
-    """Unless the template says Allow, and then only where the approvers name them."""
+def test_requester_cannot_approve_unless_self_approval_is_allowed(approvals: Manifest, again: Manifest) -> None:
     assert "cannot approve it" in refused(approvals, again, ALICE, "t")
     assert "cannot approve it" not in refused(approvals | {"selfApproval": "Allow"}, again, ALICE, "t")
 
@@ -100,8 +98,7 @@ def test_the_requester_is_no_reviewer(approvals: Manifest, again: Manifest) -> N
         (["1 ==", "true", "'a'"], r"conditions\[0\] .*; conditions\[2\] "),
     ],
 )
-def test_what_is_no_condition_is_named(texts: list[str], message: str) -> None:
-    """All of them at once."""
+def test_all_invalid_conditions_are_reported(texts: list[str], message: str) -> None:
     with pytest.raises(Invalid, match=f"^approval conditions are invalid: {message}"):
         check_conditions(texts)
 
@@ -117,8 +114,8 @@ def test_what_is_no_condition_is_named(texts: list[str], message: str) -> None:
         ("[1].all(grants, grants > 0)", False),
     ],
 )
-def test_a_condition_looks_at_grants_or_it_does_not(text: str, needs: bool) -> None:
-    """So that the others can be asked before anything is rendered."""
+def test_conditions_that_read_grants_are_detected(text: str, needs: bool) -> None:
+    """The other conditions can be evaluated before rendering."""
     check_conditions([text])
     assert needs_grants(text) == needs
 
@@ -140,20 +137,17 @@ def test_a_condition_looks_at_grants_or_it_does_not(text: str, needs: bool) -> N
     ],
 )
 def test_the_first_condition_that_is_true_decides(conditions: list[str] | None, holds: bool) -> None:
-    """They see the permit, both people and the rights that it gives."""
     given = {} if conditions is None else {"conditions": conditions}
     assert met(given, permit({}), SUE, [PODS]) is holds
 
 
-def test_secrets_are_refused_by_whatever_way_they_are_given() -> None:
-    """Also by rights that nobody could find out."""
+def test_condition_on_secrets_catches_indirect_and_unresolved_grants() -> None:
     given = {"conditions": ["!grants.allow('get', '', 'secrets')"]}
     for row in (SECRETS, {"subject": "Group/sre", "unresolved": "no such role"}, SECRETS | {"verbs": ["*"], "resources": ["*"]}):
         assert not met(given, permit({}), SUE, [PODS, row])
 
 
-def test_errors_are_collected_and_hold_no_values() -> None:
-    """Each with its number and its expression."""
+def test_errors_are_collected_and_contain_no_values() -> None:
     given = {"conditions": ["false", "request.spec.secret == 'x'", "int(requester.name) > 1", "request.spec.reason"]}
     asked = permit({})
     asked["spec"]["reason"] = "hidden"
@@ -167,8 +161,7 @@ def test_errors_are_collected_and_hold_no_values() -> None:
     assert "hidden" not in caught.value.message
 
 
-def test_a_condition_that_costs_too_much_is_an_error_like_another() -> None:
-    """It approves nothing, and does not stop the one after it."""
+def test_condition_over_the_cost_limit_is_an_ordinary_error() -> None:
     dear = "[0,1,2,3,4,5,6,7,8,9]"
     text = f"{dear}.all(a, {dear}.all(b, {dear}.all(c, {dear}.all(d, {dear}.all(e, {dear}.all(f, {dear}.all(g, a >= 0)))))))"
     with pytest.raises(Refused, match="evaluate approval condition 0"):
@@ -176,16 +169,14 @@ def test_a_condition_that_costs_too_much_is_an_error_like_another() -> None:
     assert met({"conditions": [text, "true"]}, permit({}), SUE, [])
 
 
-def test_without_a_reviewer_there_are_groups_and_nothing_else() -> None:
-    """As at an automatic approval: a name has to be guarded."""
+def test_absent_reviewer_has_only_an_empty_list_of_groups() -> None:
     guarded = {"conditions": ["!has(reviewer.name) && reviewer.groups.size() == 0"]}
     assert met(guarded, permit({}), None, [])
     with pytest.raises(Refused, match="evaluate approval condition 0"):
         met({"conditions": ["reviewer.name == 'sue'"]}, permit({}), None, [])
 
 
-def test_unmet_conditions_are_a_refusal_in_the_words_of_the_template() -> None:
-    """Or the errors."""
+def test_unmet_conditions_are_refused_with_the_message_of_the_template() -> None:
     text = "approval conditions not satisfied for template t: "
     with pytest.raises(Refused, match=f"^{text}none of the approval conditions were met$"):
         demand({"conditions": ["false"]}, permit({}), None, [], "t")
@@ -222,22 +213,20 @@ def with_approvals(*reviewers: Manifest, of: Manifest | None = None, **changes: 
         ),
     ],
 )
-def test_what_is_not_approved_as_it_must_be_is_not_activated(status: Manifest, message: str) -> None:
-    """However it came into the status."""
+def test_permit_without_valid_approvals_is_not_activated(status: Manifest, message: str) -> None:
     with pytest.raises(Refused, match=message):
         recheck(permit(status))
 
 
-def test_the_grants_of_the_present_are_what_the_conditions_see_before_the_activation() -> None:
-    """A role that was widened since then gives what nobody approved."""
+def test_conditions_see_the_current_grants_before_the_activation() -> None:
+    """A role may have been extended since the approval."""
     status = approved(snapshot(rules(conditions=["!grants.allow('get', '', 'secrets')"])))
     recheck(permit(status))
     with pytest.raises(Refused, match="none of the approval conditions were met"):
         recheck(permit(status | {"grants": [SECRETS]}))
 
 
-def test_what_is_approved_as_it_must_be_may_be_activated() -> None:
-    """By a reviewer, or by the template itself."""
+def test_permit_with_valid_approvals_may_be_activated() -> None:
     recheck(permit(approved()))
     status, _ = auto_approve(created(), snapshot(rules(auto=True, conditions=["size(reviewer.groups) == 0"])), NOW)
     recheck(permit(status))
@@ -245,6 +234,5 @@ def test_what_is_approved_as_it_must_be_may_be_activated() -> None:
 
 
 def test_no_requested_permit_passes_the_check_before_the_activation() -> None:
-    """Its phase alone does not make it approved."""
     with pytest.raises(Refused, match="0 of 1 approvals"):
         recheck(permit(requested() | {"phase": "Approved"}))

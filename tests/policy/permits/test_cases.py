@@ -1,4 +1,4 @@
-"""How temporary access of other systems failed in public, as tests of what is decided (the numbers are those of the cases)."""
+"""Known failures of other temporary access systems, by case number, as tests of the pure rules."""
 
 import random
 from collections.abc import Callable, Generator
@@ -35,8 +35,7 @@ from tests.policy.permits.build import rules as approvals
 
 
 @pytest.mark.parametrize("minutes", [60, 61, 60 * 24 * 365])
-def test_case_083_from_the_deadline_on_nobody_approves(minutes: float) -> None:
-    """The deadline is looked at with the state, whether or not anybody has expired the request yet."""
+def test_case_083_approval_is_refused_from_the_deadline_on(minutes: float) -> None:
     status = requested(snapshot(approvals(deadline="1h")))
     refused = refusal(status, wish(status, "Approved"), now=at(minutes))
     assert (refused.code, "approvals.deadline" in refused.message) == (409, True)
@@ -59,8 +58,7 @@ def test_case_083_from_the_deadline_on_nobody_approves(minutes: float) -> None:
         pytest.param(SUE, False, id="somebody else"),
     ],
 )
-def test_case_085_the_same_by_name_or_by_uid_approves_nothing(again: Manifest, refuses: bool) -> None:
-    """What the API server tells apart in both is two people to us: it knows no other alias."""
+def test_case_085_requester_cannot_approve_with_the_same_name_or_uid(again: Manifest, refuses: bool) -> None:
     status = requested()
     if refuses:
         refused = refusal(status, wish(status, "Approved"), again)
@@ -72,7 +70,7 @@ def test_case_085_the_same_by_name_or_by_uid_approves_nothing(again: Manifest, r
 # 88
 
 LATER = snapshot(startTime="2026-08-31T12:00:00Z")
-"""Two hours after the permit was made."""
+"""Starts two hours after the creation of the permit."""
 
 
 @pytest.mark.parametrize(
@@ -94,8 +92,7 @@ LATER = snapshot(startTime="2026-08-31T12:00:00Z")
         pytest.param(in_phase(Phase.ACTIVE), at(35), Action.EXPIRE, "ExpiredBySystem", id="active, and over"),
     ],
 )
-def test_case_088_what_is_planned_begins_in_time_or_never(status: Manifest, now: datetime, action: Action, reason: str) -> None:
-    """No state before the access waits for ever, and none leads to it after its end."""
+def test_case_088_scheduled_permit_starts_in_time_or_never(status: Manifest, now: datetime, action: Action, reason: str) -> None:
     found = due(permit(status), now)
     assert (found.action, found.reason) == (action, reason)
 
@@ -104,8 +101,7 @@ def test_case_088_what_is_planned_begins_in_time_or_never(status: Manifest, now:
 
 
 @pytest.mark.parametrize("phase", [phase for phase in Phase if phase != Phase.EXPIRED])
-def test_case_089_dropping_adds_to_what_was_said(phase: Phase) -> None:
-    """Whoever ends a permit in whatever phase overwrites no field but the phase, the condition and the time of the record."""
+def test_case_089_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> None:
     before = in_phase(phase)
     change = lifecycle.apply_request(permit(before), wish(before, "Expired"), TOM, at(10))
     assert change.step is not None
@@ -121,8 +117,7 @@ def test_case_089_dropping_adds_to_what_was_said(phase: Phase) -> None:
 # 91
 
 
-def test_case_091_who_is_in_both_teams_is_one_reviewer() -> None:
-    """Two are required: the second approval of the same person is refused, in whatever groups they come."""
+def test_case_091_member_of_both_teams_counts_as_one_reviewer() -> None:
     teams = [{"kind": "Group", "name": "a"}, {"kind": "Group", "name": "b"}]
     status = requested(snapshot(approvals(required=2, approvers=teams)))
     both = {"name": "tom", "type": "User", "groups": ["a", "b"]}
@@ -139,7 +134,7 @@ def test_case_091_who_is_in_both_teams_is_one_reviewer() -> None:
 
 @dataclass
 class Store:
-    """One status, as an API server keeps it: a write over another version than the one that was read is refused."""
+    """One status with optimistic locking, as in an API server."""
 
     status: Manifest
     version: int = 0
@@ -153,21 +148,21 @@ class Store:
 
 
 def sign(text: bytes) -> tuple[str, str]:
-    """A signature that anybody can check: this is about order, not about keys."""
+    """A fake signature, because these tests are about ordering and not about keys."""
     return "key", text.decode()[::-1]
 
 
 def signed(key: str, text: bytes, signature: str) -> bool:
-    """Is it one of those?"""
+    """Verify a fake signature."""
     return (key, signature) == sign(text)
 
 
 Decide = Callable[[Manifest], tuple[Manifest, lifecycle.Transition] | None]
-"""From the status that was read to the one to be written; None when there is nothing to decide."""
+"""Maps the stored status to the next one, or to None if there is nothing to do."""
 
 
 def party(store: Store, decide: Decide, now: datetime) -> Generator[None, None, bool]:
-    """Reads, decides, writes, and begins again when somebody else has written; others go on at each step. True if it wrote."""
+    """Read, decide and write, and retry after a conflict. Yields between the steps, and returns whether it wrote."""
     while True:
         status, version = store.status, store.version
         yield
@@ -182,7 +177,7 @@ def party(store: Store, decide: Decide, now: datetime) -> Generator[None, None, 
 
 
 def user(phase: str, actor: Manifest, now: datetime) -> Decide:
-    """Somebody asks for a phase, and is refused when it does not follow."""
+    """A user who requests a phase, and gives up after a refusal."""
 
     def decide(status: Manifest) -> tuple[Manifest, lifecycle.Transition] | None:
         try:
@@ -195,7 +190,7 @@ def user(phase: str, actor: Manifest, now: datetime) -> Decide:
 
 
 def manager(now: datetime) -> Decide:
-    """Expires what is due."""
+    """The controller, which expires the permit when that is due."""
 
     def decide(status: Manifest) -> tuple[Manifest, lifecycle.Transition] | None:
         found = due(permit(status), now)
@@ -205,7 +200,7 @@ def manager(now: datetime) -> Decide:
 
 
 def review() -> Manifest:
-    """A status that waits for its review until the deadline of one hour, with a trail."""
+    """A status with an audit trail that waits for its review, with a deadline of one hour."""
     of = snapshot(approvals(deadline="1h"))
     first = append(*_apart(lifecycle.create(permit(), MADE)), MADE, sign)
     return append(*_apart(lifecycle.await_review(first, of, MADE)), MADE, sign)
@@ -216,11 +211,8 @@ def _apart(stepped: tuple[Manifest, lifecycle.Transition]) -> tuple[Manifest, st
 
 
 @pytest.mark.parametrize("wanted", ["Denied", "Approved", "Expired"])
-def test_case_095_of_a_thousand_races_none_loses_a_decision(wanted: str) -> None:
-    """The manager expires what a user decides about, in any order of reads and writes: one decision counts, and none is erased.
-
-    Sue's clock says that there is still time, the manager's that there is none.
-    """
+def test_case_095_no_decision_is_lost_in_a_thousand_races(wanted: str) -> None:
+    """The controller expires a permit while a user decides on it. The deadline has passed only on the controller's clock."""
     start, ends = review(), set()
     for seed in range(1000):
         store, chance = Store(start), random.Random(seed)
@@ -242,4 +234,4 @@ def test_case_095_of_a_thousand_races_none_loses_a_decision(wanted: str) -> None
         assert [each["actor"]["name"] for each in made] == [name for name in wrote if wrote[name]]
         assert len(made) == 1
         ends.add(made[0]["reason"])
-    assert len(ends) == 2  # both won at times
+    assert len(ends) == 2  # each side won at least once

@@ -1,4 +1,4 @@
-"""Which transitions a chat gets, and what the messages say. The tests read Slack's text, and all formats have the same lines."""
+"""Which transitions a chat gets, and the content of the messages. The tests read Slack's text; all formats share its lines."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -63,7 +63,7 @@ def send_back(life: Life, reason: str) -> Life:
 
 
 def next_week(life: Life) -> Life:
-    """The approvals so far become too old."""
+    """Advance the clock until the approvals have expired."""
     life.now += timedelta(weeks=1)
     return life
 
@@ -108,13 +108,11 @@ LIVES: dict[str, tuple[Callable[[Life], Life], list[str]]] = {
 
 @pytest.mark.parametrize("name", LIVES)
 def test_a_chat_gets_the_request_the_decision_each_failure_and_the_end(name: str) -> None:
-    """A decision names the users whose approvals count."""
     live, expected = LIVES[name]
     assert headlines(live(Life())) == expected
 
 
 def test_a_request_has_the_cluster_the_roles_the_grants_and_the_command() -> None:
-    """The command approves only this digest."""
     life = Life().requested()
     assert text(notification(life, reason="INC-7")).splitlines() == [
         "*Review needed*: permit `solar/inc-1042` in cluster `prod`",
@@ -148,7 +146,6 @@ def rule(resources: str, verbs: str = "get", group: str = "", **more: Any) -> Ma
     ],
 )
 def test_a_message_has_the_details_of_its_transition(life: Life, data: Manifest, shown: str, absent: str) -> None:
-    """It omits those that would mislead."""
     message = text(notification(life, **data))
     assert shown in message
     assert absent not in message
@@ -173,12 +170,10 @@ def test_a_message_has_the_details_of_its_transition(life: Life, data: Manifest,
     ],
 )
 def test_a_grant_shows_its_names_its_api_groups_and_its_risks(grant: Manifest, line: str) -> None:
-    """The core API group is named only for a wildcard."""
     assert f"Grant: `User/alice` may {line}" in text(notification(Life().requested(), grants=[grant])).splitlines()
 
 
-def test_a_risk_says_if_it_is_limited_to_named_objects() -> None:
-    """One grant without names removes that limit, and is the one that is shown."""
+def test_risk_shows_whether_it_is_limited_to_named_objects() -> None:
     named = [rule("secrets pods/exec", resourceNames=[f"db-{index}"]) for index in range(20)]
     limited, unlimited = (text(notification(Life().requested(), grants=each)) for each in (named, [*named, rule("secrets")]))
     assert f"Risk: *Secrets*, for named objects only. {Risk.SECRETS.explanation}" in limited
@@ -187,7 +182,6 @@ def test_a_risk_says_if_it_is_limited_to_named_objects() -> None:
 
 
 def test_shortening_hides_no_risk() -> None:
-    """Each risk has a grant in the message, a long list starts with its risky words, and the omitted grants are described."""
     harmless = " ".join(f"a{index:02}-harmless" for index in range(60))
     grants = [rule(f"widgets{index}") for index in range(10)]
     grants += [rule("clusterroles", f"{harmless} escalate", RBAC, resourceNames=[str(index)]) for index in range(10)]
@@ -202,7 +196,7 @@ def test_shortening_hides_no_risk() -> None:
 
 
 def test_a_message_that_an_earlier_release_stored_is_shown() -> None:
-    """It lacks the newer fields."""
+    """Such a message lacks the newer fields."""
     message = notification(Life().approved())
     old = {key: value for key, value in message.data.items() if key not in ("roles", "kinds", "approvers", "previousPhase")}
     assert is_news(replace(message, data=old))

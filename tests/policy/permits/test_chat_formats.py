@@ -77,13 +77,11 @@ def lines(value: str) -> list[Line]:
 
 
 def test_each_chat_format_has_a_schema() -> None:
-    """JSON is the only other format."""
     assert set(SERVICES) == set(CHATS) == set(Format) - {Format.JSON}
 
 
 @pytest.mark.parametrize("form", SERVICES)
 def test_every_message_meets_the_schema_and_the_size_limit(form: Format) -> None:
-    """Also with as many mentions as a Secret may have, and with a link."""
     schema, limit, mentions = SERVICES[form]
     lives = [live(Life()) for live, _ in LIVES.values()]
     messages = [notification(life, index) for life in lives for index in range(1, len(life.status["transitions"]))]
@@ -97,7 +95,6 @@ def test_every_message_meets_the_schema_and_the_size_limit(form: Format) -> None
 @pytest.mark.parametrize("form", SERVICES)
 @pytest.mark.parametrize("event", [Event.REQUESTED, Event.REMINDER])
 def test_a_request_has_one_complete_link_before_the_reason_and_the_command(form: Format, event: Event) -> None:
-    """No text of a user adds a link or shortens it. Slack's body has the message twice."""
     link = LINKS[form].replace("TEXT", "Review and approve")
     for text in [*TEXTS, link]:
         body = body_of(replace(largest(text), event=event).with_link(URL), form, ()).decode()
@@ -119,7 +116,6 @@ def test_other_messages_link_to_the_permit_until_it_has_ended(form: Format) -> N
 
 @pytest.mark.parametrize("text", TEXTS, ids=lambda text: f"{text[:3]!a}{len(text)}")
 def test_the_text_of_users_stays_text_in_slack(text: str) -> None:
-    """It adds no line, and leaves no code span."""
     hostile, plain = (slack_message(lines(each), ())["text"] for each in (text, "x" * 5000))
     assert re.sub(r"`[^`\n]+`|\d+", "", hostile) == re.sub(r"`[^`\n]+`|\d+", "", plain)
     assert not re.search(r"[<>\u202e]|&(?!amp;|lt;|gt;)|@here|@all", hostile)
@@ -127,7 +123,6 @@ def test_the_text_of_users_stays_text_in_slack(text: str) -> None:
 
 @pytest.mark.parametrize("text", TEXTS, ids=lambda text: f"{text[:3]!a}{len(text)}")
 def test_the_text_of_users_stays_text_in_google_chat(text: str) -> None:
-    """It is only in the card, where it adds no tag, entity or URL."""
     hostile, plain = (google_chat_message(lines(each), ()) for each in (text, "x" * 5000))
 
     def html(message: Manifest) -> str:
@@ -140,7 +135,6 @@ def test_the_text_of_users_stays_text_in_google_chat(text: str) -> None:
 
 @pytest.mark.parametrize("text", TEXTS, ids=lambda text: f"{text[:3]!a}{len(text)}")
 def test_the_text_of_users_stays_text_in_teams(text: str) -> None:
-    """It is only in TextRuns, which have no Markdown, and has no date function or mention there."""
     hostile, plain = (teams_message(lines(each), ())["attachments"][0]["content"] for each in (text, "x" * 5000))
     assert hostile | {"body": []} == plain | {"body": []}
     assert {block["type"] for block in hostile["body"]} == {"RichTextBlock"}
@@ -157,6 +151,5 @@ def test_the_text_of_users_stays_text_in_teams(text: str) -> None:
     ],
 )
 def test_only_a_message_about_unreviewed_access_mentions_the_group(form: Format, mention: bytes) -> None:
-    """That is a request or an automatic approval."""
     lives = Life().requested(), Life().auto(), Life().approved(), Life().failed()
     assert [mention in body_of(notification(life), form, SERVICES[form][2]) for life in lives] == [True, True, False, False]

@@ -1,4 +1,4 @@
-"""The digest: the same for the same snapshot however it is written, another one for any other."""
+"""The digest is the same for every serialization of a snapshot, and differs for any other snapshot."""
 
 from typing import Any
 
@@ -22,7 +22,7 @@ JSON = st.recursive(
 
 
 def turned(value: Any) -> Any:
-    """The same value, with the keys in the other order and whole numbers of the other type."""
+    """The same value, with reversed keys and with whole numbers as the other numeric type."""
     if isinstance(value, dict):
         return {key: turned(value[key]) for key in reversed(list(value))}
     if isinstance(value, list):
@@ -38,8 +38,8 @@ def turned(value: Any) -> Any:
     st.dictionaries(st.text(max_size=5), JSON, max_size=4),
     st.lists(st.dictionaries(st.text(max_size=5), JSON, max_size=2), max_size=2),
 )
-def test_it_does_not_depend_on_the_order_of_keys_or_on_how_a_whole_number_is_written(values: Any, rows: Any) -> None:
-    """The server stores neither."""
+def test_digest_ignores_key_order_and_the_type_of_whole_numbers(values: Any, rows: Any) -> None:
+    """The server preserves neither."""
     assert digest(values, rows, rows) == digest(turned(values), turned(rows), turned(rows))
 
 
@@ -55,13 +55,11 @@ def test_it_does_not_depend_on_the_order_of_keys_or_on_how_a_whole_number_is_wri
         {"resources": []},
     ],
 )
-def test_whatever_is_approved_is_in_it(changes: dict[str, Any]) -> None:
-    """Snapshot, account, rules, duration, start and retention."""
+def test_digest_covers_all_approved_fields(changes: dict[str, Any]) -> None:
     assert digest(request(**changes), [], []) != digest(request(), [], [])
 
 
-def test_grants_and_the_roles_behind_them_are_in_it() -> None:
-    """And neither stands for the other."""
+def test_digest_covers_the_grants_and_their_roles() -> None:
     known = {
         digest(request(), grants, roles)
         for grants, roles in (([], []), ([PODS], []), ([SECRETS], []), ([], [PODS]), ([PODS], [PODS]))
@@ -69,13 +67,12 @@ def test_grants_and_the_roles_behind_them_are_in_it() -> None:
     assert len(known) == 5
 
 
-def test_neither_itself_nor_the_place_of_the_clear_values_is_in_it() -> None:
-    """A status carries the digest of what it holds."""
+def test_digest_excludes_itself_and_the_reference_to_the_plaintext_values() -> None:
     status = requested()
     assert status["request"]["digest"] == Snapshot.of(status).digest == snapshot().digest
     assert digest(request() | {"secret": "permit-x"}, [], []) == digest(request(), [], [])
 
 
-def test_it_says_how_it_was_made() -> None:
-    """This very text, so that others can make it too."""
+def test_digest_is_the_hash_of_the_canonical_text() -> None:
+    """Other programs must be able to compute it."""
     assert digest({"b": 1.0, "a": "ä"}, [], []) == "sha256:a14597ad11b52be5a24329b53e3588c4fdcb7851dc9142096fb7991d7e5f8a03"

@@ -1,4 +1,4 @@
-"""The rights that a permit gives: what a row allows, how rows are ordered and cut, and what conditions can ask of them."""
+"""The grants of a permit: what a row allows, the order and limits of rows, and their use in conditions."""
 
 from typing import Any
 
@@ -23,14 +23,14 @@ ALICE = "User/alice"
 
 
 def rule(verbs: str, resources: str = "", *, groups: str = "core", names: str = "", urls: str = "") -> Manifest:
-    """A rule of a role, each list as words; the group `core` is the empty one."""
+    """An RBAC rule whose lists are separated by spaces. `core` stands for the empty group."""
     found = {"verbs": verbs, "resources": resources, "resourceNames": names, "nonResourceURLs": urls}
     lists = {name: words.split() for name, words in found.items() if words}
     return lists | ({"apiGroups": ["" if group == "core" else group for group in groups.split()]} if resources else {})
 
 
 def row(verbs: str, resources: str = "", **more: str) -> Manifest:
-    """The row of such a rule, given to alice."""
+    """The row of such a rule, granted to alice."""
     found = grant_of(ALICE, rule(verbs, resources, **more), via="RoleBinding solar/x", namespace="solar")
     assert found is not None
     return found
@@ -39,7 +39,7 @@ def row(verbs: str, resources: str = "", **more: str) -> Manifest:
 RBAC = "rbac.authorization.k8s.io"
 
 QUESTIONS = [
-    # A rule, a question, and the answer.
+    # A rule, a query, and the result.
     (row("get list", "pods"), ("get", "", "pods"), True),
     (row("get list", "pods"), ("delete", "", "pods"), False),
     (row("get list", "pods"), ("get", "apps", "pods"), False),
@@ -61,12 +61,12 @@ QUESTIONS = [
     (row("update", "*/scale", groups="apps"), ("update", "apps", "deployments"), False),
     (row("update", "deployments/scale", groups="apps"), ("update", "apps", "*/scale"), True),
     (row("update", "deployments/status", groups="apps"), ("update", "apps", "*/scale"), False),
-    # A question with wildcards asks for any such right.
+    # A query with wildcards matches any such permission.
     (row("get", "secrets"), ("*", "", "secrets"), True),
     (row("get", "secrets"), ("*", "*", "*"), True),
     (row("get", "secrets"), ("*", "", "pods"), False),
     (row("get", "secrets"), ("get", "*", "secrets"), True),
-    # What lets one get all others.
+    # Permissions that lead to all others.
     (row("escalate", "clusterroles", groups=RBAC), ("get", "", "secrets"), True),
     (row("bind", "roles", groups=RBAC, names="view"), ("get", "", "secrets"), True),
     (row("*", "roles", groups=RBAC), ("get", "", "secrets"), True),
@@ -87,24 +87,20 @@ QUESTIONS = [
 
 @pytest.mark.parametrize(("given_row", "question", "expected"), QUESTIONS)
 def test_a_row_allows_what_its_rule_does(given_row: Manifest, question: tuple[str, str, str], expected: bool) -> None:
-    """Wildcards, subresources, names, and what lets one get everything."""
     assert allows([given_row], *question) is expected
 
 
 def test_no_rows_allow_nothing() -> None:
-    """A snapshot without RBAC gives no rights."""
     assert not allows([], "*", "*", "*")
 
 
-def test_urls_are_no_resources() -> None:
-    """They are shown, and no question about resources means them."""
+def test_non_resource_urls_match_no_resource_query() -> None:
     found = grant_of(ALICE, rule("get", urls="*"))
     assert found == {"subject": ALICE, "verbs": ["get"], "nonResourceURLs": ["*"]}
     assert not allows([found], "get", "*", "*")
 
 
-def test_urls_within_a_namespace_are_not_given() -> None:
-    """A RoleBinding to a ClusterRole with URLs gives the rest of it."""
+def test_role_binding_grants_no_non_resource_urls() -> None:
     assert grant_of(ALICE, rule("get", urls="/metrics"), namespace="solar") is None
     assert grant_of(ALICE, {**rule("get", "pods"), "nonResourceURLs": ["/metrics"]}, namespace="solar") == {
         "subject": ALICE,
@@ -116,8 +112,7 @@ def test_urls_within_a_namespace_are_not_given() -> None:
 
 
 @pytest.mark.parametrize("empty", [{}, {"verbs": ["get"]}, {"resources": ["pods"], "apiGroups": [""]}, {"verbs": None}])
-def test_an_empty_rule_is_no_row(empty: Manifest) -> None:
-    """It gives nothing."""
+def test_empty_rule_produces_no_row(empty: Manifest) -> None:
     assert grant_of(ALICE, empty) is None
 
 
@@ -136,7 +131,7 @@ SUBJECTS = st.sampled_from([ALICE, "Group/sre", "ServiceAccount/solar/robot"])
 
 @st.composite
 def some_rows(draw: st.DrawFn) -> list[Manifest]:
-    """Rows of rules that give no power over others."""
+    """Rows of rules that allow no privilege escalation."""
     given_rules = draw(st.lists(st.tuples(SUBJECTS, RULES), max_size=5))
     found = [grant_of(subject, each, via="RoleBinding solar/x") for subject, each in given_rules]
     return [each for each in found if each is not None]
@@ -150,8 +145,7 @@ ASKED = st.tuples(
 
 
 @given(some_rows(), ASKED)
-def test_the_answer_is_that_of_an_authorizer(rows: list[Manifest], question: tuple[str, str, str]) -> None:
-    """For a right that is asked for by its name, the answer is what RBAC would decide."""
+def test_result_agrees_with_an_rbac_authorizer(rows: list[Manifest], question: tuple[str, str, str]) -> None:
     verb, group, plural = question
     resource, _, sub = plural.partition("/")
     asked = RequestAttributes(User("alice"), verb, group, "v1", resource, sub, namespace="solar", name="x")
@@ -161,13 +155,12 @@ def test_the_answer_is_that_of_an_authorizer(rows: list[Manifest], question: tup
 
 @given(some_rows(), some_rows(), ASKED)
 def test_more_rows_never_allow_less(rows: list[Manifest], more: list[Manifest], question: tuple[str, str, str]) -> None:
-    """A right that is given stays given."""
     assert allows([*rows, *more], *question) >= allows(rows, *question)
 
 
 @given(some_rows(), st.randoms())
 def test_the_order_in_which_rows_are_found_does_not_matter(rows: list[Manifest], random: Any) -> None:
-    """The digest of a permit stands on their order."""
+    """The digest of a permit depends on the order of the rows."""
     shuffled = [*rows, *rows]
     random.shuffle(shuffled)
     assert sort_grants(shuffled) == sort_grants(rows)
@@ -175,18 +168,15 @@ def test_the_order_in_which_rows_are_found_does_not_matter(rows: list[Manifest],
 
 @given(some_rows())
 def test_a_row_has_the_form_of_the_status(rows: list[Manifest]) -> None:
-    """Field by field as apis.copyhold.permitstatus declares it."""
     for each in [*rows, unresolved(ALICE, "because")]:
         assert Grant.model_validate(each).model_dump(mode="json", by_alias=True, exclude_defaults=True) == each
 
 
 def test_the_lists_of_a_row_are_sorted() -> None:
-    """A role whose verbs are written in another order gives the same."""
     assert row("list get get", "secrets pods") == row("get list", "pods secrets")
 
 
-def test_too_many_rows_count_as_everything() -> None:
-    """The status holds so many; what is cut off is not known to whoever reads it."""
+def test_too_many_rows_count_as_all_permissions() -> None:
     many = [row("get", f"widgets{index}") for index in range(MOST + 20)]
     found = sort_grants(many)
     assert len(found) == MOST + 1
@@ -195,7 +185,7 @@ def test_too_many_rows_count_as_everything() -> None:
     assert len(sort_grants(many[:MOST])) == MOST
 
 
-def test_too_large_rows_count_as_everything() -> None:
+def test_oversized_rows_count_as_all_permissions() -> None:
     """A rule with thousands of names would not fit into the status."""
     large = grant_of("User/bob", rule("get", "secrets", names=" ".join(f"name-{index}" for index in range(LARGEST // 6))))
     assert large is not None
@@ -211,7 +201,7 @@ SEES = [row("get list", "pods"), unresolved("Group/sre", "ClusterRole ghost is n
 
 
 def asked(text: str, rows: list[Manifest], budget: Budget | None = None) -> Any:
-    """Evaluate a condition over these rows, as they are shown to conditions; `request` is anything."""
+    """Evaluate a condition over these rows. `request` has an arbitrary value."""
     environment = Environment({"grants": TYPE, "request": DYN}, VOCABULARY)
     return prepare(text, environment).evaluate({"grants": visible(rows), "request": {"rows": rows, "numbers": [1]}}, budget)
 
@@ -231,13 +221,11 @@ def asked(text: str, rows: list[Manifest], budget: Budget | None = None) -> Any:
         ("[].allow('get', '', 'pods')", False),
     ],
 )
-def test_a_condition_asks_of_the_grants(text: str, expected: bool) -> None:
-    """By the function, or by looking at the rows."""
+def test_condition_can_query_the_grants(text: str, expected: bool) -> None:
     assert asked(text, SEES[:1]) is expected
 
 
 def test_every_key_of_a_row_can_be_read() -> None:
-    """A row that lacks resources or a reason does not make a condition fail, and the status may leave them out."""
     for name in (*grants.TEXTS, *grants.LISTS):
         assert asked(f"grants.all(g, has(g.{name}) && g.{name} == g.{name})", SEES) is True
     assert asked("grants.exists(g, g.unresolved != '')", SEES) is True
@@ -255,7 +243,6 @@ def test_every_key_of_a_row_can_be_read() -> None:
     ],
 )
 def test_a_wrong_type_is_refused_when_the_condition_is_compiled(text: str) -> None:
-    """A template with such a condition is Invalid."""
     with pytest.raises(CelError):
         prepare(text, Environment({"grants": TYPE}, VOCABULARY))
 
@@ -274,14 +261,13 @@ def test_a_wrong_type_is_refused_when_the_condition_is_compiled(text: str) -> No
         "grants.allow('get', '', '')",
     ],
 )
-def test_a_question_that_no_right_could_answer_is_an_error(text: str) -> None:
-    """Else `!grants.allow('get', '', 'Secret')` would always hold, and nobody would notice."""
+def test_query_that_no_permission_could_match_is_an_error(text: str) -> None:
+    """Otherwise `!grants.allow('get', '', 'Secret')` would always be true, and the mistake would go unnoticed."""
     with pytest.raises(CelError):
         asked(text, SEES)
 
 
-def test_a_question_costs_by_the_number_of_rows() -> None:
-    """A condition that asks again and again is stopped."""
+def test_cost_of_a_query_grows_with_the_number_of_rows() -> None:
     rows = [row("get", f"widgets{index}") for index in range(200)]
     budget = Budget()
     asked("grants.allow('get', '', 'secrets')", rows, budget)
@@ -291,6 +277,5 @@ def test_a_question_costs_by_the_number_of_rows() -> None:
 
 
 @given(some_rows(), ASKED)
-def test_conditions_see_the_same_rights(rows: list[Manifest], question: tuple[str, str, str]) -> None:
-    """What is filled in for conditions gives nothing."""
+def test_defaults_added_for_conditions_grant_nothing(rows: list[Manifest], question: tuple[str, str, str]) -> None:
     assert allows(visible(rows), *question) is allows(rows, *question)

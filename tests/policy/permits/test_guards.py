@@ -60,7 +60,7 @@ def target(api_version: str, kind: str, **fields: Any) -> Manifest:
 
 
 def binding(kind: str, name: str) -> Manifest:
-    """The same with a RoleBinding."""
+    """A status whose snapshot has one RoleBinding and no grants."""
     return target("rbac.authorization.k8s.io/v1", "RoleBinding", roleRef={"name": "sue"}, subjects=[{"kind": kind, "name": name}])
 
 
@@ -79,18 +79,16 @@ def binding(kind: str, name: str) -> Manifest:
     ],
 )
 def test_a_grantee_is_a_user_whom_the_snapshot_names(status: Manifest, name: str, expected: bool) -> None:
-    """The name of an object or of a role is not that of a user."""
     assert is_grantee(status, name) is expected
 
 
 def test_a_grantee_approves_only_with_self_approval() -> None:
-    """The requester is another user."""
     assert refusal(requested(snapshot(grants=[FOR_SUE])), {"phase": "Approved"}).code == 403
     assert approved(snapshot(rules(selfApproval="Allow"), grants=[FOR_SUE]))["phase"] == "Approved"
 
 
 def test_a_stored_approval_of_a_grantee_does_not_count() -> None:
-    """Release 0.1.0 recorded such approvals. They count neither for the quorum nor at the activation."""
+    """Release 0.1.0 recorded such approvals."""
     status = requested(snapshot(rules(required=2), grants=[FOR_SUE]))
     by = [{"reviewer": one, "time": "2026-08-31T10:01:00Z", "digest": status["request"]["digest"]} for one in (SUE, TOM)]
     half = permit(status | {"review": {"verdict": "Pending", "approvals": by[:1]}})
@@ -100,7 +98,6 @@ def test_a_stored_approval_of_a_grantee_does_not_count() -> None:
 
 @pytest.mark.parametrize("keep", ["0", "0s", "29d", "719h59m"])
 def test_a_reviewer_cannot_shorten_the_retention(keep: str) -> None:
-    """The template says 30d."""
     assert "set at least 30d" in refusal(requested(), {"phase": "Approved", "request": {"keepFor": keep}}).message
 
 
@@ -114,12 +111,11 @@ def test_a_reviewer_cannot_shorten_the_retention(keep: str) -> None:
     ],
 )
 def test_a_deleted_permit_is_kept_only_if_it_ever_granted_access(status: Manifest, reason: str, kept: bool) -> None:
-    """A failed activation can lead back to the review."""
     assert ("keepUntil" in expire(status, reason, NOW)[0]) is kept
 
 
 def sealed(**fields: Any) -> Manifest:
-    """A permit that was created at 10:00, with these fields in its seal."""
+    """A permit that was created at 10:00, with these fields in its signed request."""
     made = permit()
     made["spec"]["requester"]["seal"] |= fields
     return made
@@ -137,12 +133,10 @@ def sealed(**fields: Any) -> Manifest:
     ],
 )
 def test_a_stored_copy_is_recognised(stored: Manifest, expected: bool) -> None:
-    """Also if it did not pass the webhook."""
     assert is_copy(stored) is expected
 
 
 def test_the_signature_covers_the_time_and_the_restored_flag() -> None:
-    """Neither can be removed from a saved manifest."""
     assert len({seal_text(one) for one in (sealed(), sealed(time=END), sealed(time=END, restored=True))}) == 3
 
 
@@ -206,7 +200,6 @@ def test_a_request_is_refused_only_if_no_approval_is_possible(approvals: Manifes
     ],
 )
 def test_a_required_reason_must_be_stated(approvals: Manifest, reason: str | None, accepted: bool) -> None:
-    """A pattern implies `requireReason`."""
     assert (refused(check_reason, approvals, reason, "t") == "") is accepted
 
 
@@ -230,12 +223,10 @@ def test_a_blank_reason_is_absent_in_conditions() -> None:
     ],
 )
 def test_a_follow_up_must_continue_an_active_permit(fields: Manifest, extended: Manifest | None, message: str) -> None:
-    """It has the same requester, template and parameters."""
     assert message in refused(start_of, with_spec(extends="incident", **fields), extended, at(10))
 
 
 def test_a_follow_up_lasts_for_its_duration_from_the_end_of_the_extended_permit() -> None:
-    """If it is activated late, the duration counts from then. A reviewer cannot move its start."""
     assert start_of(with_spec(extends="incident"), permit(active()), at(10)) == END
     follow_up = snapshot(startTime=END, extends="incident")
     ends = [begin(approved(follow_up), at(minutes))[0]["active"]["until"] for minutes in (30, 40)]
@@ -254,5 +245,4 @@ def test_a_follow_up_lasts_for_its_duration_from_the_end_of_the_extended_permit(
     ],
 )
 def test_an_early_end_of_the_extended_permit_is_noticed(extended: Manifest | None, minutes: int, expected: bool) -> None:
-    """Its regular end is not an early one."""
     assert ended_early({"startTime": END}, extended, at(minutes)) is expected

@@ -1,4 +1,4 @@
-"""Which targets lend the rights of an account, and which give rights in a way that nobody can look into."""
+"""Targets that grant the permissions of a ServiceAccount, and targets whose grants cannot be resolved."""
 
 from typing import Any
 
@@ -55,8 +55,9 @@ WORKLOADS = [
         ({"serviceAccountName": ""}, None, ["default"]),
     ],
 )
-def test_a_workload_lends_the_account_that_it_runs_as(kind: str, pod: Manifest, live: Manifest | None, names: list[str]) -> None:
-    """The one that it names, else that of the live one, else `default`; both where they disagree."""
+def test_workload_grants_the_service_account_that_it_runs_as(
+    kind: str, pod: Manifest, live: Manifest | None, names: list[str]
+) -> None:
     there = None if live is None else workload(kind, live)
     wanted = workload(kind, pod)
     assert needs_live(wanted) is not bool(pod.get("serviceAccountName"))
@@ -64,13 +65,11 @@ def test_a_workload_lends_the_account_that_it_runs_as(kind: str, pod: Manifest, 
 
 
 @pytest.mark.parametrize("spec", [None, [], "x", {"template": None}, {"template": {"spec": [1]}}])
-def test_a_malformed_workload_lends_default(spec: Any) -> None:
-    """The server will refuse it; until then it is read without a fault."""
+def test_malformed_workload_grants_the_default_service_account(spec: Any) -> None:
     assert [one.name for one in indirect_grants(target("apps/v1", "Deployment", spec=spec), None)] == ["default"]
 
 
-def test_another_kind_lends_every_account_that_it_names() -> None:
-    """Custom workloads name them as Kubernetes' own do."""
+def test_other_kind_grants_every_service_account_that_it_names() -> None:
     spec = {"stages": [{"pod": ROBOT}, {"serviceAccountName": "builder"}], "serviceAccountName": {"not": "a name"}}
     wanted = target("example.com/v1", "Pipeline", spec=spec)
     assert not needs_live(wanted)
@@ -78,16 +77,14 @@ def test_another_kind_lends_every_account_that_it_names() -> None:
     assert otherwise(wanted) is None
 
 
-def test_the_token_of_an_account_lends_it() -> None:
-    """The annotation says whose it is; another Secret lends nothing."""
+def test_token_secret_grants_its_service_account() -> None:
     token = target("v1", "Secret", type="kubernetes.io/service-account-token", data=ROBOT)
     token["metadata"]["annotations"] = {"kubernetes.io/service-account.name": "robot"}
     assert [one.subject for one in indirect_grants(token, None)] == ["ServiceAccount/solar/robot"]
     assert indirect_grants(target("v1", "Secret", type="Opaque", data=ROBOT), None) == ()
 
 
-def test_an_account_is_also_meant_by_its_groups() -> None:
-    """Those that every account has; what everybody has is no right that it lends."""
+def test_service_account_is_also_matched_by_its_groups() -> None:
     assert IndirectGrant(PLACE, "robot", "Pod solar/x").names == {
         "ServiceAccount/solar/robot",
         "Group/system:serviceaccounts",
@@ -113,8 +110,7 @@ def test_an_account_is_also_meant_by_its_groups() -> None:
         ("example.com/v1", "ClusterPipeline", {"spec": ROBOT, "namespace": ""}),
     ],
 )
-def test_what_gives_rights_in_its_own_way_is_unresolved(api: str, kind: str, fields: Any) -> None:
-    """It counts as everything, and says which object and why."""
+def test_kind_with_its_own_access_mechanism_is_unresolved(api: str, kind: str, fields: Any) -> None:
     row = otherwise(target(api, kind, **fields))
     assert row is not None
     assert row["subject"] == "*"
@@ -135,6 +131,5 @@ def test_what_gives_rights_in_its_own_way_is_unresolved(api: str, kind: str, fie
         ("example.com/v1", "Roleplay"),
     ],
 )
-def test_other_kinds_are_looked_into(api: str, kind: str) -> None:
-    """Or give no rights at all."""
+def test_other_kinds_are_not_unresolved(api: str, kind: str) -> None:
     assert otherwise(target(api, kind)) is None

@@ -1,4 +1,4 @@
-"""What users may ask of a permit: every phase, every wish, every kind of actor; and that nothing else of theirs counts."""
+"""The transitions that users may request, for every phase and every kind of actor."""
 
 import copy
 from itertools import product
@@ -36,9 +36,9 @@ PHASES: tuple[Phase | None, ...] = (None, *Phase)
 
 ACCOUNT = [{"kind": "ServiceAccount", "name": BOT["name"]}]
 OPEN = rules(selfApproval="Allow", approvers=[{"kind": "User", "name": "sue"}, {"kind": "User", "name": "alice"}, *ACCOUNT])
-"""Rules by which each of our actors may approve."""
+"""Rules under which each of the test's actors may approve."""
 
-# From -> to -> what comes out: the reason of the transition, or the beginning of the refusal.
+# From phase -> requested phase -> the reason of the transition, or the start of the refusal.
 INVALID = "invalid ResourcePermit transition: "
 NO = "transitioning ResourcePermit from {} to {} is not supported"
 SAME = "ResourcePermit status can only be changed by requesting a lifecycle transition"
@@ -71,8 +71,7 @@ def outcome(status: Manifest, wanted: Manifest, actor: Manifest) -> tuple[str, C
 
 @pytest.mark.parametrize("actor", [SUE, ALICE, BOT], ids=["reviewer", "requester", "service account"])
 @pytest.mark.parametrize(("phase", "to"), list(product(PHASES, Phase)), ids=str)
-def test_every_wish_in_every_phase_has_its_one_answer(phase: Phase | None, to: Phase, actor: Manifest) -> None:
-    """The table is closed: what is not in it is not supported."""
+def test_every_request_in_every_phase_has_the_result_in_the_table(phase: Phase | None, to: Phase, actor: Manifest) -> None:
     status = in_phase(phase, snapshot(OPEN))
     row = TABLE.get((phase, to))
     expected = NO.format(phase or "Initializing", to) if row is None else row.format(actor["type"])
@@ -88,7 +87,6 @@ def test_every_wish_in_every_phase_has_its_one_answer(phase: Phase | None, to: P
 
 @pytest.mark.parametrize("phase", PHASES, ids=str)
 def test_the_same_status_changes_nothing(phase: Phase | None) -> None:
-    """Whoever sends back what they read has not asked for anything."""
     status = in_phase(phase)
     assert apply_request(permit(status), copy.deepcopy(status), SUE, NOW) == Change(status)
 
@@ -96,8 +94,7 @@ def test_the_same_status_changes_nothing(phase: Phase | None) -> None:
 # Ending, activating, limits.
 
 
-def test_whoever_ends_a_permit_leaves_the_review_as_it_is() -> None:
-    """The record says who approved, and the transition who ended it; a message of the reviewer is not one of theirs."""
+def test_ending_a_permit_leaves_the_review_unchanged() -> None:
     status = apply_request(permit(requested()), {"phase": "Approved", "review": {"message": "LGTM"}}, SUE, NOW).status
     result = apply_request(permit(status), wish(status, "Expired"), ALICE, at(7))
     assert result.step is not None
@@ -106,14 +103,12 @@ def test_whoever_ends_a_permit_leaves_the_review_as_it_is() -> None:
 
 
 def test_an_early_end_keeps_the_retention_that_was_fixed() -> None:
-    """Counted from the end that was approved."""
     status = active()
     result = apply_request(permit(status), wish(status, "Expired"), ALICE, at(7)).status
     assert result["keepUntil"] == status["keepUntil"] == "2026-09-30T10:35:00Z"
 
 
-def test_who_asks_for_the_activation_is_told_that_it_comes() -> None:
-    """Before its start it is too early to ask, from then on there is nothing to do."""
+def test_requesting_the_active_phase_only_returns_a_warning() -> None:
     status = approved()
     result = apply_request(permit(status), wish(status, "Active"), ALICE, NOW)
     assert (result.status, result.step, "is activated as soon as" in result.warning) == (status, None, True)
@@ -123,14 +118,14 @@ def test_who_asks_for_the_activation_is_told_that_it_comes() -> None:
 
 
 def test_after_two_hundred_transitions_a_permit_can_only_be_ended() -> None:
-    """So that nobody fills the object up."""
+    """The limit keeps users from filling up the object."""
     status = in_phase(Phase.FAILED) | {"transitions": [{}] * TRANSITIONS}
     assert "has 200 entries" in refusal(status, wish(status, "Retrying")).message
     assert apply_request(permit(status), wish(status, "Expired"), SUE, NOW).status["phase"] == "Expired"
 
 
 def test_a_status_that_grows_too_large_can_only_be_ended() -> None:
-    """A reviewer in very many groups, or with very much to say, must not keep the end from being written."""
+    """A reviewer with very many groups or a very long comment must not prevent the end from being written."""
     status = requested()
     many = SUE | {"groups": ["sre", *(f"group-{number}" for number in range(60_000))]}
     refused = refusal(status, wish(status, "Approved"), many)
@@ -139,7 +134,6 @@ def test_a_status_that_grows_too_large_can_only_be_ended() -> None:
 
 
 def test_a_permit_that_is_being_deleted_can_only_be_ended() -> None:
-    """Nothing would come of an approval."""
     status = requested()
     assert refusal(status, wish(status, "Approved"), deletionTimestamp="2026-08-31T10:04:00Z").code == 409
     going = permit(status, deletionTimestamp="2026-08-31T10:04:00Z")
@@ -161,8 +155,8 @@ def test_a_permit_that_is_being_deleted_can_only_be_ended() -> None:
         ({}, 422, "status.phase: Required value"),
     ],
 )
-def test_what_is_no_status_is_refused_by_its_field(wanted: Any, code: int, message: str) -> None:
-    """Admission comes before the schema: anything may be sent."""
+def test_malformed_status_is_refused_with_the_field(wanted: Any, code: int, message: str) -> None:
+    """Admission runs before schema validation, so a client can send anything."""
     refused = refusal(requested(), wanted)
     assert (refused.code, refused.message[: len(message)]) == (code, message)
 
@@ -193,10 +187,9 @@ OURS = ("preview", "grants", "roles", "processedItems", "records", "size", "serv
     garbage=st.dictionaries(st.sampled_from((*OURS, "request", "review", "keepUntil", "conditions", "other")), JSON, max_size=5),
     actor=st.sampled_from([SUE, ALICE, BOT, TOM]),
 )
-def test_a_clients_status_never_alters_what_is_not_theirs(
+def test_submitted_status_never_changes_the_fields_of_the_controller(
     phase: Phase | None, to: Phase, garbage: dict[str, Any], actor: Manifest
 ) -> None:
-    """Actor, snapshot, items and transitions: whatever is sent, they come from the stored object and the authenticated user."""
     status = in_phase(phase, snapshot(OPEN))
     before = copy.deepcopy(status)
     try:
@@ -225,8 +218,7 @@ def test_a_clients_status_never_alters_what_is_not_theirs(
     reviewers=st.lists(st.sampled_from([SUE, TOM, ALICE, BOT, SUE | {"groups": []}]), max_size=6),
     required=st.integers(1, 3),
 )
-def test_only_so_many_different_reviewers_approve(reviewers: list[Manifest], required: int) -> None:
-    """In whatever order they come: neither the requester nor an account that nobody named counts, and nobody counts twice."""
+def test_quorum_counts_only_distinct_eligible_reviewers(reviewers: list[Manifest], required: int) -> None:
     status = requested(snapshot(rules(required=required)))
     for reviewer in reviewers:
         _, change = outcome(status, wish(status, "Approved"), reviewer)
@@ -235,7 +227,6 @@ def test_only_so_many_different_reviewers_approve(reviewers: list[Manifest], req
     assert (status["phase"] == "Approved") == (len(counted) >= required)
 
 
-def test_created_is_where_every_trail_begins() -> None:
-    """The requester is the actor, without the seal."""
+def test_every_audit_trail_begins_with_created() -> None:
     [first] = created()["transitions"]
     assert (first["type"], first["actor"], first["reason"], first["message"]) == ("Created", ALICE, "CreatedByUser", "")

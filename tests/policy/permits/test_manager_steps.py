@@ -1,4 +1,4 @@
-"""What the manager does with a permit: every step in every phase, and what becomes of the status."""
+"""The controller's steps for a permit in every phase, and the resulting status."""
 
 from collections.abc import Callable
 from datetime import datetime
@@ -69,8 +69,7 @@ STEPS: dict[str, tuple[Callable[[Manifest], Stepped], dict[Phase | None, Phase],
 
 @pytest.mark.parametrize("phase", PHASES, ids=str)
 @pytest.mark.parametrize("name", STEPS)
-def test_every_step_leads_from_its_phases_and_from_no_other(name: str, phase: Phase | None) -> None:
-    """Anywhere else it is a defect of the caller, and said so."""
+def test_every_step_is_allowed_only_from_its_phases(name: str, phase: Phase | None) -> None:
     take, leads, reason = STEPS[name]
     if phase not in leads:
         with pytest.raises(ValueError, match=r"."):
@@ -83,15 +82,13 @@ def test_every_step_leads_from_its_phases_and_from_no_other(name: str, phase: Ph
 
 
 @pytest.mark.parametrize("phase", [phase for phase in PHASES if phase not in (None, Phase.FAILED, Phase.PENDING)], ids=str)
-def test_every_phase_begins_with_its_own_word_of_readiness(phase: Phase) -> None:
-    """Only what is ready can be approved, so the condition changes with the phase."""
+def test_every_phase_sets_its_own_ready_condition(phase: Phase) -> None:
     condition = ready_of(in_phase(phase))
-    message = condition["message"].removeprefix("the ")  # the denial of a request whose seal has no time
+    message = condition["message"].removeprefix("the ")  # the denial of a signed request without a time
     assert (condition["status"], condition["reason"], message) == READY_BY_PHASE[phase]
 
 
-def test_what_cannot_be_prepared_stays_created_and_says_why() -> None:
-    """Without a transition: it may be tried for days. When the value of the condition does not change, its time does not."""
+def test_permit_that_cannot_be_prepared_stays_created_and_reports_why() -> None:
     status = lifecycle.block(created(), "TemplateRenderingFailed", "params.user: is undefined", at(9))
     assert (status["phase"], status["transitions"]) == ("Created", created()["transitions"])
     assert ready_of(status) == {
@@ -106,8 +103,7 @@ def test_what_cannot_be_prepared_stays_created_and_says_why() -> None:
         lifecycle.block(requested(), "TemplateRenderingFailed", "", NOW)
 
 
-def test_what_others_say_of_a_permit_stays() -> None:
-    """Ready is ours to set, and no other condition."""
+def test_conditions_of_other_writers_are_kept() -> None:
     other = {"type": "Audited", "status": "True", "reason": "Seen", "message": "", "lastTransitionTime": "2026-08-31T10:00:00Z"}
     status = created()
     changed, _ = lifecycle.await_review(status | {"conditions": [other, *status["conditions"]]}, snapshot(), NOW)
@@ -115,12 +111,10 @@ def test_what_others_say_of_a_permit_stays() -> None:
 
 
 def test_a_long_message_is_cut() -> None:
-    """A status has bounds."""
     assert len(ready_of(lifecycle.block(created(), "TemplateRenderingFailed", "x" * 9000, NOW))["message"]) == 4096
 
 
-def test_nobody_is_the_requester_of_a_permit_that_did_not_pass_admission() -> None:
-    """Its trail does not begin."""
+def test_permit_that_bypassed_admission_has_no_requester() -> None:
     bare = permit()
     bare["spec"].pop("requester")
     with pytest.raises(Refused, match=r"spec\.requester"):
@@ -128,7 +122,6 @@ def test_nobody_is_the_requester_of_a_permit_that_did_not_pass_admission() -> No
 
 
 def test_the_snapshot_is_stored_under_its_digest() -> None:
-    """What was found out about it too; the review begins with nothing."""
     status = requested()
     assert status["request"] == snapshot().request | {"digest": snapshot().digest}
     assert (status["preview"], status["grants"], status["roles"]) == (snapshot().preview, snapshot().grants, snapshot().roles)
@@ -136,7 +129,6 @@ def test_the_snapshot_is_stored_under_its_digest() -> None:
 
 
 def test_an_automatic_approval_is_recorded_like_any_other() -> None:
-    """So that it grows old like one, and is for one digest."""
     status, step = lifecycle.auto_approve(created(), snapshot(rules(auto=True)), NOW)
     assert step.message == "Auto Approved"
     review = status["review"]
@@ -155,8 +147,7 @@ def test_an_automatic_approval_is_recorded_like_any_other() -> None:
         pytest.param(begun(), "Activation", "Approved", id="activation, begun"),
     ],
 )
-def test_a_failure_says_where_a_retry_leads(status: Manifest, stage: str, back: str) -> None:
-    """And what was begun has not been: no end and no retention are fixed."""
+def test_failure_records_the_phase_after_a_retry(status: Manifest, stage: str, back: str) -> None:
     changed, step = lifecycle.fail(status, "ResourceApplyFailed", "no", NOW, snapshot())
     assert changed["failure"] == {"stage": stage, "retryPhase": back, "reason": "ResourceApplyFailed", "message": "no"}
     assert (step.reason, step.message, "active" in changed, "keepUntil" in changed) == ("ResourceApplyFailed", "no", False, False)
@@ -168,8 +159,7 @@ def test_a_failure_says_where_a_retry_leads(status: Manifest, stage: str, back: 
     )
 
 
-def test_an_automatic_approval_that_failed_its_trial_is_retried_to_approved() -> None:
-    """Nobody reviews it afterwards either."""
+def test_automatic_approval_with_a_failed_dry_run_is_retried_to_approved() -> None:
     auto = snapshot(rules(auto=True))
     failed, _ = lifecycle.fail(created(), "ResourceDryRunFailed", "no", NOW, auto)
     assert failed["failure"]["retryPhase"] == "Approved"
@@ -178,8 +168,7 @@ def test_an_automatic_approval_that_failed_its_trial_is_retried_to_approved() ->
     assert (status["review"]["reviewer"], "failure" in status) == (SYSTEM, False)
 
 
-def test_a_retry_of_the_trial_leads_to_a_review_of_what_was_tried() -> None:
-    """With what was found out anew."""
+def test_retry_of_the_dry_run_leads_to_a_review_of_the_new_result() -> None:
     failed, _ = lifecycle.fail(created(), "ResourceDryRunFailed", "no", NOW, snapshot())
     status, _ = lifecycle.retry(failed | {"phase": "Retrying"}, at(9), CHANGED)
     assert (status["phase"], status["grants"], status["request"]["digest"]) == ("Requested", [SECRETS], CHANGED.digest)
@@ -188,14 +177,12 @@ def test_a_retry_of_the_trial_leads_to_a_review_of_what_was_tried() -> None:
 
 
 def test_a_retry_of_the_activation_keeps_the_approvals() -> None:
-    """They were for this very snapshot; how old they may be is the clock's."""
     before = in_phase(Phase.RETRYING)
     status, _ = lifecycle.retry(before, at(9))
     assert (status["review"], status["request"]) == (before["review"], before["request"])
 
 
-def test_what_is_sent_back_must_be_approved_anew() -> None:
-    """By nobody so far, and under the digest of what would happen now."""
+def test_permit_returned_to_review_needs_new_approvals() -> None:
     before = approved()
     status, step = lifecycle.send_back(before, "GrantsChanged", "secrets", CHANGED, NOW)
     assert (status["review"], status["request"]["digest"]) == ({"verdict": "Pending"}, CHANGED.digest)
@@ -221,7 +208,6 @@ def test_what_is_sent_back_must_be_approved_anew() -> None:
     ],
 )
 def test_the_end_is_fixed_before_the_first_write(changes: dict[str, Any], until: str | None, kept: str | None) -> None:
-    """From the moment of the activation, not from the start time; the retention with it, and the trail says so."""
     status, step = lifecycle.begin(approved(snapshot(**changes)), NOW.replace(microsecond=900_000))
     expected = {"from": "2026-08-31T10:05:00Z"} | ({"until": until} if until else {})
     assert (status["active"], status.get("keepUntil"), step.until) == (expected, kept, until or "")
@@ -231,7 +217,7 @@ def test_the_end_is_fixed_before_the_first_write(changes: dict[str, Any], until:
 
 
 def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
-    """Whoever is killed in between goes on with the end that was fixed."""
+    """After a crash in between, the controller continues with the end time that it has already stored."""
     with pytest.raises(ValueError, match="begun already"):
         lifecycle.begin(begun(), at(9))
     with pytest.raises(ValueError, match="has not begun"):
@@ -248,8 +234,7 @@ def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
         pytest.param(created(), None, id="nothing known yet"),
     ],
 )
-def test_the_record_is_kept_from_the_end_that_was_fixed(status: Manifest, kept: str | None) -> None:
-    """Ended at eleven."""
+def test_retention_counts_from_the_stored_end_time(status: Manifest, kept: str | None) -> None:
     changed, _ = lifecycle.expire(status, "ExpiredBySystem", at(60))
     assert changed.get("keepUntil") == kept
     assert {field: changed.get(field) for field in ("review", "request", "active")} == {
@@ -262,8 +247,7 @@ def test_the_record_is_kept_from_the_end_that_was_fixed(status: Manifest, kept: 
     longest=st.sampled_from(["2s", "8h", "1w"]),
     now=st.datetimes(NOW.replace(tzinfo=None), datetime(9999, 12, 31, 23)).map(lambda time: time.replace(tzinfo=NOW.tzinfo)),
 )
-def test_no_access_is_longer_than_the_template_gives(duration: str | None, longest: str, now: datetime) -> None:
-    """Whatever was asked for, and to the end of time."""
+def test_access_never_exceeds_the_maximum_of_the_template(duration: str | None, longest: str, now: datetime) -> None:
     status, step = lifecycle.begin(approved(snapshot(duration=duration, maxDuration=longest)), now)
     until, most = parse_time(status["active"]["until"]), {"2s": 2, "8h": 28_800, "1w": 604_800}[longest]
     assert (until - now).total_seconds() <= most
@@ -273,7 +257,6 @@ def test_no_access_is_longer_than_the_template_gives(duration: str | None, longe
 
 @given(st.lists(st.sampled_from(["begun", "activated", "failed", "expired", "retried"]), max_size=6))
 def test_the_snapshot_changes_only_with_a_render(names: list[str]) -> None:
-    """From Requested on: only a step that is given another snapshot stores one."""
     status = approved()
     snapshot_ = {field: status[field] for field in ("request", "preview", "grants", "roles")}
     takes: dict[str, Callable[[Manifest], Stepped]] = {

@@ -19,7 +19,6 @@ def summary(life: Life, index: int = -1) -> Manifest:
 
 
 def test_a_summary_shows_the_permit_as_of_its_transition() -> None:
-    """Later transitions do not change it, and an early end replaces the planned end."""
     life = Life().active().ask("Expired", BOB)
     start, both = "2026-03-01T12:00:04Z", ["bob", "carol"]
     found = [summary(life, index) for index in range(7)]
@@ -35,13 +34,11 @@ def test_a_summary_shows_the_permit_as_of_its_transition() -> None:
 
 
 def test_an_earlier_transition_does_not_show_an_adjusted_snapshot() -> None:
-    """The reviewer's duration was not what the requester asked for."""
     life = Life().requested(required=1).ask("Approved", BOB, request={"duration": "5m"})
     assert [summary(life, index)["duration"] for index in (1, 2)] == [None, "5m"]
 
 
-def test_the_reviewers_include_who_denied_and_never_the_controller() -> None:
-    """An automatic approval has no reviewer."""
+def test_reviewers_include_the_denier_and_never_the_controller() -> None:
     assert [summary(life)["reviewers"] for life in (Life().requested().ask("Denied", BOB), Life().auto())] == [["bob"], []]
 
 
@@ -67,7 +64,7 @@ def test_the_duration_is_a_phrase(duration: str | None, grants: Any, phrase: str
         ((301, 307, 401, 403, 404, 408, 410, 429, 500, 503), DeliveryResult.FAILED),
     ],
 )
-def test_only_a_status_about_the_message_ends_its_delivery(statuses: tuple[int, ...], result: DeliveryResult) -> None:
+def test_only_an_http_status_about_the_message_ends_its_delivery(statuses: tuple[int, ...], result: DeliveryResult) -> None:
     """A wrong URL or key must not discard an archive's messages."""
     assert set(map(result_of, statuses)) == {result}
 
@@ -84,12 +81,10 @@ def test_only_a_status_about_the_message_ends_its_delivery(statuses: tuple[int, 
     ids=lambda value: str(value)[:30],
 )
 def test_retry_after_is_seconds_or_a_date(header: str, seconds: float) -> None:
-    """Anything else asks for no wait."""
     assert retry_after(header, START) == seconds
 
 
 def test_the_backoff_doubles_up_to_a_minute() -> None:
-    """Also after a very long outage."""
     assert [backoff(failures) for failures in (1, 2, 3, 7, 10**6)] == [1, 2, 4, 60, 60]
 
 
@@ -100,7 +95,6 @@ def entry(permit: str, index: int, second: int, **more: Any) -> Entry:
 
 @pytest.mark.parametrize(("failures", "order"), [({}, "b9 b10 a0 a2"), ({"b": 1}, "a0 a2 b9 b10")])
 def test_messages_are_sent_in_order_for_each_permit(failures: dict[str, int], order: str) -> None:
-    """A rejected message is skipped, and a permit whose message failed waits behind the others."""
     entries = [entry("a", 2, 1), entry("a", 1, 1, rejected=True), entry("a", 0, 1), entry("b", 10, 0), entry("b", 9, 5)]
     assert [each.name for each in sending_order(entries, failures)] == order.split()
 
@@ -111,7 +105,6 @@ def test_a_full_outbox_drops_no_reminder() -> None:
 
 
 def test_a_full_outbox_drops_the_oldest_messages_and_exports_last() -> None:
-    """Both the number and the size are limited."""
     export = entry("a", 5, 0, final=True)
     full = [export, *(entry("b", index, index) for index in range(1, delivery.MAX_MESSAGES))]
     large = [replace(each, size=delivery.MAX_BYTES // 2) for each in full[:4]]

@@ -26,12 +26,10 @@ FOR_TOM, FOR_GROUP = PODS | {"subject": "User/tom"}, PODS | {"subject": "Group/d
     ],
 )
 def test_a_user_has_the_permits_that_they_requested_or_receive(permit: Manifest, *, found: bool) -> None:
-    """Another permit shows the user's UID."""
     assert (permit in permits_of("alice", [permit, one("b", Phase.EXPIRED)])) == found
 
 
-def test_what_could_start_is_ended_first() -> None:
-    """A follow-up precedes the permit that it extends."""
+def test_permits_that_could_still_start_are_ended_first() -> None:
     ordered = [one("c", Phase.APPROVED, extends="b"), one("w", Phase.REQUESTED), one("b", Phase.ACTIVE, extends="a")]
     ordered.append(one("a", Phase.ACTIVE))
     for shuffled in permutations(ordered):
@@ -39,13 +37,11 @@ def test_what_could_start_is_ended_first() -> None:
 
 
 def test_the_grants_to_other_subjects_are_found() -> None:
-    """A ServiceAccount is named as a user."""
     robot = PODS | {"subject": "ServiceAccount/ci/bot"}
     assert other_grants("system:serviceaccount:ci:bot", one("a", Phase.ACTIVE, robot, FOR_TOM)) == [FOR_TOM]
 
 
-def test_groups_unknown_subjects_and_unrendered_permits_may_reach_anybody() -> None:
-    """A permit for named users does not."""
+def test_groups_unknown_subjects_and_unrendered_permits_may_include_any_user() -> None:
     unknown = one("a", Phase.ACTIVE, {"subject": "*", "unresolved": "a webhook"})
     permits = [one("a", Phase.ACTIVE, FOR_GROUP), unknown, one("a", Phase.CREATED), one("a", Phase.ACTIVE, FOR_TOM)]
     assert list(map(may_reach_anybody, permits)) == [True, True, True, False]

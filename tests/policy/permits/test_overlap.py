@@ -24,7 +24,6 @@ def one(name: str, phase: Phase | None, *grants: Manifest, request: Manifest | N
 
 
 def test_a_warning_names_the_permit_its_end_and_the_command() -> None:
-    """The permit itself is among the others, in an earlier version."""
     assert overlap_warnings(one("a", Phase.EXPIRED), [one("a", Phase.ACTIVE), one("b", Phase.ACTIVE)], NOW) == [
         f"ResourcePermit solar-prod/b is Active until {END} and grants the same access: "
         "end it with `copyhold permit expire b -n solar-prod`"
@@ -33,7 +32,6 @@ def test_a_warning_names_the_permit_its_end_and_the_command() -> None:
 
 @pytest.mark.parametrize("phase", [None, *Phase])
 def test_only_a_permit_that_needs_no_further_decision_counts(phase: Phase | None) -> None:
-    """The one that is Retrying has failed after its approval."""
     warned = overlap_warnings(one("a", Phase.EXPIRED), [one("b", phase)], NOW)
     assert bool(warned) == (phase in (Phase.APPROVED, Phase.ACTIVE, Phase.RETRYING))
 
@@ -53,7 +51,6 @@ def test_only_a_permit_that_needs_no_further_decision_counts(phase: Phase | None
     ],
 )
 def test_the_grants_of_another_template_and_requester_are_compared(grant: Manifest, *, overlaps: bool) -> None:
-    """In both directions."""
     for mine, theirs in ((PODS, PODS | grant), (PODS | grant, PODS)):
         other = one("b", Phase.ACTIVE, theirs, template=OTHER, requester=SUE)
         assert [SOME in each for each in overlap_warnings(one("a", Phase.EXPIRED, mine), [other], NOW)] == [True] * overlaps
@@ -72,7 +69,7 @@ URLS = {"subject": "User/alice", "verbs": ["get"]}
         ({"subject": "*", "unresolved": "a webhook"}, {"subject": "*", "unresolved": "a webhook"}, False),
     ],
 )
-def test_names_urls_and_unknown_subjects(mine: Manifest, theirs: Manifest, *, overlaps: bool) -> None:
+def test_resource_names_urls_and_unknown_subjects_are_compared(mine: Manifest, theirs: Manifest, *, overlaps: bool) -> None:
     """Two unknown subjects need not be the same."""
     other = one("b", Phase.ACTIVE, theirs, template=OTHER)
     assert bool(overlap_warnings(one("a", Phase.EXPIRED, mine), [other], NOW)) == overlaps
@@ -93,7 +90,7 @@ def test_names_urls_and_unknown_subjects(mine: Manifest, theirs: Manifest, *, ov
     ],
 )
 def test_a_request_without_a_name_or_a_status_is_compared_by_its_spec(mine: Manifest, theirs: Manifest, *, warned: bool) -> None:
-    """That is how admission sees it."""
+    """Admission sees a request in that form."""
     new = one("", None, **mine) | {"metadata": {"namespace": "solar-prod", "generateName": "a-"}}
     assert [SAME in each for each in overlap_warnings(new, [one("b", Phase.ACTIVE, **theirs)], NOW)] == [True] * warned
 
@@ -115,7 +112,6 @@ def test_a_booked_permit_counts_unless_it_will_never_start() -> None:
 
 
 def test_a_permit_that_is_over_or_deleted_does_not_count() -> None:
-    """The controller is about to end it."""
     deleted = one("b", Phase.ACTIVE)
     deleted["metadata"]["deletionTimestamp"] = END
     assert not overlap_warnings(one("a", None), [deleted], NOW)

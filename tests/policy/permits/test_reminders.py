@@ -1,4 +1,4 @@
-"""When a reminder is due, and what it says."""
+"""When a reminder is due, and its content."""
 
 from datetime import timedelta
 from typing import Any
@@ -71,8 +71,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_a_reminder_is_due_only_while_it_is_true(name: str) -> None:
-    """A receiver that does not select the permit or the type gets none."""
+def test_reminder_is_due_only_while_it_applies(name: str) -> None:
     permit, minutes, event = CASES[name]
     found = due(permit, minutes)
     assert (found and found.event) == event
@@ -94,7 +93,6 @@ def test_a_reminder_is_due_only_while_it_is_true(name: str) -> None:
     ],
 )
 def test_an_approved_follow_up_replaces_the_warning(other: Manifest, continues: bool) -> None:
-    """It must extend this permit, and not another one with the same name."""
     assert (due(Life().active().permit, 26, other) is None) == continues
 
 
@@ -102,7 +100,6 @@ def test_an_approved_follow_up_replaces_the_warning(other: Manifest, continues: 
     ("minutes", "life", "name"), [(31, Life().approved(), "next"), (9, Life().approved(), None), (27, Life().active(), "next")]
 )
 def test_the_end_names_a_follow_up_that_continues_the_access(minutes: int, life: Life, name: str | None) -> None:
-    """A follow-up that has not started never starts after an early end."""
     ended = Life().active()
     ended.now = START + timedelta(minutes=minutes)
     found = continued_by(expire(ended, "ExpiredBySystem").permit, [follow_up(life)], ended.now)
@@ -118,7 +115,6 @@ def message(permit: Manifest, minutes: float) -> Notification:
 
 
 def test_each_review_has_one_reminder_with_an_id_of_its_own() -> None:
-    """An approval that does not complete the quorum changes neither the ID nor the time."""
     life = Life().requested()
     first, later = message(life.permit, 11), message(life.ask("Approved", BOB).permit, 50)
     assert (
@@ -149,7 +145,6 @@ def test_each_review_has_one_reminder_with_an_id_of_its_own() -> None:
     ],
 )
 def test_a_reminder_says_what_to_do(name: str, headline: str, line: str) -> None:
-    """A blocked request does not ask for an approval."""
     shown = text(message(*CASES[name][:2]))
     assert shown.startswith(f"*{headline}*: permit")
     assert line in shown

@@ -1,4 +1,4 @@
-"""A requester needs a permission to create permits that no permit grants."""
+"""The requester's permission to create permits must not come from a permit."""
 
 import pytest
 
@@ -59,11 +59,9 @@ EDIT = rbac("ClusterRole", "edit", rules=[CREATE], aggregationRule=AGGREGATION)
     ],
 )
 def test_only_lasting_bindings_and_roles_count(bindings: list[Manifest], roles: list[Manifest], allowed: bool) -> None:
-    """A permit can grant the permission with a binding, with a bound role, or with a part of an aggregated role."""
     assert may_request("incident", bindings_of(ALICE, bindings), roles) == allowed
 
 
 def test_a_service_account_is_found_by_its_kind_and_by_its_user_name() -> None:
-    """RBAC accepts both."""
     bindings = [binding(ROLE, "ServiceAccount", "bot"), binding(ROLE, "User", BOT["name"])]
     assert bindings_of(BOT, [*bindings, binding(ROLE, "User", "bot")]) == bindings

@@ -1,4 +1,4 @@
-"""A review: who may approve what, what they saw, what they may adjust, and what stands against it."""
+"""Reviews: eligible reviewers, the reviewed digest, adjustments, and reasons for refusal."""
 
 from typing import Any
 
@@ -14,7 +14,6 @@ from tests.policy.permits.build import ALICE, BOT, NOW, SECRETS, SUE, TOM, at, p
 
 
 def test_an_approval_records_the_authenticated_user_and_not_the_one_that_is_sent() -> None:
-    """Name, type, UID and groups come from the API server."""
     status = requested()
     forged = wish(status, "Approved", message="fine", reviewer=TOM, verdict="Approved", approvals=[{"reviewer": TOM}])
     result = apply_request(permit(status), forged, SUE, NOW)
@@ -30,7 +29,6 @@ def test_an_approval_records_the_authenticated_user_and_not_the_one_that_is_sent
 
 
 def test_a_denial_ends_the_review_and_keeps_the_approvals_on_record() -> None:
-    """One reviewer who denies is enough, whoever approved before."""
     first = apply_request(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
     result = apply_request(permit(first), wish(first, "Denied", message="no"), TOM, NOW)
     review = result.status["review"]
@@ -38,8 +36,7 @@ def test_a_denial_ends_the_review_and_keeps_the_approvals_on_record() -> None:
     assert [each["reviewer"] for each in review["approvals"]] == [SUE]
 
 
-def test_a_quorum_needs_so_many_different_reviewers() -> None:
-    """Until then the permit stays Requested, and each is told how many are missing."""
+def test_quorum_needs_distinct_reviewers() -> None:
     status = requested(snapshot(rules(required=2)))
     first = apply_request(permit(status), wish(status, "Approved", message="one"), SUE, NOW)
     assert first.step is not None
@@ -58,14 +55,12 @@ def test_a_quorum_needs_so_many_different_reviewers() -> None:
     ids=["the same", "other groups", "the name", "the UID"],
 )
 def test_one_reviewer_counts_once(again: Manifest) -> None:
-    """By name and by UID; being in two groups does not make two persons."""
     status = apply_request(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
     refused = refusal(status, {"phase": "Approved"}, again)
     assert (refused.code, "approved already" in refused.message) == (409, True)
 
 
-def test_an_approval_that_has_grown_old_does_not_count_for_the_quorum() -> None:
-    """Each of the approvals must be good when the last one comes; the reviewer may give theirs again."""
+def test_expired_approval_does_not_count_for_the_quorum() -> None:
     status = apply_request(
         permit(requested(snapshot(rules(required=2, validFor="1h")))), {"phase": "Approved"}, SUE, at(0)
     ).status
@@ -75,27 +70,25 @@ def test_an_approval_that_has_grown_old_does_not_count_for_the_quorum() -> None:
     assert again.status["phase"] == "Approved"
 
 
-# What was seen.
+# The reviewed digest.
 
 
 def test_an_approval_of_an_older_digest_is_refused() -> None:
-    """What was looked at is not what would be applied."""
     older, status = requested(), requested(snapshot(duration="1h"))
     refused = refusal(status, wish(status, "Approved", digest=older["request"]["digest"]))
     assert refused.code == 409
     assert refused.message.startswith("the permit has changed since your review: status.review.digest")
 
 
-def test_an_approval_may_have_to_name_its_digest() -> None:
-    """With `requireDigest` an approval without one is refused; also one that only inherits what another reviewer named."""
+def test_require_digest_refuses_an_approval_without_a_digest() -> None:
     status = requested(snapshot(rules(requireDigest=True, required=2)))
     assert refusal(status, wish(status, "Approved")).message.startswith("status.review.digest: Required value")
     named = apply_request(permit(status), wish(status, "Approved", digest=status["request"]["digest"]), SUE, NOW).status
     assert refusal(named, wish(named, "Approved"), TOM).message.startswith("status.review.digest: Required value")
 
 
-def test_the_digest_that_is_named_is_that_of_before_the_adjustments() -> None:
-    """Nobody can compute the other one; what is recorded is what was approved in the end."""
+def test_submitted_digest_is_the_one_before_the_adjustments() -> None:
+    """A client cannot compute the digest after the adjustments."""
     status = requested()
     wanted = wish(status, "Approved", digest=status["request"]["digest"]) | {"request": {"duration": "10m"}}
     result = apply_request(permit(status), wanted, SUE, NOW).status
@@ -103,8 +96,7 @@ def test_the_digest_that_is_named_is_that_of_before_the_adjustments() -> None:
     assert result["review"]["approvals"][0]["digest"] == result["request"]["digest"] == result["review"]["digest"]
 
 
-def test_a_snapshot_that_is_not_what_its_digest_says_is_not_approved() -> None:
-    """However it got there: it would be signed with the next adjustment."""
+def test_snapshot_that_does_not_match_its_digest_is_not_approved() -> None:
     status = requested()
     request = status["request"] | {"resources": []}
     refused = refusal(status | {"request": request}, wish(status | {"request": request}, "Approved"))
@@ -125,8 +117,7 @@ def test_a_snapshot_that_is_not_what_its_digest_says_is_not_approved() -> None:
         ("startTime", "2026-08-31T14:00:00+02:00", "2026-08-31T12:00:00Z"),
     ],
 )
-def test_who_approves_may_adjust_duration_retention_and_start(field: str, value: str, stored: str) -> None:
-    """Nothing else of the snapshot, and the digest follows."""
+def test_approver_may_adjust_duration_retention_and_start(field: str, value: str, stored: str) -> None:
     status = requested()
     result = apply_request(permit(status), {"phase": "Approved", "request": {field: value, "resources": []}}, SUE, NOW).status
     expected = status["request"] | {field: stored, "digest": result["request"]["digest"]}
@@ -151,14 +142,12 @@ def test_who_approves_may_adjust_duration_retention_and_start(field: str, value:
         ("startTime", "2026-08-31T12:00:00", "status.request.startTime: must be a time with its zone"),
     ],
 )
-def test_an_adjustment_that_is_not_allowed_is_refused_by_its_field(field: str, value: Any, message: str) -> None:
-    """422, with what would be allowed."""
+def test_invalid_adjustment_is_refused_with_the_field(field: str, value: Any, message: str) -> None:
     refused = refusal(requested(), {"phase": "Approved", "request": {field: value}})
     assert (refused.code, refused.message.removeprefix("request properties are invalid: ")[: len(message)]) == (422, message)
 
 
 def test_an_adjustment_clears_the_approvals_before_it() -> None:
-    """They were for something else; also the reviewer's own."""
     status = apply_request(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
     shorter = apply_request(permit(status), wish(status, "Approved") | {"request": {"duration": "5m"}}, TOM, NOW)
     assert [each["reviewer"]["name"] for each in shorter.status["review"]["approvals"]] == ["tom"]
@@ -169,8 +158,7 @@ def test_an_adjustment_clears_the_approvals_before_it() -> None:
     assert (last.status["phase"], last.status["request"]["duration"]) == ("Approved", "5m")
 
 
-def test_an_adjustment_that_is_left_out_or_null_keeps_what_is_stored() -> None:
-    """A reviewer who sends a status without a duration has not asked for access without end."""
+def test_omitted_or_null_adjustment_keeps_the_stored_value() -> None:
     status = requested()
     for request in ({}, None, {"duration": None, "keepFor": None, "startTime": None}):
         assert (
@@ -179,15 +167,14 @@ def test_an_adjustment_that_is_left_out_or_null_keeps_what_is_stored() -> None:
         )
 
 
-def test_a_start_that_has_passed_meanwhile_does_not_stand_against_an_approval() -> None:
-    """A merge patch sends along what is stored: only what differs is an adjustment."""
+def test_stored_start_time_in_the_past_does_not_block_an_approval() -> None:
+    """A merge patch includes the stored values, so only a changed value is an adjustment."""
     status = requested(snapshot(startTime="2026-08-31T10:01:00Z"))
     assert apply_request(permit(status), wish(status, "Approved"), SUE, NOW).status["request"] == status["request"]
 
 
 @pytest.mark.parametrize("to", ["Denied", "Expired"])
-def test_only_an_approval_adjusts(to: str) -> None:
-    """Whoever denies or ends a permit changes nothing of the record."""
+def test_only_an_approval_can_adjust_the_request(to: str) -> None:
     status = requested()
     assert (
         apply_request(permit(status), {"phase": to, "request": {"duration": "1m"}}, SUE, NOW).status["request"]
@@ -195,11 +182,10 @@ def test_only_an_approval_adjusts(to: str) -> None:
     )
 
 
-# What stands against an approval.
+# Reasons for refusing an approval.
 
 
-def test_nobody_approves_what_they_asked_for() -> None:
-    """By name and UID of the authenticated user, unless the template allows it."""
+def test_requester_cannot_approve_unless_the_template_allows_it() -> None:
     status = requested()
     for oneself in (ALICE, ALICE | {"uid": "u-new"}, ALICE | {"name": "alice@example.org"}):
         refused = refusal(status, wish(status, "Approved"), oneself)
@@ -208,23 +194,20 @@ def test_nobody_approves_what_they_asked_for() -> None:
     assert apply_request(permit(allowed), wish(allowed, "Approved"), ALICE, NOW).status["phase"] == "Approved"
 
 
-def test_a_service_account_of_ones_own_approves_nothing() -> None:
-    """Also when everybody may approve, and when its groups would do."""
+def test_unlisted_service_account_cannot_approve() -> None:
     for approvals in (rules(), rules(approvers=[{"kind": "Group", "name": "sre"}, {"kind": "User", "name": BOT["name"]}])):
         status = requested(snapshot(approvals))
         assert refusal(status, wish(status, "Approved"), BOT).code == 403
 
 
 def test_a_late_approval_does_not_revive_a_request() -> None:
-    """Even when the manager has not ended it yet: at the deadline it is too late."""
     status = requested(snapshot(rules(deadline="1h")))
     refused = refusal(status, wish(status, "Approved"), now=at(60))
     assert (refused.code, "its approvals.deadline was 2026-08-31T11:00:00Z" in refused.message) == (409, True)
     assert apply_request(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
 
 
-def test_what_is_not_ready_is_not_approved() -> None:
-    """The message is that of the condition."""
+def test_permit_that_is_not_ready_is_not_approved() -> None:
     status = requested()
     status = status | {"conditions": [{"type": "Ready", "status": "False", "reason": "TrailBroken", "message": "link 2"}]}
     refused = refusal(status, wish(status, "Approved"))
@@ -232,8 +215,7 @@ def test_what_is_not_ready_is_not_approved() -> None:
     assert refusal(status | {"conditions": []}, wish(status, "Approved")).code == 409
 
 
-def test_conditions_see_the_reviewer_the_grants_and_what_was_adjusted() -> None:
-    """A template can refuse what gives secrets, and what is too long, whoever approves."""
+def test_conditions_see_the_reviewer_the_grants_and_the_adjustments() -> None:
     conditions = [
         "!grants.allow('get', '', 'secrets') && reviewer.name != requester.name && request.status.request.duration == '5m'"
     ]
@@ -247,7 +229,7 @@ def test_conditions_see_the_reviewer_the_grants_and_what_was_adjusted() -> None:
 
 
 def test_a_permit_without_a_requester_is_not_approved() -> None:
-    """It did not pass admission: nobody can say that its reviewer is somebody else."""
+    """The permit has bypassed admission, so the reviewer could be its requester."""
     status = requested()
     bare = permit(status)
     bare["spec"].pop("requester")

@@ -29,8 +29,7 @@ from policy.permits.risks import Risk, risks_of, worst_first
         ("*", "*", "*", "escalate,grants access,Secrets,exec,workloads"),
     ],
 )
-def test_a_rule_has_these_risks(verb: str, group: str, resource: str, labels: str) -> None:
-    """Wildcards count, and a grant without a namespace is also cluster-wide."""
+def test_rule_has_the_expected_risks(verb: str, group: str, resource: str, labels: str) -> None:
     grant = {"subject": "User/alice", "verbs": [verb], "apiGroups": [group], "resources": [resource]}
     local = grant | {"namespace": "shop"}
     assert ",".join(risk.label for risk in risks_of([local])) == labels
@@ -39,5 +38,4 @@ def test_a_rule_has_these_risks(verb: str, group: str, resource: str, labels: st
 
 
 def test_an_unresolved_grant_is_marked() -> None:
-    """It has no verbs or resources."""
     assert risks_of([unresolved("*", "unknown", namespace="shop")]) == [Risk.UNRESOLVED]

@@ -1,4 +1,4 @@
-"""Roles and bindings as RBAC reads them, and who gets what by a snapshot."""
+"""Roles and bindings as RBAC interprets them, and the grants of a snapshot."""
 
 from typing import Any
 
@@ -51,13 +51,11 @@ def book(*roles: Role) -> dict[RoleKey, Role]:
         ({"kind": "Group", "name": "system:serviceaccount:ci:robot"}, "Group/system:serviceaccount:ci:robot"),
     ],
 )
-def test_a_subject_has_one_name(manifest: Manifest, expected: str) -> None:
-    """However the binding writes it."""
+def test_subject_has_one_canonical_name(manifest: Manifest, expected: str) -> None:
     assert subject(manifest, "solar") == expected
 
 
 def test_a_binding_refers_to_a_role_of_its_own_namespace() -> None:
-    """Or to a ClusterRole, which has none."""
     reference = {"kind": "Role", "name": "reader"}
     near = Binding.of(ref(API, "RoleBinding", "x", "solar") | {"roleRef": reference})
     far = Binding.of(ref(API, "RoleBinding", "x", "solar") | {"roleRef": reference | {"kind": "ClusterRole"}})
@@ -66,8 +64,7 @@ def test_a_binding_refers_to_a_role_of_its_own_namespace() -> None:
 
 
 @pytest.mark.parametrize("value", [None, "x", 1, ["x"], {"x": 1}])
-def test_what_is_malformed_gives_nothing(value: Any) -> None:
-    """The server refuses it; until then it is read without a fault."""
+def test_malformed_role_or_binding_grants_nothing(value: Any) -> None:
     role = Role.of(ref(API, "ClusterRole", "x") | {"rules": value, "aggregationRule": value})
     assert (role.rules, role.selectors) == ((), ())
     assert Binding.of(ref(API, "RoleBinding", "x", "solar") | {"roleRef": value, "subjects": value}).subjects == ()
@@ -84,14 +81,12 @@ def test_what_is_malformed_gives_nothing(value: Any) -> None:
         ({}, "aggregationRule", {"clusterRoleSelectors": [ANY]}),
     ],
 )
-def test_a_role_that_is_adopted_keeps_what_the_target_does_not_state(target: Manifest, field: str, expected: Any) -> None:
-    """Server-side apply replaces such a list as a whole."""
+def test_adopted_role_keeps_the_lists_that_the_target_omits(target: Manifest, field: str, expected: Any) -> None:
     live = ref(API, "ClusterRole", "x") | {"rules": [SECRETS], "aggregationRule": {"clusterRoleSelectors": [ANY]}}
     assert laid_over(ref(API, "ClusterRole", "x") | target, live)[field] == expected
 
 
 def test_a_role_that_is_adopted_keeps_its_labels() -> None:
-    """And gets those of the target."""
     live, target = ref(API, "ClusterRole", "x"), ref(API, "ClusterRole", "x")
     live["metadata"]["labels"], target["metadata"]["labels"] = {"a": "1", "b": "1"}, {"b": "2"}
     assert laid_over(target, live)["metadata"]["labels"] == {"a": "1", "b": "2"}
@@ -105,8 +100,7 @@ EDGES = st.lists(st.tuples(st.sampled_from(NAMES), st.sampled_from(NAMES)), max_
 
 
 @given(EDGES)
-def test_aggregation_is_followed_to_its_end(edges: list[tuple[str, str]]) -> None:
-    """Over several steps and in circles: who takes a role has its rules, and who has them takes it."""
+def test_aggregation_is_followed_transitively(edges: list[tuple[str, str]]) -> None:
     found = book(
         *(
             cluster_role(
@@ -125,15 +119,13 @@ def test_aggregation_is_followed_to_its_end(edges: list[tuple[str, str]]) -> Non
             assert (other.name in has - {key.name}) is (key in takers(other, found))
 
 
-def test_a_selector_may_select_all() -> None:
-    """Also roles without labels, but never its own."""
+def test_empty_selector_selects_all_other_cluster_roles() -> None:
     known = book(cluster_role("all", takes=[ANY]), cluster_role("plain", PODS))
     assert rules_of(RoleKey("ClusterRole", "", "all"), known) == (PODS,)
     assert takers(RoleKey("ClusterRole", "", "plain"), known) == {RoleKey("ClusterRole", "", "all")}
 
 
 def test_only_cluster_roles_are_aggregated() -> None:
-    """A selector means no Role, whatever its labels."""
     near = Role(RoleKey("Role", "solar", "near"), (SECRETS,), {"a": "b"})
     whole = cluster_role("all", takes=[ANY])
     assert rules_of(whole.key, book(whole, near)) == ()
@@ -142,7 +134,6 @@ def test_only_cluster_roles_are_aggregated() -> None:
 
 @given(st.permutations([PODS, SECRETS, {**PODS, "verbs": ["list", "get"]}]))
 def test_the_digest_of_a_role_is_that_of_its_rules(rules: list[Manifest]) -> None:
-    """Neither their order nor that of their words matters."""
     role = cluster_role("x", *rules)
     row = role_status(role.key, book(role))
     assert row == role_status(role.key, book(cluster_role("x", PODS, SECRETS)))
@@ -150,16 +141,14 @@ def test_the_digest_of_a_role_is_that_of_its_rules(rules: list[Manifest]) -> Non
     assert RoleSeen.model_validate(row).model_dump(mode="json", by_alias=True, exclude_defaults=True) == row
 
 
-def test_a_role_that_nothing_is_known_of_has_no_digest() -> None:
-    """Nor a UID."""
+def test_unknown_role_has_no_digest() -> None:
     assert role_status(RoleKey("Role", "solar", "x"), {}) == {"kind": "Role", "namespace": "solar", "name": "x"}
 
 
-# Who gets what.
+# Grants.
 
 
 def test_the_own_bindings_of_a_snapshot_count_once() -> None:
-    """An existing binding that the snapshot also has is looked at as it will be."""
     own = bind("x", "Role", "reader", "User/alice", namespace="solar")
     role = Role(RoleKey("Role", "solar", "reader"), (PODS,))
     there = [
@@ -172,8 +161,7 @@ def test_the_own_bindings_of_a_snapshot_count_once() -> None:
     ]
 
 
-def test_a_lent_account_brings_its_bindings_of_all_namespaces() -> None:
-    """By its own name and by its groups; those of others are not its own."""
+def test_granted_service_account_includes_its_bindings_in_all_namespaces() -> None:
     there = [
         bind("a", "ClusterRole", "view", "ServiceAccount/solar/robot", "User/bob"),
         bind("b", "Role", "reader", "ServiceAccount/solar/robot", namespace="wind"),
@@ -199,13 +187,11 @@ def test_a_lent_account_brings_its_bindings_of_all_namespaces() -> None:
         (RbacObjects(lent=(IndirectGrant("solar", "robot", "Pod solar/x"),)), True, ()),
     ],
 )
-def test_no_more_bindings_are_asked_for_than_matter(snapshot: RbacObjects, everywhere: bool, places: tuple[str, ...]) -> None:
-    """A large cluster has many."""
+def test_only_relevant_bindings_are_requested(snapshot: RbacObjects, everywhere: bool, places: tuple[str, ...]) -> None:
     assert (snapshot.everywhere, snapshot.places) == (everywhere, places)
 
 
-def test_a_role_that_is_not_known_is_a_row_that_says_why() -> None:
-    """Each subject has one."""
+def test_unknown_role_produces_a_row_with_the_reason() -> None:
     known = cluster_role("view", PODS, SECRETS)
     ghost = RoleKey("ClusterRole", "", "ghost")
     given_rights = [BoundRole("User/alice", "solar", known.key, "x"), BoundRole("User/bob", "", ghost, "y")]

@@ -1,4 +1,4 @@
-"""The rules of the clock: what is due in each phase, right before and right at each moment."""
+"""The action that is due in each phase, just before and exactly at each deadline."""
 
 from datetime import datetime, timedelta
 from typing import Any
@@ -20,17 +20,17 @@ ITEM = {"kind": "ConfigMap", "name": "a"}
 
 
 def at_noon(approvals: Manifest | None = None) -> Snapshot:
-    """A maintenance window: it starts two hours after it was made."""
+    """A maintenance window that starts two hours after the creation."""
     return snapshot(approvals, startTime="2026-08-31T12:00:00Z")
 
 
 def gone(status: Manifest) -> Manifest:
-    """Nothing is recorded any more."""
+    """The status without any recorded target."""
     return status | {"processedItems": []}
 
 
 def ended(of: Snapshot | None = None) -> Manifest:
-    """An expired permit, with something to take back."""
+    """An expired permit that still has a target."""
     return expire(active(of), "ExpiredBySystem", at(35))[0]
 
 
@@ -43,7 +43,7 @@ def twice() -> Manifest:
 
 
 def row(status: Manifest, now: datetime, action: Action, until: datetime | None = None, reason: str = "", *, id: str) -> Any:
-    """What is due, and when to look again."""
+    """A table row: the due action, and the time of the next reconcile."""
     return pytest.param(status, now, Due(action, until, reason), id=id)
 
 
@@ -107,13 +107,11 @@ ROWS = [
 
 
 @pytest.mark.parametrize(("status", "now", "expected"), ROWS)
-def test_each_phase_has_its_clock(status: Manifest, now: datetime, expected: Due) -> None:
-    """A moment that is reached has passed."""
+def test_each_phase_has_the_expected_action_at_each_time(status: Manifest, now: datetime, expected: Due) -> None:
     assert due(permit(status), now) == expected
 
 
 def test_every_phase_and_every_action_is_in_the_table() -> None:
-    """So that a new one is not forgotten."""
     assert {each.values[0].get("phase") for each in ROWS} == {None, *Phase}
     assert {each.values[2].action for each in ROWS} == set(Action)
 
@@ -130,8 +128,7 @@ def test_every_phase_and_every_action_is_in_the_table() -> None:
         pytest.param(active(), True, Action.EXPIRE, id="but what it gave is taken back first"),
     ],
 )
-def test_a_permit_that_is_being_deleted_takes_back_first(status: Manifest, terminating: bool, action: Action) -> None:
-    """Then it goes, as an expired one does."""
+def test_terminating_permit_revokes_its_targets_first(status: Manifest, terminating: bool, action: Action) -> None:
     going = permit(status, deletionTimestamp="2026-08-31T10:10:00Z")
     assert due(going, at(10), namespace_terminating=terminating).action == action
 
@@ -141,8 +138,7 @@ def test_a_permit_that_is_being_deleted_takes_back_first(status: Manifest, termi
     until=st.datetimes(MADE.replace(tzinfo=None), datetime(9999, 12, 31)).map(lambda time: time.replace(tzinfo=MADE.tzinfo)),
     seconds=st.floats(-1e6, 1e9),
 )
-def test_nothing_is_given_or_kept_at_or_after_its_end(phase: Phase, until: datetime, seconds: float) -> None:
-    """In no phase, and at no time."""
+def test_nothing_is_granted_or_kept_from_the_end_time_on(phase: Phase, until: datetime, seconds: float) -> None:
     try:
         now = until + timedelta(seconds=seconds)
     except OverflowError:
@@ -154,8 +150,7 @@ def test_nothing_is_given_or_kept_at_or_after_its_end(phase: Phase, until: datet
 
 
 @given(status=st.sampled_from([each.values[0] for each in ROWS]), minutes=st.floats(0, 1e5), more=st.floats(0, 1e5))
-def test_nothing_changes_before_the_moment_that_is_named(status: Manifest, minutes: float, more: float) -> None:
-    """Whoever waits until then misses nothing: until then the answer stays the same."""
+def test_action_is_unchanged_until_the_returned_time(status: Manifest, minutes: float, more: float) -> None:
     now = at(minutes)
     first = due(permit(status), now)
     later = now + timedelta(minutes=more)
@@ -178,13 +173,11 @@ def test_nothing_changes_before_the_moment_that_is_named(status: Manifest, minut
         pytest.param({"phase": "Active", "active": {"until": "x"}, "processedItems": [ITEM]}, NOW, True, id="unreadable"),
     ],
 )
-def test_access_that_is_over_and_still_there_is_pressing(status: Manifest, now: datetime, pressing: bool) -> None:
-    """Whatever else is in the status: this must not raise."""
+def test_overdue_access_has_priority(status: Manifest, now: datetime, pressing: bool) -> None:
     assert ending(permit(status), now) is pressing
 
 
-def test_access_of_a_permit_that_is_being_deleted_is_pressing() -> None:
-    """Whoever deletes a permit ends it."""
+def test_access_of_a_terminating_permit_has_priority() -> None:
     deleted = permit(active() | {"processedItems": [ITEM]})
     deleted["metadata"] = deleted["metadata"] | {"deletionTimestamp": "2026-08-31T10:00:00Z"}
     assert ending(deleted, NOW)
@@ -194,7 +187,6 @@ def test_access_of_a_permit_that_is_being_deleted_is_pressing() -> None:
     ("until", "seconds"), [(format_time(NOW + timedelta(minutes=1)), 60.0), (format_time(NOW), None), ("", None), ("soon", None)]
 )
 def test_a_standby_replica_waits_for_the_end(until: str, seconds: float | None) -> None:
-    """There is nothing to wait for without an end in the future."""
     assert seconds_left({"status": {"active": {"until": until}}}, NOW) == seconds
 
 

@@ -30,7 +30,6 @@ LOCAL, GLOBAL = "ResourcePermitTemplate", "GlobalResourcePermitTemplate"
     ],
 )
 def test_a_message_must_match_every_key(values: dict[str, str], kind: str, wanted: bool) -> None:
-    """A local template does not match the global template of the same name."""
     message = notification(Life().requested(), template={"kind": kind, "name": "pods"})
     assert [parse_subscription(values, form).wants(message) for form in Format] == [wanted] * len(Format)
 
@@ -53,7 +52,6 @@ def test_an_entry_that_matches_nothing_is_reported_by_its_position() -> None:
     ],
 )
 def test_a_duration_enables_its_event(form: Format, values: dict[str, str], events: str) -> None:
-    """A JSON receiver gets no type that is not a transition, unless it asks for it."""
     assert parse_subscription(values, form).events == set(map(Event, events.split()))
 
 
@@ -80,7 +78,7 @@ def test_a_duration_enables_its_event(form: Format, values: dict[str, str], even
     ],
 )
 def test_a_wrong_value_is_refused_with_its_key_and_a_remedy(form: Format, key: str, value: str, remedy: str) -> None:
-    """It would otherwise select nothing, and the messages would be lost."""
+    """The value would otherwise select nothing, and the messages would be lost."""
     with pytest.raises(InvalidKey) as caught:
         parse_subscription({key: value}, form)
     assert caught.value.key == key

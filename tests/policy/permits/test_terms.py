@@ -60,14 +60,12 @@ def approve(status: Manifest, reviewer: Manifest, template: Manifest, **request:
     ],
 )
 def test_an_approval_needs_the_earlier_and_the_present_rules(frozen: Manifest, present: Manifest, says: str) -> None:
-    """A reviewer whom only the present template names is not told to edit the template."""
     with pytest.raises(Refused, match=says) as caught:
         approve(requested(snapshot(frozen)), SUE, present)
     assert ("must name" in caught.value.message) == (says == "must name it")
 
 
 def test_a_template_that_allows_self_approval_now_does_not_allow_it_for_earlier_requests() -> None:
-    """Nor does the snapshot allow what the template has forbidden since."""
     for frozen, present in (("Deny", "Allow"), ("Allow", "Deny")):
         with pytest.raises(Refused):
             approve(requested(snapshot(rules(selfApproval=frozen))), ALICE, spec(selfApproval=present))
@@ -75,7 +73,6 @@ def test_a_template_that_allows_self_approval_now_does_not_allow_it_for_earlier_
 
 @pytest.mark.parametrize("duration", ["30m", None])
 def test_a_reviewer_can_shorten_a_request_to_the_present_maximum(duration: str | None) -> None:
-    """A request without an end exceeds every maximum."""
     status = requested(snapshot(duration=duration, maxDuration=None))
     with pytest.raises(Refused, match="maxDuration"):
         approve(status, SUE, spec("10m"))
@@ -84,14 +81,12 @@ def test_a_reviewer_can_shorten_a_request_to_the_present_maximum(duration: str |
 
 @pytest.mark.parametrize(("frozen", "present"), [(1, 2), (2, 1)])
 def test_the_larger_quorum_counts(frozen: int, present: int) -> None:
-    """The status says how many approvals are needed."""
     first = approve(requested(snapshot(rules(required=frozen))), SUE, spec(required=present))
     assert (first["phase"], first["review"].get("required", frozen)) == ("Requested", 2)
     assert approve(first, TOM, spec(required=present))["phase"] == "Approved"
 
 
 def test_the_approval_of_a_removed_approver_does_not_count_for_the_quorum() -> None:
-    """The waiting request says so."""
     present = spec(required=2, approvers=named(TOM, BOT))
     first = approve(requested(snapshot(rules(required=2, approvers=named(SUE, TOM, BOT)))), SUE, spec(required=2))
     assert 'the approval of "sue" no longer counts' in ready_of(while_waiting(permit(first), present, NOW))["message"]
@@ -125,8 +120,7 @@ def test_a_reviewer_can_repeat_an_approval_that_suffices_after_the_quorum_was_lo
         (rules(), spec("10m"), True),
     ],
 )
-def test_a_waiting_request_says_whether_it_can_be_approved(frozen: Manifest, present: Manifest | str, approvable: bool) -> None:
-    """It can be approved again as soon as the edit is undone, even before the controller has seen that."""
+def test_waiting_request_reports_whether_it_can_be_approved(frozen: Manifest, present: Manifest | str, approvable: bool) -> None:
     status = while_waiting(permit(requested(snapshot(frozen))), present, NOW)
     assert (status["phase"], ready_of(status)["reason"]) == ("Requested", "Succeeded" if approvable else "NotApprovable")
     assert ready_of(while_waiting(permit(status), {"approvals": frozen}, NOW))["status"] == "True"
@@ -146,15 +140,13 @@ def test_a_waiting_request_says_whether_it_can_be_approved(frozen: Manifest, pre
     ],
 )
 def test_a_booked_permit_is_compared_with_the_present_template(present: Manifest, stands: bool) -> None:
-    """`now` is the time of the approval. The permit warns before its start."""
     booked = permit(approved(snapshot(startTime="2026-09-02T10:00:00Z")))
     assert (objection(booked, present) == "") == stands
     assert ready_of(while_waiting(booked, present, at(hours=5)))["reason"] == ("Succeeded" if stands else "ApprovalInvalid")
 
 
 @pytest.mark.parametrize(("present", "stands"), [(spec(auto=True), True), (spec(autoIf="true"), True), (spec(), False)])
-def test_an_automatic_approval_needs_a_template_that_still_gives_it(present: Manifest, stands: bool) -> None:
-    """The default of `maxStartDelay` does not cancel what an earlier release has booked."""
+def test_automatic_approval_needs_a_template_that_still_allows_it(present: Manifest, stands: bool) -> None:
     status = ended(lifecycle.auto_approve(created(), snapshot(rules(auto=True), startTime="2027-08-31T10:00:00Z"), MADE))
     assert (objection(permit(status), present) == "") == stands
 
@@ -171,7 +163,6 @@ def test_an_automatic_approval_needs_a_template_that_still_gives_it(present: Man
     ],
 )
 def test_the_start_of_a_permit_is_limited(approvals: Manifest, automatic: bool, hours: int, allowed: bool) -> None:
-    """A follow-up starts when the extended permit ends, whenever that is."""
     asked = {"startTime": at(hours=hours).isoformat()}
     check_start(approvals, asked | {"extends": "first"}, MADE, automatic=automatic)
     if allowed:
@@ -182,7 +173,6 @@ def test_the_start_of_a_permit_is_limited(approvals: Manifest, automatic: bool, 
 
 
 def test_a_reviewer_cannot_move_the_start_beyond_the_limit() -> None:
-    """The limit counts from the creation of the permit."""
     status, present = requested(snapshot(rules(maxStartDelay="2h"))), spec(maxStartDelay="7d")
     with pytest.raises(Refused, match="2026-08-31T12:00:00Z"):
         approve(status, SUE, present, startTime="2026-08-31T12:01:00Z")
@@ -206,7 +196,6 @@ def test_a_reviewer_cannot_move_the_start_beyond_the_limit() -> None:
     ],
 )
 def test_a_template_approves_automatically(approvals: Manifest, changes: Manifest, hours: int, refusal: str) -> None:
-    """The conditions apply to `autoIf` too, unless only a reviewer can meet them. The approval is still valid at the start."""
     rendered = snapshot(approvals, **changes)
     if refusal:
         with pytest.raises(Refused, match=refusal):
@@ -218,6 +207,6 @@ def test_a_template_approves_automatically(approvals: Manifest, changes: Manifes
 
 @pytest.mark.parametrize(("text", "says"), [("1", "boolean"), ("'a' in reviewer.groups", "reviewer"), ("x(", "does not compile")])
 def test_an_invalid_auto_if_names_the_field(text: str, says: str) -> None:
-    """No reviewer exists when it is evaluated."""
+    """No reviewer exists when `autoIf` is evaluated."""
     with pytest.raises(Exception, match=f"autoIf .*{says}"):
         check_conditions((), text)

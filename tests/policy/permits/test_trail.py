@@ -1,4 +1,4 @@
-"""The trail: no change of what was signed goes unseen, and nothing but the trail itself decides that."""
+"""Every change to a signed audit trail is detected from the trail alone."""
 
 import copy
 import hashlib
@@ -26,7 +26,7 @@ STATUS: Manifest = {"request": {"digest": "sha256:aa"}}
 
 
 def signer(key: str) -> Callable[[bytes], tuple[str, str]]:
-    """Sign with one of the keys; a keyed hash does for the pure part."""
+    """Sign with one of the keys. A keyed hash is enough for these pure functions."""
     return lambda data: (key, hmac.new(KEYS[key], data, hashlib.sha256).hexdigest())
 
 
@@ -57,13 +57,13 @@ LIFE = (
 
 
 def flaw(transitions: list[Any], **known: str) -> tuple[int, Flaw] | None:
-    """The first broken link: where, and what."""
+    """The index and the flaw of the first broken entry."""
     broken = verify(transitions, UID, right, **known)
     return (broken.index, broken.flaw) if broken else None
 
 
 def resealed(transitions: list[Manifest]) -> list[Manifest]:
-    """The trail as somebody would write it who has no key: all hashes are right, and the signatures are the old ones."""
+    """The trail as a forger without a key would write it: with correct hashes and the old signatures."""
     previous = ""
     for transition in transitions:
         transition.pop("previous", None)
@@ -72,8 +72,8 @@ def resealed(transitions: list[Manifest]) -> list[Manifest]:
     return transitions
 
 
-def test_a_transition_says_who_did_what_when_to_which_snapshot():
-    """Whole seconds in UTC; what is empty is not there, so that the server stores what was hashed."""
+def test_transition_records_actor_phase_time_and_digest():
+    """Empty fields are omitted, so that the server stores exactly what was hashed."""
     made = trail(step(Phase.APPROVED, actor={**ALICE, "uid": None}, until="2026-03-01T13:00:00Z"))["transitions"][0]
     assert {key: made[key] for key in made if key not in ("hash", "key", "signature")} == {
         "index": 0,
@@ -86,8 +86,7 @@ def test_a_transition_says_who_did_what_when_to_which_snapshot():
     }
 
 
-def test_the_hash_is_what_the_documentation_says():
-    """Somebody else's program must be able to compute it from the stored object alone."""
+def test_hash_is_computed_as_documented():
     first, second = trail(*LIFE[:2])["transitions"]
     text = (
         '{"permit":"%s","transition":{"actor":{"groups":["sre"],"name":"alice","type":"User","uid":"u-1"},"digest":"sha256:aa",'
@@ -97,29 +96,26 @@ def test_the_hash_is_what_the_documentation_says():
     assert signer("k1")(second["hash"].encode()) == (second["key"], second["signature"])
 
 
-def test_appending_leaves_the_status_before_it_alone():
-    """A new value comes out; the one that was read stays as it was read."""
+def test_appending_does_not_mutate_the_previous_status():
     before = trail(LIFE[0])
     kept = copy.deepcopy(before)
     assert len(append(before, UID, LIFE[1], NOW, None)["transitions"]) == 2
     assert before == kept
 
 
-def test_a_whole_life_verifies():
-    """Also when keys were renewed in the middle of it."""
+def test_complete_life_cycle_verifies():
     assert flaw(trail(*LIFE[3:], status=trail(*LIFE[:3]), key="k2")["transitions"]) is None
     assert flaw([]) is None
 
 
 def test_a_dry_run_signs_nothing():
-    """What it wrote, if anybody kept it, is not believed."""
     status = append(trail(LIFE[0]), UID, LIFE[1], NOW, None)
     assert "signature" not in status["transitions"][1]
     assert flaw(status["transitions"]) == (1, Flaw.UNSIGNED)
 
 
-def test_the_time_of_the_event_is_not_a_part_of_it():
-    """It is written after the transition was signed."""
+def test_event_time_is_not_signed():
+    """The time of the Event is written after the transition is signed."""
     transitions = trail(*LIFE)["transitions"]
     transitions[2]["eventTime"] = "2026-03-01T12:00:01.000000Z"
     assert flaw(transitions) is None
@@ -145,22 +141,19 @@ def test_the_time_of_the_event_is_not_a_part_of_it():
         pytest.param(lambda t: (t.pop(3), resealed(t)), (3, Flaw.INDEX), id="taken out and hashed anew"),
     ],
 )
-def test_what_was_done_to_a_trail_is_named(tamper: Callable[[list[Manifest]], Any], found: tuple[int, Flaw]):
-    """By the first link that is wrong, and what is wrong with it."""
+def test_tampering_is_reported_at_the_first_broken_entry(tamper: Callable[[list[Manifest]], Any], found: tuple[int, Flaw]):
     transitions = trail(*LIFE)["transitions"]
     tamper(transitions)
     assert flaw(transitions) == found
 
 
-def test_whoever_hashes_a_forged_trail_anew_still_lacks_the_key():
-    """The hashes are all right then, and the first link with another content is not signed."""
+def test_forged_trail_with_recomputed_hashes_fails_the_signature_check():
     transitions = trail(*LIFE)["transitions"]
     transitions[2]["actor"] = {"name": "mallory", "type": "User", "groups": []}
     assert flaw(resealed(transitions)) == (2, Flaw.SIGNATURE)
 
 
-def test_a_trail_is_good_for_its_own_permit_only():
-    """Copied to another one, or kept while the permit was made anew, it is worth nothing."""
+def test_trail_is_valid_only_for_its_own_permit():
     transitions = trail(*LIFE)["transitions"]
     broken = verify(transitions, "another", right)
     assert broken is not None
@@ -169,8 +162,7 @@ def test_a_trail_is_good_for_its_own_permit_only():
 
 
 @given(cut=st.integers(0, len(LIFE) - 1))
-def test_a_tail_that_was_cut_shows_against_a_hash_that_is_known(cut: int):
-    """Each link alone is right; a hash that an Event has told is missing."""
+def test_truncation_is_detected_with_a_known_hash(cut: int):
     whole = trail(*LIFE)
     rest = whole["transitions"][:cut]
     assert flaw(rest) is None
@@ -192,7 +184,6 @@ values = st.recursive(st.none() | st.booleans() | st.integers() | texts, lambda 
 
 @given(life=st.lists(steps, min_size=1, max_size=5), data=st.data())
 def test_any_change_of_any_field_of_any_transition_is_found(life: list[Transition], data: st.DataObject):
-    """At that transition, and not earlier."""
     transitions = trail(*life)["transitions"]
     index = data.draw(st.integers(0, len(life) - 1), "transition")
     field = data.draw(st.sampled_from([*sorted(transitions[index]), "until", "previous", "eventTimes"]), "field")
@@ -208,8 +199,7 @@ def test_any_change_of_any_field_of_any_transition_is_found(life: list[Transitio
 
 
 @given(life=st.lists(steps, max_size=4), data=st.data())
-def test_any_part_of_a_change_deep_inside_is_found(life: list[Transition], data: st.DataObject):
-    """The name of an actor, one of the groups."""
+def test_change_of_a_nested_field_is_found(life: list[Transition], data: st.DataObject):
     transitions = trail(LIFE[0], *life)["transitions"]
     index = data.draw(st.integers(0, len(life)), "transition")
     changed = copy.deepcopy(transitions)
@@ -231,18 +221,16 @@ def test_any_part_of_a_change_deep_inside_is_found(life: list[Transition], data:
     ],
 )
 def test_canonical_json_is_one_text_for_one_value(value: Any, text: str):
-    """Sorted, without spaces, whole floats as the integers that the server makes of them."""
     assert canonical(value) == text.encode()
 
 
 @given(value=st.dictionaries(texts, values, max_size=4))
-def test_canonical_json_reads_as_what_it_was(value: Manifest):
-    """And the order in which the keys came means nothing."""
+def test_canonical_json_round_trips(value: Manifest):
     assert json.loads(canonical(value)) == value
     assert canonical(dict(reversed(value.items()))) == canonical(value)
 
 
-# The seal
+# The signature of the request
 
 PERMIT: Manifest = {
     "metadata": {"namespace": "solar", "name": "inc-1042", "uid": UID},
@@ -250,8 +238,7 @@ PERMIT: Manifest = {
 }
 
 
-def test_the_seal_covers_the_spec_but_not_itself():
-    """It is made before it is there; status, labels and UID come later."""
+def test_request_signature_covers_the_spec_but_not_itself():
     bare = copy.deepcopy(PERMIT) | {"status": {"phase": "Created"}}
     del bare["spec"]["requester"]["seal"]
     assert seal_text(bare) == seal_text(PERMIT)
@@ -269,15 +256,13 @@ def test_the_seal_covers_the_spec_but_not_itself():
         lambda permit: permit["metadata"].update(name="inc-1043"),
     ],
 )
-def test_another_request_has_another_seal(tamper: Callable[[Manifest], None]):
-    """A seal is good for one requester, one spec and one place."""
+def test_another_request_has_another_signature(tamper: Callable[[Manifest], None]):
     other = copy.deepcopy(PERMIT)
     tamper(other)
     assert seal_text(other) != seal_text(PERMIT)
 
 
-def test_a_generated_name_is_not_there_yet_when_the_seal_is_made():
-    """Afterwards both texts are tried."""
+def test_request_is_signed_before_its_name_is_generated():
     asked = copy.deepcopy(PERMIT)
     asked["metadata"] = {"namespace": "solar", "generateName": "inc-"}
     assert seal_text(asked) in seal_texts(PERMIT)

@@ -67,7 +67,7 @@ class World:
         return {key.namespace: int(record.payload) for key, record in self.records.items() if key.name == name}
 
     def having(self, version, name="web"):
-        """The namespaces with this version, as one word."""
+        """The namespaces with this version, as one string."""
         return "".join(sorted(unit for unit, found in self.versions(name).items() if found == version))
 
     def set(self, seconds=0, **changes):

@@ -1,4 +1,4 @@
-"""Apply conditions: what is refused, what holds, and that a failure tells nothing."""
+"""Apply conditions: validation, evaluation, and errors that reveal no values."""
 
 from datetime import UTC, datetime
 from typing import Any
@@ -30,15 +30,13 @@ ROTATION = (
         pytest.param("object == null &&\n params.x", "line 2, column 2: there is no variable `params`", id="other variables"),
     ],
 )
-def test_what_is_no_condition_is_the_authors_to_fix(text: str, message: str) -> None:
-    """Each refusal says what to do."""
+def test_invalid_condition_is_a_spec_error(text: str, message: str) -> None:
     with pytest.raises(Invalid, match=message) as caught:
         check(text)
     assert caught.value.reason is Reason.INVALID
 
 
-def test_a_condition_of_exactly_4096_characters_passes_whatever_blanks_surround_it() -> None:
-    """The limit counts after trimming."""
+def test_condition_of_4096_characters_after_trimming_is_accepted() -> None:
     text = "true || '" + "x" * (LONGEST - len("true || '' == ''")) + "' == ''"
     assert len(text) == LONGEST
     check(f"  {text}\n")
@@ -59,8 +57,7 @@ def annotated(moment: str) -> dict[str, Any]:
         pytest.param(annotated("2025-12-02T00:00:01Z"), False, id="a second less"),
     ],
 )
-def test_the_rotation_idiom_holds_when_it_is_time(object: dict[str, Any] | None, verdict: bool) -> None:
-    """The expression that the specification recommends."""
+def test_recommended_rotation_condition_is_true_when_the_rotation_is_due(object: dict[str, Any] | None, verdict: bool) -> None:
     assert holds(ROTATION, object, NOW) is verdict
 
 
@@ -107,20 +104,17 @@ def test_a_failed_condition_names_the_position_and_the_error_but_no_value(text: 
         ("'a' == 'b' || now > now", True),
     ],
 )
-def test_whether_time_alone_can_change_the_verdict_is_read_off_the_words(text: str, answer: bool) -> None:
-    """Literals, comments and fields of that name do not count."""
+def test_dependence_on_the_time_is_detected_from_the_tokens(text: str, answer: bool) -> None:
     assert uses_now(text) is answer
 
 
 @given(st.text(alphabet="now'\"\\r\n /.x", max_size=30))
 def test_a_text_that_reads_now_is_always_recognised(prefix: str) -> None:
-    """Never a false no, as far as the prefix itself compiles as a string."""
     literal = repr(prefix).replace("\n", "")
     assert uses_now(f"{literal} == 'a' || now == now")
 
 
-def test_a_condition_that_costs_too_much_is_the_authors_to_fix() -> None:
-    """Another try would cost the same."""
+def test_condition_over_the_cost_limit_is_a_spec_error() -> None:
     with pytest.raises(Invalid, match="too much time or memory") as caught:
         holds("object.l.all(a, object.l.all(b, a == b || true))", {"l": list(range(1000))}, NOW)
     assert caught.value.reason is Reason.CONDITION_FAILED

@@ -1,4 +1,4 @@
-"""When to try again: a table by who must act, a truce for two writers that fight, and rest for who reads what it writes."""
+"""Retry delays by class of error, and rate limits for contested targets and frequently changing sources."""
 
 from itertools import pairwise
 
@@ -31,8 +31,7 @@ STALE = Stale("m")
         pytest.param(STALE, [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 6.4], "the world moved: look again soon", id="stale"),
     ],
 )
-def test_the_wait_depends_on_who_must_act(problem: Problem, first: list[float | None], reason: str) -> None:
-    """The waits after the first, second ... failure, without jitter."""
+def test_delay_depends_on_the_class_of_the_error(problem: Problem, first: list[float | None], reason: str) -> None:
     assert [backoff(problem, attempt, 0.0) for attempt in range(len(first))] == pytest.approx(first), reason
 
 
@@ -42,27 +41,24 @@ def test_the_wait_depends_on_who_must_act(problem: Problem, first: list[float | 
 )
 @given(attempt=st.integers(0, 10_000), jitter=st.floats(0, 1, exclude_max=True))
 def test_no_wait_is_longer_than_its_cap(problem: Problem, cap: float, attempt: int, jitter: float) -> None:
-    """After ten thousand failures as after ten."""
     wait = backoff(problem, attempt, jitter)
     assert wait is not None
     assert 0 < wait <= cap
 
 
 @given(st.floats(0, 1, exclude_max=True), st.floats(0.01, 3600))
-def test_a_server_is_never_asked_before_the_time_that_it_named(jitter: float, wanted: float) -> None:
-    """Jitter only adds."""
+def test_retry_is_never_earlier_than_retry_after(jitter: float, wanted: float) -> None:
     wait = backoff(Unavailable("m", retry_after=wanted), 0, jitter)
     assert wait is not None
     assert wanted <= wait <= wanted * 1.5
 
 
-def test_jitter_spreads_those_that_failed_together() -> None:
-    """The last waits twice as long as the first."""
+def test_jitter_spreads_simultaneous_retries() -> None:
     waits = [backoff(UNAVAILABLE, 3, jitter) for jitter in (0.0, 0.5, 0.999)]
     assert waits == pytest.approx([2.0, 3.0, 4.0], rel=0.01)
 
 
-# The truce.
+# Contested targets.
 
 
 @pytest.mark.parametrize(
@@ -78,19 +74,17 @@ def test_jitter_spreads_those_that_failed_together() -> None:
         pytest.param([0.0] * 9, 120.0, 0.0, "after two quiet minutes all is forgotten", id="long ago"),
     ],
 )
-def test_a_fight_is_slowed_down(repairs: list[float], now: float, wait: float, reason: str) -> None:
-    """Seconds to leave the target alone."""
+def test_repairs_of_a_contested_target_are_slowed_down(repairs: list[float], now: float, wait: float, reason: str) -> None:
     assert repair_delay(repairs, now) == pytest.approx(wait), reason
 
 
 MOST = 12
-"""How many repairs of one target a minute can see, whoever fights."""
+"""The maximum number of repairs of one target in a minute."""
 
 
 @settings(max_examples=50)
 @given(st.lists(st.floats(0, 5), min_size=1, max_size=40))
-def test_a_target_is_repaired_a_bounded_number_of_times_a_minute(pauses: list[float]) -> None:
-    """An opponent that strikes at once or after a while, for twenty minutes: never a hot loop, and never a surrender."""
+def test_repairs_of_a_target_per_minute_are_limited_but_never_stop(pauses: list[float]) -> None:
     now, repairs, turn = 0.0, list[float](), 0
     while now < 1200:
         now += pauses[turn % len(pauses)]
@@ -104,15 +98,13 @@ def test_a_target_is_repaired_a_bounded_number_of_times_a_minute(pauses: list[fl
 
 
 @given(st.lists(st.floats(0, 1000), max_size=20), st.floats(0, 1000))
-def test_a_truce_is_never_negative_and_never_long(times: list[float], later: float) -> None:
-    """Whatever is remembered of a target."""
+def test_repair_delay_is_never_negative_and_never_long(times: list[float], later: float) -> None:
     repairs = sorted(times)
     now = (repairs[-1] if repairs else 0.0) + later
     assert 0.0 <= repair_delay(repairs, now) <= FIGHT_CAP
 
 
 def test_a_few_repairs_a_minute_are_never_slowed() -> None:
-    """Five edits by hand within a minute are repaired at once."""
     repairs: list[float] = []
     for turn in range(FIGHT_LIMIT):
         assert repair_delay(repairs, turn * 10.0) == 0.0
@@ -120,8 +112,7 @@ def test_a_few_repairs_a_minute_are_never_slowed() -> None:
 
 
 @given(st.lists(st.floats(0, 5), max_size=200))
-def test_what_is_read_is_followed_a_bounded_number_of_times(pauses: list[float]) -> None:
-    """However its changes are spread: a look is never far away, and there are never more than a burst and one a second."""
+def test_reconciles_for_a_changing_source_are_rate_limited(pauses: list[float]) -> None:
     now, mark, looks = 1000.0, 0.0, list[float]()
     for pause in pauses:
         now += pause

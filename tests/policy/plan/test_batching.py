@@ -22,12 +22,11 @@ def batches(size):
 
 @pytest.mark.parametrize(("size", "fewest", "most"), [(1, 1, 1), (2, 2, 3), (50, 34, 75), (100, 67, 150)])
 def test_a_batch_has_about_its_size(size, fewest, most):
-    """Only the last one may be smaller."""
     *full, last = map(len, batches(size))
     assert (min(full) >= fewest, max(*full, last) <= most, sum(full) + last) == (True, True, len(UNITS))
 
 
 def test_most_target_records_belong_to_one_batch():
-    """Ten targets in each namespace make 16 TargetRecords. Batches of exactly 50 namespaces would touch one 35 times."""
+    """Ten targets in each namespace need 16 TargetRecords. Batches of exactly 50 namespaces would need 35 writes."""
     touched = Counter(number for batch in batches(50) for number in {Layout(16).number(Key("", "", unit, "")) for unit in batch})
     assert touched.total() <= 20

@@ -42,7 +42,6 @@ def decided(desired, known, seen):
     ],
 )
 def test_the_decision_survives_a_restart(desired, known, seen, verb, reason):
-    """The record keeps what only the watch has seen."""
     first = decided(desired, record(desired, **known), seen)
     again = decided(desired, first.item.record if first.writes else settle(first, OWNER), Ending.UNKNOWN)
     assert (first.verb, first.reason) == (again.verb, again.reason) == (verb, reason)
@@ -58,8 +57,7 @@ def test_the_decision_survives_a_restart(desired, known, seen, verb, reason):
         ((), Ending.UNFINISHED),
     ],
 )
-def test_the_ending_is_read_from_managed_fields(status, ending):
-    """A deletion that a list has revealed has none."""
+def test_job_result_is_read_from_managed_fields(status, ending):
     fields = {"f:status": {f"f:{name}": {} for name in status}}
     assert ending_of({"managedFields": [entry("kube-controller-manager", fields, subresource="status")]}) is ending
     assert ending_of({}) is Ending.UNKNOWN

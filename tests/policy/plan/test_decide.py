@@ -1,4 +1,4 @@
-"""The planner's table, closed: every row is a case, every case is a row, and no item falls through."""
+"""The planner's decision table: every documented row has a test case, and every item matches a row."""
 
 import re
 from dataclasses import replace
@@ -30,7 +30,7 @@ ADOPTED = live(hold(mark="adopted"))
 THEIRS = live()
 UNREADABLE = Unavailable("the server is gone")
 
-# What instances of version 2 share a field manager for.
+# The field manager that v2 instances share.
 TAKE = WriteOptions(take=True)
 INSTANCE_WANT = want(write_options=TAKE, creation="Merge", force=True, protect=False)
 INSTANCE_HOLD = hold(house=SHARED_MANAGER)
@@ -57,7 +57,7 @@ TAKING = "yes, TakeOver | yes | no, or adopted"
 EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 
-# What a restore leaves: an object with a new UID, whose origin names an earlier parent with this title.
+# A restored object has a new UID, and its origin names an earlier parent with the same title.
 HEIR = replace(OWNER, title="GlobalTenantResource//baseline", controller_namespace="copyhold-system")
 ORIGIN = Origin("uid-dead", "ConfigMap./solar-dev/settings", created=True, title=HEIR.title)
 FIRST_RELEASE = Origin("uid-dead", "ConfigMap./settings", created=True, user="system:serviceaccount:platform:distributor")
@@ -69,7 +69,7 @@ def restored(origin: Origin = ORIGIN, **changes: Any) -> Live:
 
 
 def row(of: str, given_: Item, verb: Verb, reason: Reason, why: str, *, id: str, owner: Owner = OWNER, **more: bool) -> Any:
-    """One case of a row of the table: what is decided on, what comes out, and why that is right."""
+    """One case of a table row: the input, the expected decision, and why that decision is right."""
     return pytest.param(of, given_, verb, reason, more, why, owner, id=id)
 
 
@@ -790,26 +790,25 @@ ROWS = [
 
 
 @pytest.mark.parametrize(("of", "given_", "verb", "reason", "more", "why", "owner"), ROWS)
-def test_the_table(of: str, given_: Item, verb: Verb, reason: Reason, more: dict[str, bool], why: str, owner: Owner) -> None:
-    """Each row of the planner's table gives its verb and its reason."""
+def test_each_case_gives_the_verb_and_reason_of_its_row(
+    of: str, given_: Item, verb: Verb, reason: Reason, more: dict[str, bool], why: str, owner: Owner
+) -> None:
     decision = decide(given_, owner)
     assert (decision.verb, decision.reason) == (verb, reason), why
     assert {name: getattr(decision, name) for name in more} == more, why
 
 
 def _documented() -> dict[str, str]:
-    """The rows of the table in the module's docstring: the first three cells, and what follows from them."""
+    """The rows of the table in the planner's docstring: the first three cells, and their result."""
     lines = [line.strip("| ").split(" | ") for line in (table.__doc__ or "").splitlines() if line.startswith("| ")]
     return {" | ".join(cells[:3]): cells[3] for cells in lines[2:]}
 
 
-def test_the_table_is_closed() -> None:
-    """The documented rows are the tested ones: none is missing on either side."""
+def test_documented_rows_are_exactly_the_tested_rows() -> None:
     assert {case.values[0] for case in ROWS} == set(_documented())
 
 
-def test_every_word_of_the_table_is_shown_by_a_case() -> None:
-    """Each verb and each reason that a row names comes out of a case of that row."""
+def test_every_verb_and_reason_of_a_row_has_a_case() -> None:
     vocabulary = {*map(str, Verb), *map(str, Reason)}
     for name, promise in _documented().items():
         shown = {str(word) for case in ROWS if case.values[0] == name for word in case.values[2:4]}
@@ -817,17 +816,14 @@ def test_every_word_of_the_table_is_shown_by_a_case() -> None:
 
 
 def test_every_verb_has_an_action() -> None:
-    """The executor can carry out whatever the planner says, and nothing else."""
     assert set(ACTIONS) == set(Verb)
 
 
-def test_every_verb_comes_out_of_the_table() -> None:
-    """No verb is dead."""
+def test_every_verb_is_produced_by_a_row() -> None:
     assert {case.values[2] for case in ROWS} == set(Verb)
 
 
-def test_a_refusal_says_what_to_do() -> None:
-    """A Conflict names both ways out; the object is named where it is shown."""
+def test_conflict_message_names_both_remedies() -> None:
     message = decide(item(WANT, THEIRS), OWNER).message
     take = "set policy.creation: TakeOver to move it in from another tool"
     remedy = f"set policy.creation: Merge to adopt it, {take}, or delete it if you do not need it"
@@ -835,7 +831,6 @@ def test_a_refusal_says_what_to_do() -> None:
 
 
 def test_a_waiting_conflict_keeps_its_message() -> None:
-    """The field and the manager that were named once are named until something changes."""
     taken = record(
         WANT,
         fields="x",
@@ -846,7 +841,7 @@ def test_a_waiting_conflict_keeps_its_message() -> None:
     assert decide(item(WANT, MINE, taken), OWNER).message == ".data.a is owned by field manager 'kubectl'"
 
 
-# Total, and true for all items.
+# Properties of all items.
 
 DESIRED = st.builds(
     want,
@@ -881,7 +876,7 @@ RECORDS = st.builds(
 
 @st.composite
 def items(draw: st.DrawFn) -> Item:
-    """Any item: what is desired or recorded (or both), over any live object and any circumstance."""
+    """Any item: a desired or recorded target, with any live object and any circumstances."""
     desired, remembered = draw(st.none() | DESIRED), draw(st.none() | RECORDS)
     if desired is None and remembered is None:
         remembered = draw(RECORDS)
@@ -910,13 +905,11 @@ def _ours(of: Item) -> bool:
 
 @given(items())
 def test_deciding_is_total_and_repeatable(of: Item) -> None:
-    """Every item has a decision, and the same item has the same one."""
     assert decide(of, OWNER) == decide(of, OWNER)
 
 
 @given(items())
-def test_only_what_is_ours_alone_is_removed(of: Item) -> None:
-    """Nothing is deleted that is not ours, that we adopted, that another parent holds, or that is to stay."""
+def test_only_an_unshared_created_target_is_removed(of: Item) -> None:
     if decide(of, OWNER).verb is not Verb.REMOVE:
         return
     mine = of.live.held_by(OWNER.manager) if of.live else None
@@ -930,22 +923,19 @@ def test_only_what_is_ours_alone_is_removed(of: Item) -> None:
 
 
 @given(items())
-def test_only_what_is_ours_is_taken_back(of: Item) -> None:
-    """No Remove, Release or Orphan touches an object that neither proof nor memory calls ours."""
+def test_only_a_managed_object_is_removed_released_or_orphaned(of: Item) -> None:
     assert decide(of, OWNER).verb not in PRUNES or (_ours(of) and of.desired is None and of.known)
 
 
 @given(items())
 def test_nothing_is_created_over_a_live_object(of: Item) -> None:
-    """Create stands only where nothing is; whatever is live is applied with its UID."""
     verb = decide(of, OWNER).verb
     assert verb is not Verb.CREATE or of.live is None
     assert verb not in (Verb.ADOPT, Verb.APPLY, *PRUNES) or of.live is not None
 
 
 @given(items())
-def test_a_stranger_is_written_only_by_permission(of: Item) -> None:
-    """What is not ours is written under Merge, under TakeOver if no parent manages it, or as kin."""
+def test_unmanaged_object_is_written_only_if_the_policy_allows_it(of: Item) -> None:
     decision = decide(of, OWNER)
     if decision.writes and of.live is not None and not _ours(of):
         assert of.desired is not None
@@ -954,8 +944,7 @@ def test_a_stranger_is_written_only_by_permission(of: Item) -> None:
 
 
 @given(items())
-def test_a_condition_that_does_not_hold_writes_no_content(of: Item) -> None:
-    """False and failed conditions skip; a false one may change marks, on what is provably ours."""
+def test_false_or_failed_condition_writes_no_content(of: Item) -> None:
     if of.desired is None or of.condition is True:
         return
     decision = decide(of, OWNER)
@@ -965,7 +954,6 @@ def test_a_condition_that_does_not_hold_writes_no_content(of: Item) -> None:
 
 @given(items())
 def test_unresolved_removes_nothing(of: Item) -> None:
-    """While it is not known what is wanted, nothing is written, and no object that may exist is forgotten."""
     unknown = replace(of, desired=None, known=False, record=of.record or record())
     decision = decide(unknown, OWNER)
     assert (decision.verb, decision.reason) == (Verb.SKIP, Reason.UNRESOLVED)
@@ -975,16 +963,14 @@ def test_unresolved_removes_nothing(of: Item) -> None:
 
 
 @given(items())
-def test_nothing_is_written_where_things_are_going(of: Item) -> None:
-    """Neither in a terminating namespace nor to a terminating object."""
+def test_nothing_is_written_to_a_terminating_object_or_namespace(of: Item) -> None:
     decision = decide(of, OWNER)
     assert not (of.namespace_terminating and decision.writes)
     assert not (of.live is not None and of.live.terminating and decision.writes)
 
 
 @given(items(), DESIRED, LIVES)
-def test_a_record_that_says_what_is_live_and_desired_gives_skip(of: Item, desired: Desired, there: Live) -> None:
-    """After a success, the second look is Skip Unchanged and writes nothing."""
+def test_record_that_matches_the_live_and_desired_state_gives_skip(of: Item, desired: Desired, there: Live) -> None:
     created = decide(of, OWNER).created or desired.policy.creation is Creation.TAKE_OVER
     mine = hold(mark="created" if created else "adopted")
     there = replace(there, terminating=False, holdings=(mine, *there.others(OWNER.manager)))
@@ -994,8 +980,7 @@ def test_a_record_that_says_what_is_live_and_desired_gives_skip(of: Item, desire
 
 
 @given(items())
-def test_a_decision_without_a_write_stays_what_it_is(of: Item) -> None:
-    """What memory says after a Skip or a Conflict leads to the same verb, and to the same memory: no pass causes the next."""
+def test_decision_without_a_write_is_stable(of: Item) -> None:
     decision = decide(of, OWNER)
     if decision.writes:
         return
@@ -1007,20 +992,17 @@ def test_a_decision_without_a_write_stays_what_it_is(of: Item) -> None:
     assert settle(again, OWNER) == memory
 
 
-def test_writing_verbs_and_taking_verbs_are_what_they_say() -> None:
-    """Skip and Conflict write nothing; what takes back is a write."""
+def test_verbs_are_classified_as_writes_and_removals() -> None:
     assert set(Verb) - WRITES == {Verb.SKIP, Verb.CONFLICT}
     assert PRUNES < WRITES
 
 
-def test_a_problem_is_carried_in_its_own_words() -> None:
-    """What could not be read is reported with the reason and the sentence of the problem."""
+def test_problem_keeps_its_reason_and_message() -> None:
     problem: Problem = Blocked(Reason.FORBIDDEN, "may not get configmaps")
     decision: Decision = decide(item(WANT, MINE, record(), condition=problem), OWNER)
     assert (decision.reason, decision.message) == (Reason.FORBIDDEN, "may not get configmaps")
 
 
-def test_memory_alone_is_enough_to_take_down() -> None:
-    """A recorded target is taken back although nothing is rendered and no condition is looked at."""
+def test_cleanup_needs_only_the_inventory() -> None:
     remembered: Record = record(want(condition="object == null"))
     assert decide(item(None, MINE, remembered, condition=False), OWNER).verb is Verb.REMOVE

@@ -35,13 +35,11 @@ USER = 'User "system:serviceaccount:ops:deployer"'
     ],
 )
 def test_only_a_missing_permission_for_the_object_is_rewritten(message: str, rewritten: str | None) -> None:
-    """Other denials keep the API server's message."""
     denial = denial_in(Forbidden(message))
     assert (denial and denial.without_permission().message) == (rewritten and rewritten + SEE_RBAC)
 
 
 def test_a_missing_service_account_names_the_command() -> None:
-    """The summary of a misspelt name still ends with the suggestion."""
     denial = Denial(Identity("platform", "deploer"), "failed to apply 5 targets: ", "")
     problems = (denial.without_account([]), denial.without_namespace(), denial.without_account(["deployer"]))
     assert all(problem.message.endswith(SEE_RBAC) for problem in problems)

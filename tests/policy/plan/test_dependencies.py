@@ -1,4 +1,4 @@
-"""What has to be Ready first: what is missing or unready blocks, a circle is the author's mistake."""
+"""`dependsOn`: a missing or unready dependency blocks a parent, and a cycle is a spec error."""
 
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
@@ -15,7 +15,7 @@ Graph = Mapping[str, Sequence[str]]
 
 
 def check(name: str, graph: Graph, ready: Mapping[str, bool] | None = None) -> None:
-    """Judge one parent of the graph."""
+    """Check the dependencies of one parent of the graph."""
     check_dependencies(name, graph.get(name, ()), graph, ready or {})
 
 
@@ -31,8 +31,7 @@ def check(name: str, graph: Graph, ready: Mapping[str, bool] | None = None) -> N
         pytest.param({}, {}, id="not seen by the watch yet"),
     ],
 )
-def test_nothing_holds_it(graph: Graph, ready: Mapping[str, bool]) -> None:
-    """The parent may go on."""
+def test_parent_with_ready_dependencies_is_not_blocked(graph: Graph, ready: Mapping[str, bool]) -> None:
     check("a", graph, ready)
 
 
@@ -45,8 +44,7 @@ def test_nothing_holds_it(graph: Graph, ready: Mapping[str, bool]) -> None:
         pytest.param({"a": ["b", "c"], "b": [], "c": []}, {"b": True}, "spec.dependsOn: c is not Ready yet", id="the second"),
     ],
 )
-def test_what_is_missing_or_unready_blocks(graph: Graph, ready: Mapping[str, bool], message: str) -> None:
-    """It waits for somebody else, and says for whom."""
+def test_missing_or_unready_dependency_blocks(graph: Graph, ready: Mapping[str, bool], message: str) -> None:
     with pytest.raises(Blocked) as hold:
         check("a", graph, ready)
     assert (hold.value.reason, str(hold.value)) == (Reason.DEPENDENCY_NOT_READY, message)
@@ -61,24 +59,21 @@ def test_what_is_missing_or_unready_blocks(graph: Graph, ready: Mapping[str, boo
         pytest.param({"a": ["x", "b"], "b": ["a"]}, "a -> b -> a", id="beside one that is missing"),
     ],
 )
-def test_a_circle_is_the_authors_mistake(graph: Graph, circle: str) -> None:
-    """It is named as a path, and before anything that would be waited for."""
+def test_cycle_is_a_spec_error(graph: Graph, circle: str) -> None:
     with pytest.raises(Invalid) as mistake:
         check("a", graph)
     assert mistake.value.reason is Reason.DEPENDENCY_CYCLE
     assert str(mistake.value) == f"spec.dependsOn has a cycle: {circle}: remove one of these entries"
 
 
-def test_every_member_of_a_circle_sees_it() -> None:
-    """So each of them is Stalled, and an edit of any one wakes the others."""
+def test_cycle_is_reported_for_every_member() -> None:
     graph = {"a": ["b"], "b": ["c"], "c": ["a"]}
     for name in graph:
         with pytest.raises(Invalid, match=f"cycle: {name} -> "):
             check(name, graph)
 
 
-def test_a_long_chain_is_fine() -> None:
-    """Ten thousand in a row: no recursion."""
+def test_long_chain_needs_no_recursion() -> None:
     count = 10_000
     graph = {f"n{at}": [f"n{at + 1}"] for at in range(count)} | {f"n{count}": []}
     check("n0", graph, {"n1": True})
@@ -103,8 +98,7 @@ def _reached(start: str, graph: Graph) -> set[str]:
 
 
 @given(GRAPHS)
-def test_a_circle_is_found_exactly_when_a_parent_reaches_itself(graph: Graph) -> None:
-    """And the path that is named exists, edge by edge."""
+def test_cycle_is_found_exactly_when_a_parent_reaches_itself(graph: Graph) -> None:
     ready = dict.fromkeys(NODES, True)
     try:
         check("a", graph, ready)

@@ -35,7 +35,6 @@ def records(until):
     ],
 )
 def test_a_target_ends_with_its_group_or_else_at_its_recorded_time(recorded, groups, ended):
-    """It stays while any group wants it."""
     given = [Group("a", Policy(until=until), rendered=(MANIFEST,)) for until in groups]
     [record] = with_ends(records(recorded), given, NOW).values()
     assert (has_ended(record.policy, NOW), record.policy.deletion) == (ended, Deletion.REMOVE)
@@ -43,7 +42,6 @@ def test_a_target_ends_with_its_group_or_else_at_its_recorded_time(recorded, gro
 
 @pytest.mark.parametrize(("ends", "took", "left"), [(["", EARLIER, AT], 0, None), ([LATER, AT], 0, 0.5), ([LATER], 1, 0.0)])
 def test_the_next_call_is_due_at_the_first_end_that_this_call_has_not_handled(ends, took, left):
-    """An end that passes during the call is due at once."""
     assert seconds_left([Policy(until=until) for until in ends], NOW, NOW + timedelta(seconds=took)) == left
 
 

@@ -24,7 +24,6 @@ def test_messages_that_differ_only_in_the_namespace_are_one_cause() -> None:
 
 
 def test_a_render_failure_names_its_namespaces() -> None:
-    """A few by name, and the rest by number."""
     failures = [*((name, "quota", f"Secret {name}/db does not exist") for name in "abcd"), ("e", "", "no label")]
     assert unit_causes(failures, "namespace") == [
         "failed to render group quota for 4 namespaces (a, b, c and 1 more): Secret <namespace>/db does not exist",
@@ -46,7 +45,6 @@ def test_the_namespace_of_the_service_account_has_no_cause_of_its_own(names: lis
 
 @pytest.mark.parametrize(("name", "width"), [("a", SUMMARY), ("n" * 63, 67), ("n" * 253, 60)])
 def test_a_long_summary_keeps_the_cause(name: str, width: int) -> None:
-    """The parent's title and the field path are left out first."""
     message = f"TenantResource {name}: spec.resources[0].targets[0].data.a, line 1: the\ncause" + " more" * 200
     shown = summary(message, f"TenantResource {name}", name)
     assert (shown[:14], len(shown)) == ("the cause more", width)
@@ -67,7 +65,6 @@ def test_details_are_left_out_before_the_cause_is_cut(message: str, head: str) -
 
 
 def test_the_summary_of_a_denied_read_names_the_permission() -> None:
-    """The object's name is less important than the cause."""
     cause = 'ServiceAccount solar-dev/default cannot get resource "secrets"'
     message = f"failed to render for 2 namespaces (solar-dev, solar-prod): Secret solar-dev/settings: {cause}"
     assert summary(message, "", "") == f"failed to render for 2 namespaces: {cause}"

@@ -32,7 +32,6 @@ def record(namespace: str, name: str, tenant: str = "", reason: Reason = Reason.
     ],
 )
 def test_corresponding_targets_share_a_column(targets: list[str], columns: list[str]) -> None:
-    """A placeholder is used only where it joins more targets than the name does."""
     rows = rows_of([record(*each.split()) for each in targets], {}, units_are_namespaces=True)
     assert [column.name for column in columns_of(rows)] == columns
 
@@ -51,7 +50,6 @@ WORDS = st.sampled_from(["", "a", "b"])
 
 @given(st.dictionaries(st.tuples(WORDS, st.sampled_from(["a", "b", "ab", "<namespace>", "<tenant>"])), WORDS))
 def test_each_target_has_one_cell(targets: dict[tuple[str, str], str]) -> None:
-    """No target hides another."""
     rows = rows_of([record(*place, tenant) for place, tenant in targets.items()], {}, units_are_namespaces=True)
     assert sorted((cell.record.ref.namespace, cell.record.ref.name) for row in rows for cell in row.cells.values()) == sorted(
         targets
@@ -80,7 +78,6 @@ def test_failed_units_come_first_even_without_targets() -> None:
     ids=["namespace", "no earlier target", "shared target", "tenant", "tenant without targets", "scope None"],
 )
 def test_a_unit_that_failed_to_render_has_a_failed_row(unit: str, failed: list[str], by_namespace: bool, rows: dict) -> None:
-    """Its earlier target in namespace `a` is still recorded as applied. The cause replaces what the rollout reports."""
     status = {"renderFailures": [{"message": "no value", "units": failed}], "rollout": {"failures": failed}}
     found = rows_of([replace(record("a", "x"), unit=unit)], unit_standings(status), units_are_namespaces=by_namespace)
     assert [(row.namespace, row.standing and row.standing.message) for row in found] == list(rows.items())
@@ -88,7 +85,6 @@ def test_a_unit_that_failed_to_render_has_a_failed_row(unit: str, failed: list[s
 
 
 def test_a_target_that_is_not_ok_is_never_shown_as_applied() -> None:
-    """It has a remedy for every reason."""
     for reason in set(Reason) - {Reason.SUCCEEDED}:
         state, remedy = assess(record("a", "x", reason=reason))
         assert state is not State.APPLIED
@@ -106,7 +102,6 @@ def test_a_target_that_is_not_ok_is_never_shown_as_applied() -> None:
     ],
 )
 def test_a_parent_is_ready_only_for_its_current_spec(change: dict, label: str) -> None:
-    """The Ready condition stays True in the other cases too."""
     ready = {
         "metadata": {"generation": 1},
         "status": {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "True"}]},

@@ -100,7 +100,6 @@ CASES = [
 
 @pytest.mark.parametrize(("kind", "spec", "status", "reason", "cause"), CASES)
 def test_the_status_decides_the_health(kind, spec, status, reason, cause):
-    """The cause is the object's own reason where it has one."""
     health = verdict(kind, spec, status)
     assert health.reason == reason
     assert cause in health.cause
@@ -127,7 +126,6 @@ def test_every_kind_with_rules_has_a_healthy_and_a_waiting_case():
     ],
 )
 def test_a_ready_expression_replaces_the_rules(expression, status, reason, cause):
-    """A missing field means "not yet", and a wrong type is an error."""
     health = verdict("Job", {}, status, expression)
     assert health.reason == reason
     assert cause in health.cause
@@ -143,12 +141,10 @@ def test_a_deadline_that_passed_before_the_last_apply_is_no_failure(exceeded, re
 
 
 def test_an_object_that_is_being_deleted_is_not_healthy():
-    """Not even with a readyExpr."""
     assert verdict("Widget", {}, {}, "true", deletionTimestamp="2026-01-01T00:00:00Z").reason == WAIT
 
 
 def test_the_message_of_an_object_is_left_out_if_it_may_quote_a_secret():
-    """The reason stays."""
     record, health = Record(Ref("", "v1", "Pod", "a", "b"), "pods", False, "a", ""), Health(BAD, "Denied", "token s3cret")
     assert with_health(record, health, secret=False).message == "Denied: token s3cret"
     assert with_health(record, health, secret=True).message == "Denied"
@@ -156,7 +152,6 @@ def test_the_message_of_an_object_is_left_out_if_it_may_quote_a_secret():
 
 @pytest.mark.parametrize("reason", [Reason.SUCCEEDED, Reason.CONDITION_NOT_MET])
 def test_an_unjudged_target_stays_ready_and_is_named_in_a_hint(reason):
-    """The hint ends with the last such target."""
     applied = build.record(reason=reason)
     noted = with_health(applied, UNJUDGED, secret=True)
     assert (noted.ok, noted.reason) == (True, reason)
@@ -171,5 +166,5 @@ def test_an_unjudged_target_stays_ready_and_is_named_in_a_hint(reason):
 
 
 def test_the_note_of_an_unjudged_target_is_never_cut():
-    """The index recognises a stored record by it, even in the fullest TargetRecord."""
+    """The index recognizes a stored record by this note."""
     assert len(with_health(build.record(), UNJUDGED, secret=False).message) <= MESSAGES // FULL

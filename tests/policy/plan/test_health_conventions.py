@@ -121,7 +121,6 @@ def test_the_conventions_decide_the_health(status, reason, cause):
     [None, {}, "fine", {"observedGeneration": 2}, {"phase": "Dancing"}, {"ready": 0}, {"parents": []}, having("Active False")],
 )
 def test_a_status_without_a_convention_is_healthy_but_unjudged(status):
-    """A readyExpr judges it."""
     assert verdict(status) == UNJUDGED
     assert UNJUDGED.reason == OK
     assert verdict(status, ready=True) == HEALTHY
@@ -153,7 +152,7 @@ def test_the_spec_can_explain_a_false_condition(text, spec):
     ],
 )
 def test_a_built_in_kind_is_never_unjudged(group, kind, status, reason):
-    """Most of them have no health that a readyExpr could test."""
+    """Most built-in kinds have no health that a readyExpr could test."""
     health = verdict(status, key=Key(group, kind, "", "web"))
     assert (health.reason, health.judged) == (reason, True)
 
@@ -217,7 +216,7 @@ def test_a_field_of_any_type_gives_a_verdict(status, conditions, spec):
     ],
 )
 def test_a_status_is_outdated_unless_it_is_newer_than_the_apply(status, written, version, outdated):
-    """The apply has returned the resourceVersion 7. That decides if the status was written in the same second."""
+    """The apply returned resourceVersion 7, which decides the order of writes within the same second."""
     entries = [{"manager": "copyhold.dev/globaltenantresource/1", "time": LATE, "fieldsV1": {"f:spec": {}}}]
     entries += [{"manager": "operator", "time": written, "fieldsV1": {"f:status": {}}}] if written else []
     live = {"metadata": {"generation": 2, "resourceVersion": version, "managedFields": entries}, "status": status}

@@ -70,25 +70,22 @@ def hints(scope: Scope, *groups: Group, world: Tenancy = WORLD) -> ScopeHints:
     ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_a_selection_that_misses_something_has_one_hint(found: ScopeHints, start: str) -> None:
-    """It names the field."""
     assert [hint[: len(start)] for hint in found.unmatched] == [start]
 
 
 @pytest.mark.parametrize("scope", [TENANTS, LOCAL, Scope(ScopeKind.TENANT), Scope(ScopeKind.NONE)])
 def test_a_selection_that_works_has_no_hint(scope: Scope) -> None:
-    """A Tenant without namespaces beside others is normal."""
     assert hints(scope, PLAIN) == ScopeHints()
 
 
 def test_a_template_instance_has_no_hints() -> None:
-    """Its status follows the published API."""
+    """The status of an instance follows the published API."""
     intent = Intent((PLAIN,), ALL, family=Family.V1)
     assert scope_hints(intent, WORLD, select(intent, WORLD), RESERVED) == ScopeHints()
 
 
 @pytest.mark.parametrize("group", [labelled("moon"), labelled("free"), named("l*"), named("solar-dev", "lunar-dev", "free")])
 def test_a_tenant_learns_nothing_about_other_namespaces(group: Group) -> None:
-    """The hint is the same in a cluster that has no others."""
     alone = tenancy([tenant("solar")], [space("solar-dev", of="solar")])
     assert hints(LOCAL, group) == hints(LOCAL, group, world=alone) != ScopeHints()
 
@@ -107,8 +104,6 @@ def test_a_tenant_learns_nothing_about_other_namespaces(group: Group) -> None:
     ],
 )
 def test_reserved_namespaces_that_are_left_out_are_named(found: ScopeHints, left_out: list[str], unexpected: list[str]) -> None:
-    """A parent for all namespaces is not expected to serve those of Kubernetes and of the controller."""
-
     def first_names(texts: tuple[str, ...]) -> list[str]:
         return [text.removeprefix("spec.resources[0]: left out ").split()[0].rstrip(",:") for text in texts]
 
@@ -116,7 +111,6 @@ def test_reserved_namespaces_that_are_left_out_are_named(found: ScopeHints, left
 
 
 def test_a_hint_is_short_in_a_large_cluster() -> None:
-    """Names and patterns are cut."""
     world = tenancy([tenant("solar")], [space("a", of="solar"), *(space(f"pr-{number}") for number in range(500))])
     (hint,) = hints(TENANTS, named(*(f"pr-{number}" for number in range(256))), world=world).unmatched
     assert (len(hint) < 500, "and 251 more" in hint) == (True, True)
@@ -147,8 +141,7 @@ def empty(query: Query, namespace: str = "platform", *, copied: bool = True) -> 
         ([template_finding("p", rendered=False)], "renders no object"),
     ],
 )
-def test_a_source_that_gives_nothing_has_one_hint(findings: list[Finding], expected: str) -> None:
-    """In whatever order the units were rendered."""
+def test_source_without_results_has_one_hint(findings: list[Finding], expected: str) -> None:
     (hint,) = source_hints(findings)
     assert (expected in hint, source_hints(findings[::-1])) == (True, (hint,))
 
@@ -157,5 +150,4 @@ def test_a_source_that_gives_nothing_has_one_hint(findings: list[Finding], expec
     "gap", [empty(BY_NAME, copied=False), copy_finding("p", "a", copies=False), template_finding("p", rendered=False)]
 )
 def test_some_gaps_are_normal_if_another_unit_has_a_result(gap: Finding) -> None:
-    """An optional override, the source's own namespace, and a conditional template."""
     assert source_hints([gap, FOUND]) == ()

@@ -20,7 +20,6 @@ def test_a_command_names_the_group_and_is_quoted_for_the_shell(key: Key, argumen
 
 @pytest.mark.parametrize(("names", "deletable"), [(["a", "b"], True), (["a", "b"], False), (["x" * NOTE_BYTES], False)])
 def test_one_command_covers_all_targets(names: list[str], deletable: bool) -> None:
-    """The note suggests deleting only if no target was to be orphaned."""
     note = describe(
         "ServiceAccount a/b does not exist", [Key("", "ConfigMap", "solar", name) for name in names], "p", deletable=deletable
     )
@@ -60,8 +59,7 @@ def target(
         pytest.param(target(title="ResourcePermit/solar/p"), (), Cleanup.PERMIT, Cleanup.PERMIT, id="temporary access"),
     ],
 )
-def test_only_what_the_parent_provably_created_is_deleted(manifest, living, with_all, with_delete) -> None:
-    """`--all` deletes nothing, and leaves the labels that a restore or a revocation still needs."""
+def test_only_targets_that_the_parent_provably_created_are_deleted(manifest, living, with_all, with_delete) -> None:
     assert cleanup_of(manifest, ["p"], living, "", delete=False) is with_all
     assert cleanup_of(manifest, ["p"], living, "p", delete=True) is with_delete
 

@@ -41,6 +41,5 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
         pytest.param(replace(PROVEN, key=Key("", "Secret", "shop", "x")), [OLD], Verb.CONFLICT, id="it may have been Orphan"),
     ],
 )
-def test_the_table(item: Item, deleted: list[PermitMarks], verb: Verb) -> None:
-    """The decision is for the first of the deleted permits."""
+def test_leftover_gets_the_decision_in_the_table(item: Item, deleted: list[PermitMarks], verb: Verb) -> None:
     assert decide_leftover(item, deleted[0], deleted, NOW).verb == verb

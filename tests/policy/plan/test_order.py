@@ -1,4 +1,4 @@
-"""The order in which targets are written and taken back, and one desired state per identity."""
+"""The order in which targets are written and removed, and the merging of duplicate targets."""
 
 from dataclasses import replace
 from itertools import permutations
@@ -50,8 +50,7 @@ def _told(decisions: tuple[Decision, ...]) -> list[str]:
     return [f"{decision.verb} {decision.key.kind}" for decision in decisions]
 
 
-def test_what_others_stand_on_comes_first() -> None:
-    """Namespaces, definitions, accounts, roles, bindings, configuration, the rest; equal ranks by group and kind."""
+def test_dependencies_are_written_first() -> None:
     decisions = in_apply_order(made(kind) for kind in reversed(KINDS))
     assert [decision.key.kind for decision in decisions] == [
         "Namespace",
@@ -68,27 +67,23 @@ def test_what_others_stand_on_comes_first() -> None:
     ]
 
 
-def test_case_049_removal_goes_the_other_way() -> None:
-    """A custom resource goes before its definition, a binding before its role, and the namespace last."""
+def test_case_049_removal_uses_the_reverse_order() -> None:
     ranks = [rank(decision.key) for decision in in_apply_order(taken(kind) for kind in KINDS)]
     assert ranks == sorted(ranks, reverse=True)
     assert ranks[-1] == rank(Key("", "Namespace", "", "a"))
 
 
-def test_everything_is_written_before_anything_is_taken_back() -> None:
-    """A replacement stands before the former target goes."""
+def test_all_writes_come_before_any_removal() -> None:
     decisions = in_apply_order([taken("ConfigMap"), made("Gateway"), taken("Namespace"), made("Namespace")])
     assert _told(decisions) == ["Create Namespace", "Create Gateway", "Remove ConfigMap", "Remove Namespace"]
 
 
-def test_a_rank_belongs_to_a_group_and_a_kind() -> None:
-    """Another group's Namespace stands on nothing of ours."""
+def test_rank_depends_on_the_api_group_and_the_kind() -> None:
     assert rank(Key("example.com", "Namespace", "", "a")) == LAST
     assert max(RANKS.values()) < LAST
 
 
-def test_steps_are_the_order_in_groups_that_may_run_side_by_side() -> None:
-    """One group per rank and direction; the executor relies on nothing else."""
+def test_steps_group_the_decisions_that_may_run_in_parallel() -> None:
     decisions = in_apply_order([taken("Role"), made("Role"), made("ClusterRole"), made("RoleBinding"), made("Namespace")])
     assert [_told(tuple(step)) for step in steps(decisions)] == [
         ["Create Namespace"],
@@ -111,8 +106,7 @@ DECISIONS = st.lists(
 
 
 @given(DECISIONS, st.randoms())
-def test_the_order_does_not_depend_on_the_order(decisions: list[Decision], random: Random) -> None:
-    """Two runs do the same thing in the same order, and nothing is lost on the way into steps."""
+def test_order_does_not_depend_on_the_input_order(decisions: list[Decision], random: Random) -> None:
     shuffled = random.sample(decisions, len(decisions))
     plan = in_apply_order(decisions)
     assert in_apply_order(shuffled) == plan
@@ -120,8 +114,7 @@ def test_the_order_does_not_depend_on_the_order(decisions: list[Decision], rando
 
 
 @given(DECISIONS)
-def test_what_is_held_back_is_no_removal(decisions: list[Decision]) -> None:
-    """The delete budget turns removals into Skips with a reason, and lets every other decision be."""
+def test_blocked_removal_becomes_a_skip(decisions: list[Decision]) -> None:
     held = held_back(decisions, "confirm it")
     assert Plan(OWNER, held).removals == ()
     for before, after in zip(decisions, held, strict=True):
@@ -131,8 +124,7 @@ def test_what_is_held_back_is_no_removal(decisions: list[Decision]) -> None:
             assert after == before
 
 
-def test_a_plan_knows_what_it_writes() -> None:
-    """Removals are writes; a Skip is none, unless marks change."""
+def test_plan_lists_its_writes() -> None:
     same = want()
     skipped = decide(item(same, live(hold()), record(same)), OWNER)
     remarked = decide(item(want(protect=False), live(hold()), record(same), condition=False), OWNER)
@@ -150,7 +142,6 @@ def rendered(source: str, body: Manifest | None = None, **rest: object) -> Desir
 
 
 def test_equal_renderings_are_one_target() -> None:
-    """Both sources are remembered, and its digest is that of either."""
     first, second = rendered("one"), rendered("two")
     chosen, clashes = distinct([first, second])
     assert clashes == {}
@@ -159,13 +150,11 @@ def test_equal_renderings_are_one_target() -> None:
 
 
 def test_one_source_rendered_for_many_units_is_named_once() -> None:
-    """A cluster-wide object that each namespace renders does not grow a list of sources."""
     (both,) = distinct(rendered("one", unit=f"solar-{n}") for n in range(50))[0].values()
     assert both.sources == ("one",)
 
 
 def test_renderings_that_agree_are_merged() -> None:
-    """Two groups may each give a part of one object."""
     chosen, clashes = distinct([rendered("one", {"a": "1", "c": "3"}), rendered("two", {"b": "2", "c": "3"})])
     assert clashes == {}
     (both,) = chosen.values()
@@ -173,7 +162,6 @@ def test_renderings_that_agree_are_merged() -> None:
 
 
 def test_the_order_of_sources_changes_nothing() -> None:
-    """Neither the payload nor its digest: reordering a list in the spec writes nothing."""
     parts = [
         rendered("one", {"a": "1"}),
         rendered("two", {"b": "2"}),
@@ -185,8 +173,7 @@ def test_the_order_of_sources_changes_nothing() -> None:
     assert all(result.manifest == results[0].manifest for result in results)
 
 
-def test_a_part_more_is_another_payload() -> None:
-    """The digest of merged renderings is that of none of them alone."""
+def test_additional_part_changes_the_digest() -> None:
     one, two = rendered("one", {"a": "1"}), rendered("two", {"b": "2"})
     both = distinct([one, two])[0][one.key]
     assert both.digest not in (one.digest, two.digest)
@@ -206,7 +193,6 @@ def test_a_part_more_is_another_payload() -> None:
     ],
 )
 def test_renderings_that_disagree_are_an_error_that_names_both(first: Desired, second: Desired, clash: str) -> None:
-    """DuplicateTarget names the object, both sources, where they differ, and the remedy; neither is chosen."""
     chosen, clashes = distinct([first, second])
     assert chosen == {}
     problem = clashes[first.key]
@@ -215,8 +201,7 @@ def test_renderings_that_disagree_are_an_error_that_names_both(first: Desired, s
 
 
 @pytest.mark.parametrize("first", [True, False])
-def test_what_one_rendering_has_of_a_secret_makes_the_whole_secret(first: bool) -> None:
-    """Two renderings that agree are merged whichever of them read a Secret, and the more careful one is taken at its word."""
+def test_merged_target_is_secret_if_one_rendering_read_a_secret(first: bool) -> None:
     quiet, open_ = WriteOptions(secret=True), WriteOptions()
     manners = (quiet, open_) if first else (open_, quiet)
     chosen, clashes = distinct(replace(want("a"), write_options=write_options) for write_options in manners)
@@ -225,22 +210,19 @@ def test_what_one_rendering_has_of_a_secret_makes_the_whole_secret(first: bool) 
 
 
 def test_one_source_that_disagrees_with_itself_names_the_units() -> None:
-    """A cluster-wide name in a template for namespaces: the source alone would not tell the two apart."""
     first, second = rendered("one", {"a": "1"}, unit="solar-dev"), rendered("one", {"a": "2"}, unit="solar-prod")
     message = str(distinct([first, second])[1][first.key])
     assert "rendered by one for solar-dev and by one for solar-prod" in message
 
 
-def test_a_clash_takes_no_other_target_along() -> None:
-    """A failure of one target does not stop the others."""
+def test_clash_does_not_affect_other_targets() -> None:
     other = want("other")
     chosen, clashes = distinct([rendered("one", {"a": "1"}), other, rendered("two", {"a": "2"})])
     assert list(chosen) == [other.key]
     assert len(clashes) == 1
 
 
-def test_a_third_rendering_that_agrees_does_not_mend_a_clash() -> None:
-    """Two of three is no vote."""
+def test_third_rendering_does_not_resolve_a_clash() -> None:
     chosen, clashes = distinct([rendered("one", {"a": "1"}), rendered("two", {"a": "2"}), rendered("three", {"a": "1"})])
     assert (chosen, len(clashes)) == ({}, 1)
 
@@ -249,8 +231,7 @@ def _nulled(body: Manifest, *paths: tuple[str, ...], write_options: WriteOptions
     return replace(want(body=body, write_options=write_options), nulls=paths)
 
 
-def test_what_one_rendering_removes_and_another_does_not_name_is_removed() -> None:
-    """Both are heard."""
+def test_null_in_one_rendering_removes_a_field_that_the_other_omits() -> None:
     several = [_nulled({"data": {}}, ("data", "a")), _nulled({"data": {"b": "1"}}, ("data", "c"))]
     chosen, clashes = distinct(several)
     assert not clashes
@@ -258,14 +239,12 @@ def test_what_one_rendering_removes_and_another_does_not_name_is_removed() -> No
 
 
 @pytest.mark.parametrize("order", [1, -1])
-def test_what_one_rendering_removes_and_another_sets_is_a_clash(order: int) -> None:
-    """The field is named."""
+def test_null_and_a_value_for_one_field_are_a_clash(order: int) -> None:
     several = [_nulled({"data": {}}, ("data", "a")), _nulled({"data": {"a": "1"}})]
     _, clashes = distinct(several[::order])
     assert "which differ in data.a" in str(next(iter(clashes.values())))
 
 
-def test_two_renderings_that_are_written_differently_are_a_clash() -> None:
-    """Nobody can tell whether drift of it is to be repaired."""
+def test_renderings_with_different_write_options_are_a_clash() -> None:
     _, clashes = distinct([_nulled({}, write_options=WriteOptions(repair=False)), _nulled({})])
     assert "which differ in their write options" in str(next(iter(clashes.values())))

@@ -1,4 +1,4 @@
-"""Where a document may live, and how the author is told that it may not."""
+"""The allowed namespace of a document, and the errors for invalid documents."""
 
 import base64
 from typing import Any
@@ -23,7 +23,7 @@ UNIT = Unit("solar-dev", "solar", "solar-dev")
 
 
 def placed(manifest: Manifest, served: KindInfo, spot: Place) -> Desired:
-    """A document on its way: what it states is checked, then it is put in its place."""
+    """Validate a document, and assign its namespace."""
     return place(check_document(manifest, spot.source), manifest, served, spot)
 
 
@@ -41,8 +41,7 @@ def where(scope: ScopeKind = ScopeKind.NAMESPACE, *, namespaced: bool = False, u
 
 
 @pytest.mark.parametrize("value", [["a"], {"a": "b"}, True, 1], ids=str)
-def test_what_is_no_string_in_string_data_is_the_authors_mistake(value: Any) -> None:
-    """A server refuses it, so we do not make a text of it; neither key nor value is told."""
+def test_non_string_in_string_data_is_a_spec_error(value: Any) -> None:
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "settings"}, "stringData": {"key": value, "none": None}}
     with pytest.raises(Invalid, match=r"stringData has a value that is not a string: quote it$"):
         placed(secret, KindInfo("secrets", True, NEEDED_VERBS), where())
@@ -74,16 +73,14 @@ def test_what_is_no_string_in_string_data_is_the_authors_mistake(value: Any) -> 
         pytest.param(document("ClusterRole", namespace="x"), ROLES, where(), "", id="a namespace means nothing to it"),
     ],
 )
-def test_a_document_is_placed(manifest: Manifest, served: KindInfo, spot: Place, namespace: str) -> None:
-    """Reference and payload agree about the namespace."""
+def test_reference_and_payload_get_the_same_namespace(manifest: Manifest, served: KindInfo, spot: Place, namespace: str) -> None:
     desired = placed(manifest, served, spot)
     assert desired.ref.namespace == namespace
     assert desired.manifest["metadata"].get("namespace", "") == namespace
     assert desired.cluster_scoped is not served.namespaced
 
 
-def test_what_a_placed_document_knows() -> None:
-    """Who rendered it, for whom, where it is served, and from which source."""
+def test_placed_document_has_its_unit_resource_and_source() -> None:
     desired = placed(document(status={}, data={"a": None}), CONFIG_MAPS, where())
     assert (desired.resource, desired.unit, desired.tenant, desired.sources) == ("configmaps", "solar-dev", "solar", (SOURCE,))
     assert desired.manifest == document(namespace="solar-dev", data={})
@@ -156,17 +153,16 @@ def test_what_a_placed_document_knows() -> None:
         ),
     ],
 )
-def test_a_document_in_the_wrong_place_is_the_authors_mistake(
+def test_document_in_a_forbidden_namespace_is_a_spec_error(
     manifest: Manifest, served: KindInfo, spot: Place, reason: Reason, message: str
 ) -> None:
-    """Invalid, with source, object and remedy."""
     with pytest.raises(Invalid) as mistake:
         placed(manifest, served, spot)
     assert (mistake.value.reason, str(mistake.value)) == (reason, f"{SOURCE}: {message}")
 
 
-def test_a_kind_whose_definition_is_being_deleted_is_no_mistake() -> None:
-    """Discovery shows it without the verbs that write; who waits for the kind is woken by its definition."""
+def test_kind_of_a_terminating_crd_is_not_a_spec_error() -> None:
+    """Discovery lists such a kind without its write verbs."""
     going = KindInfo("widgets", True, frozenset({"delete", "deletecollection", "get", "list", "watch"}))
     with pytest.raises(Blocked) as found:
         placed(document(), going, where())
@@ -215,8 +211,7 @@ def test_a_kind_whose_definition_is_being_deleted_is_no_mistake() -> None:
         ({"apiVersion": "v1", "kind": "A", "metadata": {"name": None}}, "v1/A: metadata.name is missing"),
     ],
 )
-def test_a_document_without_an_identity_is_the_authors_mistake(manifest: Manifest, message: str) -> None:
-    """What server-side apply cannot use is refused before anything is sent."""
+def test_document_without_an_identity_is_a_spec_error(manifest: Manifest, message: str) -> None:
     with pytest.raises(Invalid) as mistake:
         check_document(manifest, SOURCE)
     assert str(mistake.value) == f"{SOURCE}: {message}"
@@ -227,8 +222,8 @@ def test_a_document_without_an_identity_is_the_authors_mistake(manifest: Manifes
     ("kind", "field", "remedy"),
     [("Secret", "data", "stringData"), ("ConfigMap", "binaryData", "data")],
 )
-def test_a_value_that_cannot_be_decoded_is_the_authors_mistake(kind: str, field: str, remedy: str, value: str) -> None:
-    """The server would answer 500, which is tried again and again; neither key nor value is named."""
+def test_undecodable_value_is_a_spec_error(kind: str, field: str, remedy: str, value: str) -> None:
+    """The server would respond with 500, which would be retried forever."""
     manifest = {"apiVersion": "v1", "kind": kind, "metadata": {"name": "a"}, field: {"fine": "", "wrong": value}}
     with pytest.raises(Invalid) as mistake:
         check_document(manifest, SOURCE)
@@ -237,15 +232,13 @@ def test_a_value_that_cannot_be_decoded_is_the_authors_mistake(kind: str, field:
 
 
 @given(st.binary(max_size=200), st.sampled_from(["\n", "\r\n", ""]))
-def test_what_is_encoded_passes(value: bytes, end: str) -> None:
-    """Also in lines, as tools write it; and other kinds have fields of these names, too."""
+def test_valid_base64_is_accepted(value: bytes, end: str) -> None:
     encoded = base64.encodebytes(value).decode().replace("\n", end)
     check_document({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"key": encoded}}, SOURCE)
     check_document({"apiVersion": "x/v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"key": "wax"}}, SOURCE)
 
 
-def test_a_document_with_an_identity_states_it() -> None:
-    """A null namespace is none."""
+def test_identity_is_read_from_the_document() -> None:
     manifest = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": None, "labels": None}}
     assert check_document(manifest, SOURCE) == Ref("apps", "v1", "Deployment", "", "web")
 
@@ -282,6 +275,5 @@ def _digest(**changes: Any) -> str:
         pytest.param({"write_options": WriteOptions(ignore=("spec.replicas",))}, False, "what is ignored changed", id="ignore"),
     ],
 )
-def test_the_digest_changes_with_what_is_sent(changes: dict[str, Any], same: bool, reason: str) -> None:
-    """It covers the content and the marks, and nothing else."""
+def test_digest_changes_with_the_payload(changes: dict[str, Any], same: bool, reason: str) -> None:
     assert (_digest(**changes) == _digest()) is same, reason

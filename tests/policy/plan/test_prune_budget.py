@@ -1,4 +1,4 @@
-"""The delete budget: its two bounds, its hour, and a confirmation that lets exactly one set of removals go, once."""
+"""The delete budget: its two limits, its one-hour window, and the confirmation of one set of removals."""
 
 from collections.abc import Sequence
 
@@ -14,7 +14,7 @@ NOW = 1_700_000_000.0
 
 
 def removals(count: int, *, uid: str = "u") -> list[Decision]:
-    """Decisions that remove so many targets; `uid` begins the UIDs of the live objects."""
+    """Decisions that remove `count` targets. `uid` is the prefix of the live objects' UIDs."""
     return [
         decide(item(None, live(hold(), uid=f"{uid}{n}"), record(want(f"t{n}"), uid=f"{uid}{n}")), OWNER) for n in range(count)
     ]
@@ -27,8 +27,7 @@ def judge(
     return budget(planned, total=total, recent=recent, confirmed=confirmed, now=now)
 
 
-def test_the_builder_removes() -> None:
-    """The decisions of these tests are removals."""
+def test_builder_of_these_tests_makes_removals() -> None:
     assert {decision.verb for decision in removals(3)} == {Verb.REMOVE}
 
 
@@ -50,7 +49,6 @@ def test_the_builder_removes() -> None:
 def test_more_than_half_and_more_than_ten_need_a_confirmation(
     planned: int, total: int, gone: int, allowed: bool, reason: str
 ) -> None:
-    """Both bounds have to be passed, over everything that went within the hour."""
     recent = [Pruned(NOW - 10, gone)] if gone else []
     assert judge(removals(planned), total=total, recent=recent).allowed is allowed, reason
 
@@ -59,13 +57,11 @@ def test_more_than_half_and_more_than_ten_need_a_confirmation(
     ("age", "allowed"),
     [(0.0, False), (WINDOW - 1, False), (WINDOW, True), (WINDOW + 1, True)],
 )
-def test_what_went_an_hour_ago_counts_no_more(age: float, allowed: bool) -> None:
-    """The window is one hour."""
+def test_removals_older_than_an_hour_do_not_count(age: float, allowed: bool) -> None:
     assert judge(removals(5), total=20, recent=[Pruned(NOW - age, 20)]).allowed is allowed
 
 
-def test_the_message_says_how_many_and_how_to_let_them_go() -> None:
-    """Counts, bounds and the annotation with its value."""
+def test_message_has_the_counts_and_the_annotation() -> None:
     verdict = judge(removals(20), total=30, recent=[Pruned(NOW - 1, 4)])
     assert verdict.message == (
         "20 of 30 targets would be removed (4 were within the last hour), more than the budget of 10 and 50%: "
@@ -73,8 +69,7 @@ def test_the_message_says_how_many_and_how_to_let_them_go() -> None:
     )
 
 
-def test_the_confirmation_lets_exactly_these_removals_go() -> None:
-    """The digest that was shown passes; any other word does not."""
+def test_confirmation_allows_exactly_these_removals() -> None:
     planned = removals(20)
     shown = judge(planned, total=20)
     assert not shown.allowed
@@ -83,19 +78,17 @@ def test_the_confirmation_lets_exactly_these_removals_go() -> None:
 
 
 def test_the_order_of_removals_does_not_matter() -> None:
-    """The digest that was shown is the digest that is asked for."""
     planned = removals(20)
     assert judge(planned[::-1], total=20).digest == judge(planned, total=20).digest
 
 
-def test_one_removal_more_needs_another_confirmation() -> None:
-    """Nobody confirmed the twenty-first."""
+def test_additional_removal_needs_another_confirmation() -> None:
     shown = judge(removals(20), total=30)
     assert not judge(removals(21), total=30, confirmed=shown.digest).allowed
 
 
-def test_a_confirmation_is_good_once() -> None:
-    """The annotation stays on the parent; when the same targets were made anew, it does not let them go again."""
+def test_confirmation_is_valid_only_once() -> None:
+    """The annotation stays on the parent, and must not apply to the same targets after they are recreated."""
     shown = judge(removals(20), total=20)
     assert not judge(removals(20, uid="v"), total=20, recent=[Pruned(NOW - 1, 20)], confirmed=shown.digest).allowed
 
@@ -104,8 +97,7 @@ COUNTS = st.integers(0, 60)
 
 
 @given(COUNTS, COUNTS, COUNTS)
-def test_the_bounds_hold_for_all_counts(planned: int, rest: int, gone: int) -> None:
-    """Held exactly when what went within the hour would be more than ten and more than half of what there was."""
+def test_limits_apply_to_all_counts(planned: int, rest: int, gone: int) -> None:
     total = planned + rest
     verdict = judge(removals(planned), total=total, recent=[Pruned(NOW, gone)])
     over = planned > 0 and gone + planned > FLOOR and gone + planned > SHARE * (total + gone)
@@ -115,7 +107,6 @@ def test_the_bounds_hold_for_all_counts(planned: int, rest: int, gone: int) -> N
 
 @given(st.lists(st.integers(1, 12), max_size=30), st.integers(11, 60))
 def test_no_sequence_of_small_removals_gets_past_the_budget(sizes: list[int], start: int) -> None:
-    """However it is cut into passes within an hour, more than half and more than ten do not go unconfirmed."""
     recent: list[Pruned] = []
     left = start
     for at, size in enumerate(sizes):

@@ -17,7 +17,7 @@ NOW = 1_700_000_000.0
 
 
 def inventory(count: int, word: str = "t", **known: Any) -> dict[Key, Record]:
-    """The records of so many targets."""
+    """The records of `count` targets."""
     records = (record(want(f"{word}{number}"), uid=f"{word}{number}", **known) for number in range(count))
     return {each.key: each for each in records}
 
@@ -52,7 +52,6 @@ def test_a_blocked_removal_needs_its_confirmation(leaving: dict[Key, Record], fa
 
 
 def test_a_confirmed_removal_that_failed_needs_no_second_confirmation() -> None:
-    """Its record has another reason now, and still has the digest."""
     failed = {key: replace(each, reason=Reason.FORBIDDEN) for key, each in LAST.items()}
     assert len(limited(failed, confirmed=DIGEST, recent=[Pruned(NOW, 15)]).plan.removals) == 1
 
@@ -71,6 +70,5 @@ def test_targets_that_were_removed_already_do_not_widen_the_budget(known: dict[s
 
 
 def test_the_message_does_not_claim_that_few_removals_exceed_the_budget() -> None:
-    """It says why they are blocked."""
     message = limited(LAST, inventory(50, "kept")).message
     assert message.startswith("1 of 51 targets would be removed, including removals that the delete budget blocked earlier: ")

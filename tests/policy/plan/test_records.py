@@ -1,4 +1,4 @@
-"""What memory says afterwards: wide before a write, true after it, and never narrower than what may be there."""
+"""The inventory records before and after a write always cover every object that may exist."""
 
 from dataclasses import replace
 from typing import Any
@@ -42,8 +42,7 @@ def settled(of: Item, problem: Problem | None = None) -> Record | None:
         pytest.param(item(WANT, None, record(WANT, uid="", reason=Reason.FORBIDDEN)), "it was never made", id="failed before"),
     ],
 )
-def test_what_memory_does_not_know_is_announced(of: Item, why: str) -> None:
-    """Before a target is made it is remembered: who acts, and that an answer is owed."""
+def test_unrecorded_target_is_recorded_before_the_write(of: Item, why: str) -> None:
     announced = announce(decide(of, OWNER), OWNER)
     assert announced is not None, why
     assert (announced.pending, announced.account, announced.uid) == (True, "platform/distributor", ""), why
@@ -60,13 +59,12 @@ def test_what_memory_does_not_know_is_announced(of: Item, why: str) -> None:
         pytest.param(item(WANT, THEIRS), "nothing is sent either", id="conflict"),
     ],
 )
-def test_what_memory_knows_is_not_announced_again(of: Item, why: str) -> None:
-    """No write of memory precedes what it is wide enough for."""
+def test_recorded_target_is_not_recorded_again(of: Item, why: str) -> None:
     assert announce(decide(of, OWNER), OWNER) is None, why
 
 
 def test_a_first_record_has_the_wanted_policy_without_its_condition() -> None:
-    """Taking down looks at no condition."""
+    """Cleanup evaluates no conditions."""
     first = first_record(want(condition="object == null", deletion="Orphan"))
     assert (first.policy.deletion, first.policy.condition, first.uid) == (Deletion.ORPHAN, None, "")
 
@@ -150,8 +148,7 @@ KEPT = [
 
 
 @pytest.mark.parametrize(("of", "expected", "why"), KEPT)
-def test_what_is_wanted_is_kept(of: Item, expected: dict[str, Any], why: str) -> None:
-    """The record of a wanted target after a Skip or a Conflict."""
+def test_record_of_a_wanted_target_is_kept(of: Item, expected: dict[str, Any], why: str) -> None:
     after = settled(of)
     assert after is not None, why
     assert {name: getattr(after, name) for name in expected} == expected, why
@@ -165,8 +162,7 @@ def test_what_is_wanted_is_kept(of: Item, expected: dict[str, Any], why: str) ->
         pytest.param(item(WANT, None, namespace_terminating=True), "it was never made and cannot be", id="never made"),
     ],
 )
-def test_what_is_gone_is_forgotten(of: Item, why: str) -> None:
-    """A record goes only when nothing of ours is there."""
+def test_record_of_a_deleted_target_is_dropped(of: Item, why: str) -> None:
     assert settled(of) is None, why
 
 
@@ -178,22 +174,19 @@ def test_what_is_gone_is_forgotten(of: Item, why: str) -> None:
         pytest.param(item(None, MINE, record(), known=False), True, Reason.SUCCEEDED, id="unresolved: as it was"),
     ],
 )
-def test_what_is_not_gone_is_remembered(of: Item, ok: bool, reason: Reason) -> None:
-    """What leaves stays in memory until it is gone."""
+def test_record_is_kept_until_the_target_is_deleted(of: Item, ok: bool, reason: Reason) -> None:
     after = settled(of)
     assert after is not None
     assert (after.uid, after.ok, after.reason) == ("u1", ok, reason)
 
 
-def test_what_the_delete_budget_holds_is_remembered_and_shown() -> None:
-    """A removal that was held back is a failure with the way out in its message."""
+def test_removal_blocked_by_the_delete_budget_is_recorded_as_a_failure() -> None:
     (held,) = held_back([decide(item(None, MINE, record()), OWNER)], "annotate the parent")
     after = settle(held, OWNER)
     assert after == record(ok=False, reason=Reason.PRUNE_BLOCKED, message="annotate the parent")
 
 
 def test_a_slowed_repair_is_shown() -> None:
-    """Contested leaves everything else as memory had it."""
     drifted = decide(item(WANT, live(hold(fields="x")), record(WANT)), OWNER)
     contested = replace(drifted, verb=Verb.SKIP, reason=Reason.CONTESTED, message="slowed down")
     assert settle(contested, OWNER) == record(WANT, ok=False, reason=Reason.CONTESTED, message="slowed down")
@@ -202,8 +195,7 @@ def test_a_slowed_repair_is_shown() -> None:
 # After a failure.
 
 
-def test_a_failed_change_does_not_decide_how_the_target_is_taken_back() -> None:
-    """The policy, the payload and the UID of the last success stay."""
+def test_failed_change_keeps_the_deletion_policy_of_the_last_success() -> None:
     before = record(WANT)
     changed = want(deletion="Orphan", body={"data": {"a": "2"}})
     after = settled(item(changed, MINE, before), Invalid(Reason.INVALID, "data: expected string"))
@@ -223,8 +215,7 @@ def test_a_failed_change_does_not_decide_how_the_target_is_taken_back() -> None:
         pytest.param(item(WANT, MINE, record(WANT, payload="old")), LOST, False, id="apply: the UID is proof enough"),
     ],
 )
-def test_a_write_that_may_have_landed_stays_pending(of: Item, problem: Problem, pending: bool) -> None:
-    """An answer that was lost is settled later, by proof."""
+def test_write_with_an_unknown_result_stays_pending(of: Item, problem: Problem, pending: bool) -> None:
     after = settled(of, problem)
     assert after is not None
     assert after.pending is pending
@@ -242,14 +233,12 @@ def test_a_write_that_may_have_landed_stays_pending(of: Item, problem: Problem, 
     ],
 )
 def test_a_failure_has_the_reason_of_its_problem(problem: Problem, reason: Reason) -> None:
-    """The record says who must act."""
     after = settled(item(WANT), problem)
     assert after is not None
     assert (after.ok, after.reason, after.message, after.account) == (False, reason, "m", "platform/distributor")
 
 
 def test_a_conflict_names_field_and_manager_and_waits() -> None:
-    """The message names both, in order, with the ways out; `seen` says until when to wait."""
     problem = Conflict("conflict", {".spec.replicas": "hpa", ".data.a": "kubectl"})
     after = settled(item(WANT, MINE, record(WANT, payload="old")), problem)
     assert after is not None
@@ -269,15 +258,13 @@ def test_a_conflict_names_field_and_manager_and_waits() -> None:
     ],
 )
 def test_a_conflict_is_not_tried_again_before_something_changes(of: Item) -> None:
-    """The next pass over the same object says Conflict and sends nothing."""
     after = settled(of, Conflict("conflict", {".data.a": "kubectl"}))
     again = decide(replace(of, record=after), OWNER)
     assert (again.verb, again.reason, again.writes) == (Verb.CONFLICT, Reason.FIELD_TAKEN, False)
     assert settle(again, OWNER) == after
 
 
-def test_who_joins_kin_holds_the_target_also_while_its_fields_are_taken() -> None:
-    """By its marks alone: whoever leaves first leaves the object to the other, whose content waits for it to change."""
+def test_parent_that_joins_a_created_target_owns_it_despite_a_field_conflict() -> None:
     before, after = live(hold("uid-kin")), live(hold("uid-kin"), hold(), version="11")
     decision = decide(item(WANT, before, kin=True), OWNER)
     assert decision.joins
@@ -291,7 +278,6 @@ def test_who_joins_kin_holds_the_target_also_while_its_fields_are_taken() -> Non
 
 
 def test_a_refused_create_in_a_terminating_namespace_is_no_failure() -> None:
-    """What was there goes with the namespace; what never was is forgotten."""
     going = Forbidden("namespace is being terminated", namespace_terminating=True)
     assert settled(item(WANT), going) is None
     after = settled(item(WANT, None, record(WANT)), going)
@@ -299,14 +285,12 @@ def test_a_refused_create_in_a_terminating_namespace_is_no_failure() -> None:
     assert (after.ok, after.reason) == (True, Reason.TERMINATING)
 
 
-def test_a_failed_removal_is_remembered() -> None:
-    """Forgotten only when gone."""
+def test_failed_removal_keeps_the_record() -> None:
     after = settled(item(None, MINE, record()), Forbidden("may not delete"))
     assert after == record(ok=False, reason=Reason.FORBIDDEN, message="may not delete")
 
 
-def test_messages_are_bounded() -> None:
-    """A server that answers a novel does not fill the status."""
+def test_message_length_is_limited() -> None:
     after = settled(item(WANT), Blocked(Reason.REFUSED, "x" * 100_000))
     assert after is not None
     assert len(after.message) == MESSAGE_LIMIT
@@ -324,8 +308,7 @@ ITEMS = st.builds(
 
 
 @given(ITEMS, PROBLEMS)
-def test_a_failure_forgets_nothing(of: Item, problem: Problem) -> None:
-    """Whatever goes wrong, the target stays recorded, with the UID and the word `created` of the last answer."""
+def test_failure_never_drops_a_record(of: Item, problem: Problem) -> None:
     decision: Decision = decide(of, OWNER)
     after = settle(decision, OWNER, problem)
     assert after is not None

@@ -55,7 +55,6 @@ def verdict(target, *failed, owner=OWNER, **facts):
     ],
 )
 def test_a_removal_waits_for_the_failures_of_its_change(target, unit, change, waits):
-    """Neither a permit nor a namespace that has left ever waits."""
     failed = record(want("new", unit=unit), ok=False, change=change)
     assert verdict(target, failed) == (Reason.REPLACEMENT_PENDING if waits else Reason.NOT_WANTED)
     assert verdict(target, failed, has_left=lambda _: True) == Reason.NOT_WANTED
@@ -98,14 +97,12 @@ def test_a_claim_keeps_a_target_for_its_time(target, kind, claim, kept):
     ],
 )
 def test_a_new_target_replaces_one_stateless_target(old, new, applied, names):
-    """Only these removals pass the delete budget."""
     items = [item(new, live(hold()), record(new)) if applied else item(new), *(item(None, live(hold()), one) for one in old)]
     plan = numbered(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
     assert [each.item.record.change.replacement for each in plan.removals] == names
 
 
-def test_a_change_is_stored_in_both_forms():
-    """In the status, and in a TargetRecord."""
+def test_change_is_stored_in_the_status_and_in_a_target_record():
     records = {one.key: one for one in (record(), record(MAP, change=Change(2, 1, "p", "new", ("b",), "then", "why")))}
     assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
 
@@ -172,8 +169,7 @@ def test_an_unrendered_target_is_orphaned_only_if_its_group_is_clear(orphan, oth
         (ScopeKind.NONE, "free", "free", "", False),
     ],
 )
-def test_a_change_of_the_scope_is_no_departure(scope, namespace, unit, tenant, left):
-    """While a Tenant is invalid, nothing has left."""
+def test_scope_change_does_not_count_as_leaving(scope, namespace, unit, tenant, left):
     of, one = replace(intent(scope), groups=(Group(""),)), record(want(namespace=namespace, unit=unit), tenant=tenant)
     worlds = WORLD, replace(WORLD, unclear=frozenset({"broken"}))
     assert [departures(of, world, frozenset())(one) for world in worlds] == [left, False]
@@ -190,7 +186,6 @@ def test_a_change_of_the_scope_is_no_departure(scope, namespace, unit, tenant, l
     ],
 )
 def test_only_fields_on_which_all_managers_agree_are_forced(field, managers, agreed):
-    """An atomic map differs if one of its keys does."""
     paths = differences({"data": {"a": "2"}, "ports": [1]}, {"data": {"a": "2", "ab": "1"}, "ports": [2]})
     assert (not disputed(replace(MAP, peers=(("b", tuple(paths)),)), {field: managers})) == agreed
 
@@ -212,13 +207,12 @@ POD = {"kind": "Pod", "spec": {"containers": [{"resources": {"limits": {"cpu": "
         (POD | {"status": {"phase": "Failed"}}, "limits.cpu", "1 1 1", False),
     ],
 )
-def test_a_new_object_fits_if_the_old_one_frees_enough(old, name, amounts, fits):
+def test_new_object_fits_the_quota_if_the_old_one_frees_enough(old, name, amounts, fits):
     """The amounts are: requested, used, and the limit."""
     assert fits_instead(QuotaExceeded("", {name: tuple(amounts.split())}), old, old) == fits
 
 
 @pytest.mark.parametrize("policy", ["Retain", "Delete"])
 def test_a_stateful_set_keeps_its_claims_unless_it_deletes_them(policy):
-    """Recreating it then needs no confirmation."""
     spec = {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": policy}}
     assert keeps_claims({"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": spec}) == (policy == "Retain")

@@ -48,7 +48,7 @@ def test_a_create_waits_only_shortly_after_a_restore(
 
 @pytest.mark.parametrize(("applied", "restored"), [(EARLIER, True), (CREATED, False)])
 def test_a_target_that_is_younger_than_its_last_apply_was_restored(applied: str, restored: bool) -> None:
-    """The sweep must leave it for its parent."""
+    """The sweep must leave such a target to its parent."""
     origin = {f"{ORIGIN_PREFIX}{ME}": "ConfigMap./solar-dev/settings created Object GlobalTenantResource//x"}
     target = stored(
         {"manager": MANAGER, "time": applied}, labels={MANAGED: "true"}, annotations=origin, creationTimestamp=CREATED

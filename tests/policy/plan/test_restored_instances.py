@@ -45,7 +45,6 @@ def test_a_new_instance_keeps_only_restored_targets(found: Manifest, restored: b
 
 
 def test_an_interrupted_apply_is_repeated() -> None:
-    """Its record is pending, unlike that of a recovered inventory."""
     record, found = Record(Ref("", "v1", "Secret", "a", "b"), "secrets", False, "a", ""), target(single().uid, CREATED)
     assert earlier_instance(found, record, single(), bool, NOW) is not None
     assert earlier_instance(found, replace(record, pending=True), single(), bool, NOW) is None

@@ -56,13 +56,11 @@ def halted(spec=CANARY):
     ],
 )
 def test_the_waves_follow_the_stages_and_then_the_names(spec, waves):
-    """A percentage is rounded up. That of a stage refers to its own namespaces."""
     assert list(fleet(spec).waves(frozenset(ALL))) == list(map(frozenset, waves.split()))
     assert fleet(spec).wave_count(frozenset(ALL)) == len(waves.split())
 
 
 def test_preferred_units_never_overtake_an_earlier_stage():
-    """`first` is a wave of its own, and `overdue` only changes the order."""
     waves = list(fleet(STAGED).waves(frozenset(ALL), first=frozenset("c"), overdue=frozenset("dot")))
     assert waves == list(map(frozenset, ["z", "t", "s", "c", "da", "b", "o"]))
     assert fleet(STAGED).wave_count(frozenset(ALL), frozenset("c")) == len(waves)
@@ -82,7 +80,6 @@ def test_a_plan_copies_the_units_only_if_one_joins_or_leaves():
 
 
 def test_a_wave_must_stay_healthy_for_the_whole_interval():
-    """A relapse starts the interval again."""
     healthy = step(FIRST_WAVE, 0)
     assert next_check(healthy, CANARY, Evidence(), START) == 30
     assert step(healthy, 29.9) == healthy
@@ -91,7 +88,6 @@ def test_a_wave_must_stay_healthy_for_the_whole_interval():
 
 
 def test_the_last_wave_needs_no_interval():
-    """A complete rollout lists no unit, and does not change with time."""
     done = step(replace(FIRST_WAVE, pending=frozenset()), 0)
     assert (done.phase, done.updated, done.changed, next_check(done, CANARY, Evidence(), START)) == (
         Phase.COMPLETE,
@@ -110,7 +106,6 @@ def test_the_timeout_counts_from_the_apply():
 
 
 def test_a_scale_up_during_a_long_interval_has_the_whole_timeout():
-    """The wave was applied long before."""
     slow = fleet(interval=86400)
     scaling = step(step(FIRST_WAVE, 0, of=slow), 5000, awaited="z", of=slow)
     assert next_check(scaling, slow.spec, Evidence(), START + timedelta(seconds=5000)) == 600
@@ -119,14 +114,12 @@ def test_a_scale_up_during_a_long_interval_has_the_whole_timeout():
 
 
 def test_an_unhealthy_earlier_wave_delays_the_next_one_and_then_halts():
-    """It does not start the interval again."""
     down = step(step(second_wave(), 30), 40, awaited="z")
     assert (step(down, 639, awaited="z").wave, step(down, 60).wave) == (2, 3)
     assert step(down, 640, awaited="z").failures == {"z"}
 
 
 def test_a_wave_waits_for_a_status_that_is_newer_than_the_apply():
-    """The wait is limited, and runs beside the interval. It applies to the last wave too."""
     for before, of in ((FIRST_WAVE, fleet(interval=5)), (replace(FIRST_WAVE, pending=frozenset()), fleet())):
         waiting = step(step(before, 0, of=of, unconfirmed={"z": START}), 5, of=of, unconfirmed={"z": START})
         assert (waiting.waiting_for, next_check(waiting, of.spec, Evidence({}, {"z": START}), START)) == ("Status", SETTLE)
@@ -140,8 +133,8 @@ def test_a_failed_read_delays_the_next_wave_but_not_for_another_interval():
     assert (unread.wave, advance(unread, fleet(), Evidence(), Requests(), now).wave) == (1, 2)
 
 
-def test_the_timeout_of_a_wave_that_release_0_2_0_stored_goes_on():
-    """It has no `unhealthy`."""
+def test_timeout_of_a_wave_stored_by_release_0_2_0_continues():
+    """That release stored no `unhealthy` field."""
     stored = {"phase": "Progressing", "wave": 1, "current": ["z"], "pending": ["a"], "appliedAt": "2025-12-31T23:51:00.900Z"}
     before = Progress.of({"rollout": stored})
     assert [step(before, seconds, awaited="z").phase for seconds in (59, 60)] == [Phase.PROGRESSING, Phase.HALTED]
@@ -149,13 +142,11 @@ def test_the_timeout_of_a_wave_that_release_0_2_0_stored_goes_on():
 
 @pytest.mark.parametrize(("failed", "counted"), [("a", "a"), ("z", "z"), ("t", ""), (SHARED, "ab")])
 def test_only_units_that_have_the_change_can_fail(failed, counted):
-    """That includes earlier waves. A shared target counts for the current wave."""
     after = step(second_wave(), 31, failed=failed)
     assert (after.failures, after.phase is Phase.HALTED) == (set(counted), bool(counted))
 
 
 def test_failures_add_up_over_the_waves():
-    """A unit that has timed out stays failed until it is healthy."""
     lenient = fleet(max_failures=1, interval=0)
     second = step(step(FIRST_WAVE, 0, awaited="z", of=lenient), 600, awaited="z", of=lenient)
     assert (second.wave, second.failures) == (2, {"z"})
@@ -164,7 +155,6 @@ def test_failures_add_up_over_the_waves():
 
 
 def test_a_halt_outlasts_a_recovery_until_it_is_resumed():
-    """Each value of the annotation resumes once. One from before the halt does not, even if it is set again."""
     stopped = step(step(step(second_wave(), 31, failed="a", resume="old"), 8000), 9000, resume="old")
     assert (stopped.phase, next_check(stopped, CANARY, Evidence(), START)) == (Phase.HALTED, None)
     resumed = step(stopped, 9001, failed="a", resume=stopped.token)
@@ -176,12 +166,10 @@ def test_a_halt_outlasts_a_recovery_until_it_is_resumed():
 
 
 def test_raising_max_failures_resumes():
-    """No annotation is needed."""
     assert step(step(second_wave(), 31, failed="a"), 32, failed="a", of=fleet(max_failures=1)).phase is Phase.PROGRESSING
 
 
 def test_a_halt_for_a_missing_permission_ends_when_it_is_granted():
-    """The timeout starts then. A missing permission does not erase an earlier failure."""
     stopped = step(FIRST_WAVE, 0, forbidden="z")
     granted = step(step(stopped, 5000, forbidden="z"), 9000, awaited="z")
     assert (stopped.phase, granted.phase, granted.failures) == (Phase.HALTED, Phase.PROGRESSING, set())
@@ -189,7 +177,6 @@ def test_a_halt_for_a_missing_permission_ends_when_it_is_granted():
 
 
 def test_another_change_waits_for_the_halt_and_is_named():
-    """After a resume it starts with the canary, whose failure stays accepted."""
     world = halted().set(down="").set(secret=1).restart().set(3600, secret=2)
     assert (world.progress.phase, world.having(1), world.having(2, "pull")) == (Phase.HALTED, "z", "")
     assert (world.progress.halt.targets, world.progress.halt.others) == ({"Deployment web"}, {"Secret pull"})
@@ -200,55 +187,47 @@ def test_another_change_waits_for_the_halt_and_is_named():
 
 @pytest.mark.parametrize("down", ["", "z"])
 def test_a_source_that_changed_together_with_the_failed_image_is_no_fix(down):
-    """Only the image has failed."""
     world = World(CANARY).set(image=1, secret=1, down="z").set(600).set(down=down).set(secret=2).set(down="").set(3600)
     assert (world.progress.phase, world.having(1)) == (Phase.HALTED, "z")
 
 
 @pytest.mark.parametrize(("image", "first"), [(2, "ab"), (0, "")])
 def test_a_halt_outlasts_the_failed_namespace_and_can_still_be_fixed(image, first):
-    """A revert has nothing left to do."""
     world = halted().set(units=set(ALL) - {"z"}).set(3600, secret=1).set(secret=0)
     assert (world.progress.phase, world.progress.failures, world.having(1)) == (Phase.HALTED, {"z"}, "")
     assert world.set(image=image).progress.current == set(first)
 
 
-def test_an_image_that_waits_only_in_the_middle_of_a_stage_is_what_has_failed():
-    """The first and the last namespace have it already, and wait only for the Secret."""
+def test_image_that_is_pending_only_in_the_middle_of_a_stage_counts_as_failed():
+    """The first and the last namespace already have the image, and wait only for the Secret."""
     world = World(CANARY).set(units=set(ALL) - {"t"}).set(image=1).set(30).set(units=ALL).set(secret=1, down="z").set(600)
     assert (world.having(1), world.progress.halt.targets) == ("abtz", {"Deployment web"})
     assert world.set(down="").set(secret=2).progress.phase is Phase.HALTED
 
 
 def test_a_halt_in_the_last_wave_ends_with_the_recovery():
-    """No namespace waits for the failed change. Another change does not end it, and starts afterwards."""
     world = World(replace(PLAIN, batch_size="100%")).set(image=1, down="a").set(600).set(secret=1)
     assert (world.progress.phase, world.having(1, "pull")) == (Phase.HALTED, "")
     assert world.set(down="").set(30).having(1, "pull") == ALL
 
 
 def test_a_fix_starts_with_the_canary_and_then_the_failed_wave():
-    """The others follow by name."""
     world = World(CANARY).set(image=1).set(30).set(30).set(down="d").set(600).set(image=2, down="")
     assert [world.having(2), world.set(30).having(2), world.set(30).having(2)] == ["z", "cdz", "abcdz"]
 
 
 def test_a_tolerated_failure_does_not_overtake_the_canary():
-    """It has nothing to do with the next change."""
     world = World(replace(CANARY, max_failures=1, interval=0)).set(image=1, down="d").set(600)
     assert (world.progress.phase, world.progress.failures) == (Phase.COMPLETE, {"d"})
     assert world.set(spec=replace(CANARY, max_failures=1), secret=1).having(1, "pull") == "z"
 
 
 def test_an_interrupted_rollout_continues_with_the_overdue_namespaces():
-    """The canary gets each version first."""
     world = World(CANARY).set(secret=1).set(30).set(secret=2)
     assert [world.having(2, "pull"), world.set(30).having(2, "pull")] == ["z", "cdz"]
 
 
 def test_a_source_that_keeps_changing_is_deferred_for_one_wave():
-    """A revert, a pause and a full promotion take the newest version at once."""
-
     def churning():
         return World(CANARY).set(secret=1).set(secret=2).set(secret=3).set(10, secret=4)
 
@@ -262,7 +241,6 @@ def test_a_source_that_keeps_changing_is_deferred_for_one_wave():
 
 
 def test_a_manual_stage_waits_for_the_promotion_of_this_change():
-    """The value that ends an interval does not start the stage. One promotion covers all waves of the stage."""
     world = World(STAGED).set(image=1).set(30).set(30)
     interval = world.progress.promotion
     assert world.set(3600).set(promote=interval).progress.waiting_for == "Promotion"
@@ -283,7 +261,6 @@ def test_a_source_that_changes_after_every_promotion_reaches_the_end_of_the_stag
 
 
 def test_a_full_promotion_overrides_a_pause_but_no_halt():
-    """It is valid for one change."""
     world = World(STAGED).set(paused=True).set(image=1)
     assert (world.having(1), world.progress.waiting_for) == ("", "Resume")
     assert world.set(promote=world.progress.full_promotion).having(1) == ALL
@@ -294,6 +271,5 @@ def test_a_full_promotion_overrides_a_pause_but_no_halt():
 
 
 @pytest.mark.parametrize(("value", "paused"), [("true", True), ("yes", True), ("False", False), ("", False)])
-def test_the_pause_annotation_errs_on_the_side_of_pausing(value, paused):
-    """Its author wants to stop something."""
+def test_any_pause_value_except_false_or_empty_pauses(value, paused):
     assert Requests.of({PAUSE_ROLLOUT: value}).paused is paused

@@ -146,7 +146,6 @@ SPECS = {"plain": PLAIN, "canary": CANARY, "staged": STAGED, "lenient": replace(
 
 
 def test_the_rules_hold_after_every_event():
-    """The histories reach the situations that the rules are about."""
     met = sum((check(spec, range(at, 12, len(SPECS))) for at, spec in enumerate(SPECS.values())), Counter())
     assert met.keys() >= {"a halt outlasts secret", "a halt outlasts up", "an earlier wave fails", "a version is deferred"}
 
@@ -154,6 +153,5 @@ def test_the_rules_hold_after_every_event():
 @pytest.mark.soak
 @pytest.mark.parametrize("spec", SPECS)
 def test_the_rules_hold_in_many_histories(spec):
-    """The frequent events happen during a halt."""
     met = check(SPECS[spec], range(100, 200))
     assert met.keys() >= {f"a halt outlasts {event}" for event, weight in EVENTS.items() if weight >= 1 and event != "image"}

@@ -67,7 +67,6 @@ BLOCKED = partial(parent, ready="False DependencyNotReady")
     ],
 )
 def test_a_command_changes_only_its_annotation(command, state, annotations, says):
-    """Without an annotation, there is nothing to do, and that is harmless."""
     action = command(state)
     assert action.annotations == annotations
     assert says in action.message
@@ -94,7 +93,6 @@ def test_a_command_changes_only_its_annotation(command, state, annotations, says
     ],
 )
 def test_a_command_that_cannot_act_names_the_remedy(commands, state, says):
-    """It sets no annotation."""
     for command in commands:
         with pytest.raises(Blocked, match=says):
             command(state)
@@ -119,7 +117,6 @@ def test_a_command_that_cannot_act_names_the_remedy(commands, state, says):
     ],
 )
 def test_the_status_is_current_when_no_request_awaits_an_answer(state, current):
-    """A parent that is blocked or cordoned answers no request."""
     assert is_current(state) is current
 
 
@@ -136,7 +133,6 @@ NEXT = replace(HEALTH, wave=2, stage="production", current=frozenset("b"), pendi
     ],
 )
 def test_a_promotion_reports_what_starts(before, after, says):
-    """The end of an interval starts no manual stage."""
     assert promotion_result(parent(before), parent(after), before.promotion) == says
 
 

@@ -39,7 +39,6 @@ def permit(
     ],
 )
 def test_only_a_permit_of_the_same_template_that_grants_access_is_a_successor(other: Parent, expected: bool) -> None:
-    """Any other permit does not keep a target alive."""
     assert succeeds(other, permit(), NOW) is expected
 
 

@@ -1,4 +1,4 @@
-"""What is sent to a live object whose target is not written as everything else: retained, ignored, owned, given way to."""
+"""The requests for targets with write options: retained and ignored fields, nulls and owner references."""
 
 from dataclasses import replace
 from typing import Any
@@ -23,13 +23,13 @@ RETAIN = WriteOptions(retain=True)
 
 
 def desired(body: Manifest, write_options: WriteOptions = RETAIN, kind: str = "ConfigMap") -> Desired:
-    """A target with these top-level fields, nulls and all."""
+    """A target with these top-level fields, including nulls."""
     of = want(body=body, write_options=write_options, kind=kind, protect=False)
     return replace(of, manifest=normalise(of.manifest), nulls=tuple(nulls(of.manifest)))
 
 
 def sent(of: Desired, found: Manifest, verb: Verb = Verb.APPLY, *, created: bool = True, owner: Any = OWNER) -> PreparedApply:
-    """What is sent for this decision about the object as it was found."""
+    """The requests for this decision and this live object."""
     return prepare_apply(Decision(item(of, observe(found)), verb, Reason.CHANGED, created=created), owner, found)
 
 
@@ -54,8 +54,7 @@ def content(writing: PreparedApply) -> Manifest:
         pytest.param({"a": {"b": 1}}, {"a": 2}, {"a": 2}, "what is no map is replaced", id="a scalar over a map"),
     ],
 )
-def test_what_is_not_rendered_any_more_stays(ours: Manifest, body: Manifest, result: Manifest, reason: str) -> None:
-    """The manifest is a merge patch over what we own."""
+def test_field_that_is_no_longer_rendered_is_retained(ours: Manifest, body: Manifest, result: Manifest, reason: str) -> None:
     fields = {f"f_{name}": {} for name in ours}
     found = stored(applied(ME, **fields), labels={MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}, body=ours)
     assert content(sent(desired(body, kind="Widget"), found)) == result, reason
@@ -70,15 +69,13 @@ def test_what_is_not_rendered_any_more_stays(ours: Manifest, body: Manifest, res
         pytest.param({"data": None, "stringData": {"z": None, "a": "2"}}, {"a": "Mg=="}, id="one null below another"),
     ],
 )
-def test_a_null_takes_nothing_away_that_the_manifest_gives_in_another_spelling(body: Manifest, result: Manifest) -> None:
-    """A chart that has nothing for `data:` and something for `stringData:` gives the latter."""
+def test_null_data_does_not_remove_keys_set_in_string_data(body: Manifest, result: Manifest) -> None:
     labels = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
     found = stored(applied(ME, f_data={"f:a": {}, "f:z": {}}), labels=labels, body={"data": {"a": "MQ==", "z": "MQ=="}})
     assert content(sent(desired(body, kind="Secret"), found)) == {"data": result}
 
 
-def test_what_others_own_is_not_retained() -> None:
-    """Only our own entry is taken along: nobody else's fields become ours."""
+def test_fields_of_other_field_managers_are_not_retained() -> None:
     found = stored(
         applied(ME, f_data={"f:a": {}}),
         entry("kubectl", {"f:data": {"f:b": {}}}),
@@ -88,8 +85,7 @@ def test_what_others_own_is_not_retained() -> None:
     assert content(sent(desired({"data": {}}, kind="Widget"), found)) == {"data": {"a": "1"}}
 
 
-def test_what_is_adopted_is_written_as_rendered() -> None:
-    """There is no entry of ours yet."""
+def test_adopted_object_is_written_as_rendered() -> None:
     found = stored(entry("kubectl", {"f:data": {"f:b": {}}}), body={"data": {"b": "2"}})
     assert content(sent(desired({"data": {"a": "1"}}), found, Verb.ADOPT, created=False)) == {"data": {"a": "1"}}
 
@@ -109,7 +105,7 @@ PATCHES = st.dictionaries(
 
 
 def merge_patch(target: Any, patch: Any) -> Any:
-    """RFC 7386, section 2, line by line."""
+    """The algorithm of RFC 7386, section 2."""
     if not isinstance(patch, dict):
         return patch
     result = dict(target) if isinstance(target, dict) else {}
@@ -122,8 +118,7 @@ def merge_patch(target: Any, patch: Any) -> Any:
 
 
 @given(st.dictionaries(st.sampled_from("abc"), JSON, max_size=3), PATCHES)
-def test_retaining_is_a_merge_patch_over_what_we_own(owned: Manifest, patch: Manifest) -> None:
-    """RFC 7386, for whatever we own and whatever is rendered."""
+def test_retaining_is_a_merge_patch_over_the_owned_fields(owned: Manifest, patch: Manifest) -> None:
     rendered = {"kind": "X", "metadata": {}, "spec": patch}
     result = retain_fields({"spec": owned}, normalise(rendered), tuple(nulls(rendered)))
     assert result["spec"] == merge_patch(owned, patch)
@@ -154,16 +149,16 @@ def test_retaining_is_a_merge_patch_over_what_we_own(owned: Manifest, patch: Man
         pytest.param([], None, [], "nothing is there", id="absent with its parent"),
     ],
 )
-def test_a_null_also_removes_what_others_own(entries: list[Manifest], body: Any, paths: list[str], reason: str) -> None:
-    """By one patch before the apply, which holds for the object as it was read."""
+def test_null_also_removes_fields_of_other_field_managers(
+    entries: list[Manifest], body: Any, paths: list[str], reason: str
+) -> None:
     found = stored(*entries, body={"data": body} if body is not None else {})
     before = sent(desired({"data": {"a": None}}, kind="Widget"), found).before
     assert [one["path"] for one in before if one["op"] == "remove"] == paths, reason
     assert list(before[:1]) == [{"op": "test", "path": "/metadata/resourceVersion", "value": "10"}] * bool(paths)
 
 
-def test_a_null_for_all_labels_spares_the_marks_of_other_parents() -> None:
-    """They say who else holds the object: an empty `labels:` in a chart takes no hold away."""
+def test_null_for_all_labels_keeps_the_labels_of_other_parents() -> None:
     theirs = {f"{PARENT_PREFIX}other": "created", MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
     labels = {"f:metadata": {"f:labels": {f"f:{name}": {} for name in ("app", f"{PARENT_PREFIX}other")}}}
     found = stored(applied(ME), entry("kubectl", labels), labels={**theirs, "app": "web"})
@@ -182,13 +177,11 @@ def test_a_null_for_all_labels_spares_the_marks_of_other_parents() -> None:
         pytest.param({"spec": {"list": [None, {"a": None}]}}, id="within a list"),
     ],
 )
-def test_some_nulls_say_nothing(manifest: Manifest) -> None:
-    """Generators write them, and nobody can remove what they stand for."""
+def test_nulls_for_fields_that_cannot_be_removed_are_ignored(manifest: Manifest) -> None:
     assert nulls(manifest) == []
 
 
-def test_a_null_in_the_text_of_a_secret_is_one_in_its_data() -> None:
-    """A server keeps no `stringData`."""
+def test_null_in_string_data_removes_the_key_from_data() -> None:
     secret = {"apiVersion": "v1", "kind": "Secret", "stringData": {"a": None}}
     assert nulls(secret) == [("data", "a")]
     assert nulls({**secret, "apiVersion": "example.com/v1"}) == [("stringData", "a")]
@@ -197,30 +190,28 @@ def test_a_null_in_the_text_of_a_secret_is_one_in_its_data() -> None:
 # Owners.
 
 
-def test_what_we_created_gets_its_owner() -> None:
-    """Beside the owners that the manifest names."""
+def test_created_object_gets_its_owner_reference() -> None:
     found = stored(applied(ME), ownerReferences=[OWNED])
     of = desired({"data": {}}, WriteOptions(retain=True, owner=OWNED))
     writing = sent(of, found)
     assert (writing.body["metadata"]["ownerReferences"], writing.before) == ([OWNED], ())
 
 
-def test_what_was_there_before_gets_none() -> None:
-    """Otherwise garbage collection would take what nobody gave."""
+def test_adopted_object_gets_no_owner_reference() -> None:
+    """Otherwise the garbage collector would delete an object that Copyhold did not create."""
     of = desired({"data": {}}, WriteOptions(retain=True, owner=OWNED))
     assert "ownerReferences" not in sent(of, stored(), Verb.ADOPT, created=False).body["metadata"]
 
 
-def test_what_our_owner_controls_already_counts_as_created() -> None:
-    """The operator that was here before made it for the same instance."""
+def test_object_already_controlled_by_the_owner_counts_as_created() -> None:
+    """Template Operator created the object for the same instance."""
     found = stored(entry("manager", {}, operation="Update"), ownerReferences=[OWNED])
     writing = sent(desired({"data": {}}, WriteOptions(retain=True, owner=OWNED)), found, Verb.ADOPT, created=False)
     assert writing.decision.created
     assert writing.body["metadata"]["labels"][f"{PARENT_PREFIX}{ME}"] == "created"
 
 
-def test_a_second_controller_is_named() -> None:
-    """Nothing is sent: the server would refuse it."""
+def test_second_controller_is_refused_and_named() -> None:
     found = stored(applied(ME), ownerReferences=[{**LEGACY, "kind": "Deployment", "name": "web"}])
     with pytest.raises(Blocked, match=r"ownerReferences: Deployment web is already its controller: give the target") as caught:
         sent(desired({"data": {}}, WriteOptions(retain=True, owner=OWNED)), found)
@@ -228,8 +219,7 @@ def test_a_second_controller_is_named() -> None:
 
 
 @pytest.mark.parametrize(("verb", "created"), [(Verb.ADOPT, False), (Verb.APPLY, True)])
-def test_the_legacy_controller_gives_way(verb: Verb, created: bool) -> None:
-    """It becomes a plain owner in one patch, and the object counts as created from then on."""
+def test_legacy_controller_is_replaced(verb: Verb, created: bool) -> None:
     plain = {**LEGACY, "uid": "uid-plain", "controller": False}
     found = stored(ownerReferences=[plain, LEGACY])
     write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
@@ -243,8 +233,7 @@ def test_the_legacy_controller_gives_way(verb: Verb, created: bool) -> None:
 
 
 @pytest.mark.parametrize("field", ["apiVersion", "kind", "name"])
-def test_only_the_counterpart_gives_way(field: str) -> None:
-    """Same API, same kind, same name."""
+def test_only_the_matching_legacy_controller_is_replaced(field: str) -> None:
     found = stored(ownerReferences=[{**LEGACY, field: "other"}])
     write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
     with pytest.raises(Blocked):
@@ -255,7 +244,6 @@ def test_only_the_counterpart_gives_way(field: str) -> None:
 
 
 def test_an_ignored_path_is_left_to_others_after_the_first_apply() -> None:
-    """An autoscaler has set it, and our entry does not own it any more."""
     of = desired({"spec": {"replicas": 2, "paused": True}}, WriteOptions(take=True, ignore=("spec.replicas",)))
     fields = {"f:metadata": {"f:labels": {f"f:{PARENT_PREFIX}{ME}": {}}}, "f:spec": {"f:paused": {}}}
     found = stored(
@@ -267,8 +255,7 @@ def test_an_ignored_path_is_left_to_others_after_the_first_apply() -> None:
     assert content(sent(of, found, Verb.ADOPT, owner=INSTANCE)) == {"spec": {"replicas": 2, "paused": True}}
 
 
-def test_marks_are_ours_although_their_place_is_ignored() -> None:
-    """What a mark says is written anew; a mark that is no longer asked for goes."""
+def test_ownership_metadata_is_written_although_its_path_is_ignored() -> None:
     of = desired({"data": {}}, WriteOptions(take=True, ignore=("metadata.labels",)))
     marks = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created", "copyhold.dev/protected": "true"}
     fields = {"f:metadata": {"f:labels": {f"f:{mark}": {} for mark in marks}}}
@@ -277,7 +264,7 @@ def test_marks_are_ours_although_their_place_is_ignored() -> None:
     assert labels == {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
 
 
-# When it is needed.
+# Reads and preconditions.
 
 
 @pytest.mark.parametrize(
@@ -292,15 +279,13 @@ def test_marks_are_ours_although_their_place_is_ignored() -> None:
         pytest.param(WriteOptions(take=True, ignore=("a",)), Verb.ADOPT, True, False, id="ignore, at the first apply"),
     ],
 )
-def test_an_object_is_read_only_where_its_manner_needs_it(
+def test_object_is_read_only_if_its_write_options_need_it(
     write_options: WriteOptions, verb: Verb, there: bool, needed: bool
 ) -> None:
-    """Most applies send what was rendered, and read nothing."""
     of = item(want(write_options=write_options), live() if there else None)
     assert looks(Decision(of, verb, Reason.CHANGED)) is needed
 
 
-def test_what_is_sent_holds_for_the_object_as_it_was_read() -> None:
-    """Identity and resourceVersion go along: the server refuses it for any other state."""
+def test_apply_is_pinned_to_the_version_that_was_read() -> None:
     metadata = sent(desired({"data": {}}), stored(uid="u7", resourceVersion="77")).body["metadata"]
     assert (metadata["uid"], metadata["resourceVersion"]) == ("u7", "77")

@@ -27,7 +27,6 @@ ENTRIES: Manifest = {"f:items": {WEB: {"f:name": {}, "f:image": {}}}}
     ],
 )
 def test_another_client_loses_the_dropped_fields(shared: Manifest, manifest: Manifest, left: Manifest) -> None:
-    """The instance and other parents keep their entries."""
     mine, parent = applied(ME) | {"fieldsV1": shared}, applied(OTHER) | {"fieldsV1": shared}
     found = stored(mine, parent, entry("kubectl", shared))
     assert [each["fieldsV1"] for each in unshared(found, OWNER.manager, manifest)] == [shared, shared, left]
@@ -35,5 +34,4 @@ def test_another_client_loses_the_dropped_fields(shared: Manifest, manifest: Man
 
 @pytest.mark.parametrize(("kind", "owned", "expected"), [(SECRET, 1, False), (SECRET, 2, True), (WIDGET, 2, False)])
 def test_owning_more_keys_than_are_rendered_shows_a_dropped_key(kind: Manifest, owned: int, *, expected: bool) -> None:
-    """Only in a ConfigMap or Secret."""
     assert has_dropped_keys(kind | {"data": {"a": ""}}, owned) is expected

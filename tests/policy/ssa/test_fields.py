@@ -1,4 +1,4 @@
-"""One field of an object: how it is written, what stands there, and who owns it."""
+"""One field of an object: its path, its value and its owners."""
 
 import pytest
 from hypothesis import given
@@ -50,8 +50,7 @@ SERVICE: Manifest = {
         ("spec.containers[name=web].image", ("spec", "containers", "name=web", "image")),
     ],
 )
-def test_a_path_has_parts(path: str, parts: tuple[str, ...]) -> None:
-    """Dots part it, brackets hold a number, a field of an item, or a key with dots, which kubectl writes in other ways."""
+def test_path_is_split_into_its_parts(path: str, parts: tuple[str, ...]) -> None:
     assert steps(path) == parts
 
 
@@ -69,8 +68,7 @@ def test_a_path_has_parts(path: str, parts: tuple[str, ...]) -> None:
         (".spec.none", None),
     ],
 )
-def test_what_stands_at_a_path(path: str, value: object) -> None:
-    """Nothing, where there is nothing."""
+def test_value_at_a_path_is_found(path: str, value: object) -> None:
     assert at(SERVICE, steps(path)) == value
 
 
@@ -94,13 +92,11 @@ COPYHOLD, KUBECTL = Holder("copyhold", "Apply"), Holder("kubectl", "Update")
         pytest.param("", [COPYHOLD, KUBECTL, Holder("kubelet", "Update", "status")], id="the whole object"),
     ],
 )
-def test_who_owns_a_field(path: str, expected: list[Holder]) -> None:
-    """The field, something below it, or the whole of which it is a part."""
+def test_owners_of_a_field_are_found(path: str, expected: list[Holder]) -> None:
     assert holders(SERVICE, steps(path)) == expected
 
 
 @given(st.text("abc.[]0", max_size=12))
-def test_any_path_can_be_asked_for(path: str) -> None:
-    """Nonsense finds nothing, and fails at nothing."""
+def test_any_path_can_be_looked_up_without_an_error(path: str) -> None:
     assert at(SERVICE, steps(path)) is None or not path.strip("[].") or steps(path) == ()
     holders(SERVICE, steps(path))

@@ -1,4 +1,4 @@
-"""What ignored paths carry after the first apply: what is ours still, and what others have set stays theirs."""
+"""After the first apply, an ignored path contains only the fields that Copyhold still owns."""
 
 from typing import Any
 
@@ -12,12 +12,12 @@ NAMED = 'k:{"name":"app"}'
 
 
 def rendered(**spec: Any) -> Manifest:
-    """A Deployment as the Template says."""
+    """A Deployment as the Template renders it."""
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}
 
 
 def owned(**spec: Any) -> Manifest:
-    """Our field set, with these fields of `spec` (`f_replicas` stands for `f:replicas`)."""
+    """Copyhold's field set with these fields of `spec`. `f_replicas` stands for `f:replicas`."""
     return {"f:metadata": {"f:labels": {}}, "f:spec": {f"f:{name[2:]}": nested for name, nested in spec.items()}}
 
 
@@ -175,8 +175,7 @@ def owned(**spec: Any) -> Manifest:
         ),
     ],
 )
-def test_an_ignored_path_carries_what_is_ours(
+def test_ignored_path_contains_only_the_owned_fields(
     path: str, manifest: Manifest, live: Manifest, fields: Manifest, sent: Manifest, reason: str
 ) -> None:
-    """Everything else of the manifest is sent as it was rendered."""
     assert ignoring(manifest, live, fields, parse(path)) == sent, reason

@@ -1,4 +1,4 @@
-"""Secrets in a snapshot: nothing of a value is seen, and the clear ones can still be matched to it."""
+"""A snapshot hides the values of Secrets, but the plaintext can still be matched to it."""
 
 import base64
 import copy
@@ -18,7 +18,6 @@ PLAIN: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name":
 
 
 def secret(**fields: Any) -> Manifest:
-    """A Secret."""
     return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "type": "Opaque"} | fields
 
 
@@ -33,15 +32,13 @@ def encoded(value: bytes) -> str:
 
 
 def test_a_value_is_shown_as_the_hash_of_its_bytes() -> None:
-    """However it is written, so that the same values look the same; all else stays, and the clear targets are not touched."""
     clear = [PLAIN, secret(data={"p": encoded(b"hunter2")}, stringData={"q": "hunter2"})]
     before = copy.deepcopy(clear)
     assert mask_targets(clear) == [PLAIN, secret(data={"p": shown(b"hunter2")}, stringData={"q": shown(b"hunter2")})]
     assert clear == before
 
 
-def test_a_keyed_digest_confirms_no_guess() -> None:
-    """The same value looks different with another key, under another name, and in another Secret."""
+def test_keyed_digest_cannot_confirm_a_guess() -> None:
     same = encoded(b"hunter2")
     clear = [secret(data={"p": same, "q": same}), secret(data={"p": same}, metadata={"name": "t"})]
     digests = [value for key in (b"", b"one", b"two") for each in mask_targets(clear, key) for value in each["data"].values()]
@@ -71,27 +68,25 @@ def test_masked_targets_match_only_with_their_own_key(masked: bytes, tried: byte
         {"metadata": {"name": "s", "annotations": {LAST_APPLIED: '{"data": "hunter2"}', "kept": "yes"}}},
     ],
 )
-def test_also_what_the_server_would_refuse_is_hidden(fields: Manifest) -> None:
-    """A snapshot is shown before anybody looks whether it is right."""
+def test_invalid_secret_is_masked_too(fields: Manifest) -> None:
+    """A snapshot is shown before its targets are validated."""
     assert "hunter2" not in json.dumps(mask_targets([secret(**fields)]))
 
 
 def test_other_annotations_stay() -> None:
-    """Only what `kubectl apply` keeps there is a copy of the content."""
+    """Only the annotation of `kubectl apply` contains a copy of the content."""
     clear = secret(metadata={"name": "s", "annotations": {LAST_APPLIED: "{}", "kept": "yes"}})
     assert mask_targets([clear])[0]["metadata"] == {"name": "s", "annotations": {"kept": "yes"}}
 
 
 @pytest.mark.parametrize("target", [PLAIN, secret(apiVersion="example.org/v1"), {"kind": "Secret"}, {}])
-def test_only_a_secret_of_the_core_group_is_one(target: Manifest) -> None:
-    """Others are shown as they are."""
+def test_only_secrets_of_the_core_group_are_masked(target: Manifest) -> None:
     assert not is_secret(target)
     assert mask_targets([target]) == [target]
 
 
 @given(st.dictionaries(st.text(max_size=5), st.binary(max_size=20), max_size=3))
-def test_the_clear_targets_match_what_is_shown_of_them(values: dict[str, bytes]) -> None:
-    """Whatever the bytes; and any other value, or one less, does not."""
+def test_plaintext_targets_match_their_masked_form(values: dict[str, bytes]) -> None:
     clear = [secret(data={key: encoded(value) for key, value in values.items()}), PLAIN]
     assert matches(mask_targets(clear), clear)
     for key in values:

@@ -1,4 +1,4 @@
-"""Field sets as a server writes them: what proves a hold, what is extracted, and what an Orphan drops."""
+"""Field sets from a server: the proof of ownership, the extraction of owned fields, and the patch that orphans a target."""
 
 from collections.abc import Callable
 from typing import Any
@@ -27,8 +27,7 @@ def fields_of(one: Manifest) -> str:
 # Proof.
 
 
-def test_our_apply_entry_and_our_label_are_the_proof() -> None:
-    """The hold says what was applied, and digests our field set."""
+def test_apply_entry_and_label_together_prove_ownership() -> None:
     mine = applied(f_data={"f:a": {}})
     seen = observe(stored(KUBECTL, mine, labels={MANAGED: "true", MARK: "created"}))
     assert seen == Live("u1", "10", False, (Holding(MANAGER, "created", fields_of(mine)),))
@@ -75,21 +74,18 @@ PLAIN: Manifest = {"f:metadata": {"f:labels": {f"f:{MARK}": {}}}}
         pytest.param(stored(entry(MANAGER, {}), labels={MARK: "created"}), "it owns nothing", id="an empty entry"),
     ],
 )
-def test_nothing_less_is_a_proof(manifest: Manifest, reason: str) -> None:
-    """A mark without its entry, or an entry without its mark, proves nothing."""
+def test_entry_or_label_alone_proves_nothing(manifest: Manifest, reason: str) -> None:
     assert observe(manifest).holdings == (), reason
 
 
-def test_several_parents_hold_one_object() -> None:
-    """Each by its own entry and label."""
+def test_several_parents_can_own_one_object() -> None:
     seen = observe(stored(applied(), applied(OTHER), labels={MARK: "created", OTHERS_MARK: "adopted"}))
     mine, other = seen.holdings
     assert (seen.held_by(MANAGER), seen.others(MANAGER)) == (mine, (other,))
     assert (mine.mark, other.mark) == ("created", "adopted")
 
 
-def test_an_object_without_managed_fields_is_nobodys() -> None:
-    """They may be stripped; then only memory knows."""
+def test_object_without_managed_fields_has_no_proven_owner() -> None:
     manifest = stored(labels={MARK: "created"})
     del manifest["metadata"]["managedFields"]
     assert observe(manifest).holdings == ()
@@ -97,27 +93,24 @@ def test_an_object_without_managed_fields_is_nobodys() -> None:
 
 
 def test_a_deletion_timestamp_means_terminating() -> None:
-    """Whatever its value."""
     assert observe(stored(deletionTimestamp="2026-01-01T00:00:00Z")).terminating
 
 
-def test_a_change_of_our_field_set_changes_the_digest() -> None:
-    """That is how drift is seen without a body: a foreign write takes the field out of our entry."""
+def test_change_of_the_owned_field_set_changes_the_digest() -> None:
+    """This detects drift without the body, because another client's write takes the field out of Copyhold's entry."""
     labels = {MARK: "created"}
     before = observe(stored(applied(f_data={"f:a": {}, "f:b": {}}), labels=labels))
     after = observe(stored(applied(f_data={"f:a": {}}), labels=labels))
     assert before.holdings[0].fields != after.holdings[0].fields
 
 
-def test_a_change_of_another_managers_fields_does_not() -> None:
-    """Foreign fields beside ours are no drift."""
+def test_change_of_another_field_manager_keeps_the_digest() -> None:
     labels = {MARK: "created"}
     alone, beside = observe(stored(applied(), labels=labels)), observe(stored(KUBECTL, applied(), labels=labels))
     assert alone.holdings == beside.holdings
 
 
-def test_our_entry_is_found_proven_or_not() -> None:
-    """Marks are changed over all that we own, even when the label was taken from us."""
+def test_own_entry_is_found_even_without_the_label() -> None:
     plain = entry(MANAGER, {"f:data": {"f:a": {}}})
     other = entry(MANAGER, {"f:status": {}}, subresource="status")
     assert entry_of(stored(KUBECTL, other, plain), MANAGER) == {"f:data": {"f:a": {}}}
@@ -192,20 +185,17 @@ HTTP = 'k:{"port":80,"protocol":"TCP"}'
         ),
     ],
 )
-def test_what_a_field_set_owns_is_extracted(fields: Manifest, expected: Manifest, reason: str) -> None:
-    """The live values of exactly these fields, under the object's version and kind."""
+def test_fields_of_a_field_set_are_extracted(fields: Manifest, expected: Manifest, reason: str) -> None:
     assert extract(SERVICE, fields) == {"apiVersion": "v1", "kind": "Service", **expected}, reason
 
 
 def test_an_atomic_list_is_one_field() -> None:
-    """The rules of a Role come as a whole."""
     rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "r"}, "rules": rules}
     assert extract(role, {"f:rules": {}})["rules"] == rules
 
 
 def test_a_container_keeps_the_key_by_which_it_is_found() -> None:
-    """Nested associative lists, as a Deployment has them."""
     container = {"name": "web", "image": "nginx:1", "imagePullPolicy": "Always", "env": [{"name": "A", "value": "1"}]}
     deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"template": {"spec": {"containers": [container]}}}}
     owned: Manifest = {
@@ -234,13 +224,11 @@ def _all(value: Any) -> Manifest:
 
 @given(st.dictionaries(st.sampled_from(["data", "spec"]), MAPS, max_size=2))
 def test_owning_everything_extracts_everything(body: Manifest) -> None:
-    """The field set of an object gives the object back."""
     manifest = {"apiVersion": "v1", "kind": "Any", **body}
     assert extract(manifest, _all(body)) == manifest
 
 
-def test_fields_are_named_as_people_write_them() -> None:
-    """Leaves only; keys of lists in brackets."""
+def test_fields_are_named_by_readable_paths() -> None:
     fields = {"f:data": {".": {}, "f:a": {}}, "f:spec": {"f:ports": {HTTP: {".": {}, "f:name": {}}}}}
     assert list(paths(fields)) == [".data.a", '.spec.ports[{"port":80,"protocol":"TCP"}].name']
 
@@ -261,7 +249,7 @@ def _annotation(key: str) -> str:
 
 
 def _marked(*parents: str, protecting: tuple[str, ...] = (), **rest: Any) -> Manifest:
-    """An object that these parents hold, some of them protecting it."""
+    """An object that these parents own, and that some of them protect."""
     labels = {MANAGED: "true", "app": "x"} | {f"parent.copyhold.dev/{uid}": "created" for uid in parents}
     annotations = {f"service-account.copyhold.dev/{uid}": "system:serviceaccount:a:b" for uid in parents}
     if protecting:
@@ -274,8 +262,7 @@ def _living(*uids: str) -> Callable[[str], bool]:
     return lambda uid: uid in uids
 
 
-def test_the_last_parent_takes_all_marks_along() -> None:
-    """Labels, annotations and our entry go; what people wrote stays."""
+def test_last_parent_removes_all_ownership_metadata() -> None:
     operations = orphan_patch(_marked(ME, protecting=(ME,)), MANAGER, exists=_living(ME))
     assert _dropped(operations) == {
         _label(MANAGED),
@@ -287,8 +274,7 @@ def test_the_last_parent_takes_all_marks_along() -> None:
     }
 
 
-def test_shared_marks_stay_while_another_living_parent_holds() -> None:
-    """Only what bears our UID goes."""
+def test_shared_metadata_stays_while_another_parent_owns_the_object() -> None:
     operations = orphan_patch(_marked(ME, OTHER, protecting=(ME, OTHER)), MANAGER, exists=_living(ME, OTHER))
     assert _dropped(operations) == {
         _label(MARK),
@@ -299,14 +285,12 @@ def test_shared_marks_stay_while_another_living_parent_holds() -> None:
 
 
 def test_protection_ends_with_the_last_parent_that_protects() -> None:
-    """Another that holds without protecting keeps the object managed, not protected."""
     operations = orphan_patch(_marked(ME, OTHER, protecting=(ME,)), MANAGER, exists=_living(ME, OTHER))
     assert _label(PROTECTED) in _dropped(operations)
     assert _label(MANAGED) not in _dropped(operations)
 
 
-def test_marks_of_the_dead_go_too() -> None:
-    """A parent that no longer exists binds nobody; a living one keeps its own and the shared marks."""
+def test_metadata_of_deleted_parents_is_removed_too() -> None:
     patch = orphan_patch(_marked(ME, "uid-dead", OTHER, protecting=(OTHER,)), MANAGER, exists=_living(ME, OTHER))
     assert _dropped(patch) == {
         _label(MARK),
@@ -317,14 +301,12 @@ def test_marks_of_the_dead_go_too() -> None:
     }
 
 
-def test_a_copied_mark_does_not_keep_the_shared_ones() -> None:
-    """Another living parent's label without its entry is no hold."""
+def test_copied_label_does_not_keep_the_shared_metadata() -> None:
     manifest = stored(applied(), labels={MANAGED: "true", MARK: "created", OTHERS_MARK: "created"})
     assert _label(MANAGED) in _dropped(orphan_patch(manifest, MANAGER, exists=_living(ME, OTHER)))
 
 
-def test_the_patch_begins_with_a_test_of_what_was_looked_at() -> None:
-    """The resourceVersion first, and the manager before each entry that is removed; entries from the end, so places hold."""
+def test_patch_begins_with_a_test_of_the_resource_version() -> None:
     status = entry(MANAGER, {"f:status": {}}, subresource="status")
     manifest = stored(applied(), KUBECTL, status, labels={MARK: "created"})
     assert orphan_patch(manifest, MANAGER, exists=_living(ME)) == [
@@ -337,8 +319,7 @@ def test_the_patch_begins_with_a_test_of_what_was_looked_at() -> None:
     ]
 
 
-def test_an_object_without_marks_needs_no_patch() -> None:
-    """Only the test is left, which is no write."""
+def test_object_without_ownership_metadata_needs_no_patch() -> None:
     assert len(orphan_patch(stored(KUBECTL, labels={"app": "x"}), MANAGER, exists=_living(ME))) == 1
 
 
@@ -346,8 +327,9 @@ PARENTS = st.lists(st.sampled_from([ME, OTHER, "uid-third"]), unique=True, min_s
 
 
 @given(PARENTS, st.sets(st.sampled_from([OTHER, "uid-third"])), st.data())
-def test_an_orphan_leaves_content_and_every_living_hold(parents: list[str], living: set[str], data: st.DataObject) -> None:
-    """After the patch the object proves exactly the holds of the others that live, and bears no mark of ours."""
+def test_orphaning_keeps_the_content_and_the_ownership_of_other_parents(
+    parents: list[str], living: set[str], data: st.DataObject
+) -> None:
     protecting = tuple(data.draw(st.sets(st.sampled_from(parents))))
     manifest = _marked(*parents, protecting=protecting)
     gone = _dropped(orphan_patch(manifest, MANAGER, exists=lambda uid: uid in living))
@@ -365,8 +347,7 @@ def test_an_orphan_leaves_content_and_every_living_hold(parents: list[str], livi
     assert all(path.startswith("/metadata/") for path in gone)
 
 
-def test_a_hold_knows_its_parent() -> None:
-    """The manager's name ends with the UID, and its house stands before it."""
+def test_field_manager_name_identifies_the_parent() -> None:
     one = hold(OTHER, kind="resourcepermit")
     assert (one.parent, one.house) == (OTHER, "copyhold.dev/resourcepermit")
 
@@ -389,10 +370,9 @@ DEPLOYMENT = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a", "uid":
         pytest.param((ME,), (ME,), [], [], "nobody owns it", id="nobody"),
     ],
 )
-def test_what_is_freed_is_not_collected(
+def test_orphaning_removes_the_owner_references_to_copyhold_objects(
     parents: tuple[str, ...], living: tuple[str, ...], owners: list[Manifest], left: list[Manifest], reason: str
 ) -> None:
-    """Owner references to what is ours go; each is tested."""
     manifest = _marked(*parents, ownerReferences=owners)
     operations = disowning(manifest, MANAGER, exists=_living(*living))
     gone = {owners[int(operation["path"].rpartition("/")[2])]["uid"] for operation in operations if operation["op"] == "remove"}

@@ -1,4 +1,4 @@
-"""Paths of ignored fields: what can be written, and what they cover."""
+"""The syntax of ignored field paths, and the fields that they cover."""
 
 import pytest
 from hypothesis import given
@@ -21,14 +21,13 @@ PARSED = [
 
 
 @pytest.mark.parametrize(("text", "steps"), PARSED)
-def test_a_path_is_read(text: str, steps: tuple[str | int | None, ...]) -> None:
-    """Names, elements and quoted keys, in any order that makes sense."""
+def test_path_is_parsed(text: str, steps: tuple[str | int | None, ...]) -> None:
     assert parse(text).steps == steps
 
 
 @pytest.mark.parametrize(("text", "steps"), PARSED)
-def test_a_path_is_written_as_it_can_be_read_again(text: str, steps: tuple[str | int | None, ...]) -> None:
-    """What messages show may be copied into a Template."""
+def test_formatted_path_can_be_parsed_again(text: str, steps: tuple[str | int | None, ...]) -> None:
+    """Users may copy a path from a message into a Template."""
     assert parse(str(parse(text))).steps == steps
 
 
@@ -49,8 +48,7 @@ def test_a_path_is_written_as_it_can_be_read_again(text: str, steps: tuple[str |
         pytest.param('spec["a]', 5, id="an open quote"),
     ],
 )
-def test_a_path_that_cannot_be_read_is_the_authors_mistake(text: str, at: int | None) -> None:
-    """The message names the path, the place, and how it is written."""
+def test_unparsable_path_is_a_spec_error(text: str, at: int | None) -> None:
     with pytest.raises(Invalid, match=r"write it like spec\.replicas" if at else r"a path is empty") as caught:
         parse(text)
     assert at is None or f"{text!r} is invalid at character {at}:" in str(caught.value)
@@ -69,14 +67,12 @@ def test_a_path_that_cannot_be_read_is_the_authors_mistake(text: str, at: int | 
         pytest.param("a.b", ("a", "c"), False, id="another field"),
     ],
 )
-def test_a_path_covers_itself_and_what_is_below(text: str, place: tuple[str | int, ...], covered: bool) -> None:
-    """Not its parent, and not its neighbours."""
+def test_path_covers_itself_and_its_children(text: str, place: tuple[str | int, ...], covered: bool) -> None:
     assert parse(text).covers(place) is covered
 
 
 @given(st.text(max_size=20))
-def test_any_text_is_a_path_or_a_mistake(text: str) -> None:
-    """Nothing else comes out of reading one."""
+def test_any_text_is_parsed_or_refused(text: str) -> None:
     try:
         path = parse(text)
     except Invalid:

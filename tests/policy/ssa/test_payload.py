@@ -1,4 +1,4 @@
-"""The payload: what a server would change is changed first, what a template may not say is gone, what means something stays."""
+"""The payload of an apply: normalization, removal of forged metadata, and Copyhold's own metadata."""
 
 import base64
 from copy import deepcopy
@@ -129,28 +129,24 @@ def _b64(text: str) -> str:
     ],
 )
 def test_a_rendered_manifest_is_normalised(rendered: Manifest, expected: Manifest, reason: str) -> None:
-    """What is applied is what the server would store."""
     assert normalise(rendered) == expected, reason
 
 
 @pytest.mark.parametrize("field", ["labels", "annotations"])
 @pytest.mark.parametrize("key", FORGED)
-def test_a_template_cannot_forge_a_mark(field: str, key: str) -> None:
-    """Each of our marks is stripped, as label and as annotation; what looks alike stays."""
+def test_template_cannot_forge_ownership_metadata(field: str, key: str) -> None:
     rendered = config_map()
     rendered["metadata"][field] = {key: FORGED[key], "copyhold.dev/tenant": "solar", f"x.{key}": "y"}
     assert normalise(rendered)["metadata"][field] == {"copyhold.dev/tenant": "solar", f"x.{key}": "y"}
 
 
-def test_marks_are_told_from_other_keys() -> None:
-    """The tenant label and the confirmation are no marks of targets: people write them."""
+def test_ownership_keys_are_distinguished_from_other_keys() -> None:
     assert all(map(is_mark, FORGED))
     assert not any(map(is_mark, ["copyhold.dev/tenant", "copyhold.dev/confirm-prune", "parent.copyhold.dev", "managed", ""]))
 
 
 @given(OBJECTS)
-def test_normalising_twice_changes_nothing_and_touches_no_input(rendered: Manifest) -> None:
-    """A fixed point, and pure."""
+def test_normalising_is_idempotent_and_does_not_mutate_its_input(rendered: Manifest) -> None:
     before = deepcopy(rendered)
     once = normalise(rendered)
     assert normalise(once) == once
@@ -158,9 +154,7 @@ def test_normalising_twice_changes_nothing_and_touches_no_input(rendered: Manife
 
 
 @given(OBJECTS)
-def test_no_null_and_no_mark_is_left_in_a_map(rendered: Manifest) -> None:
-    """Wherever a server would see a difference for ever."""
-
+def test_normalised_maps_have_no_nulls_and_no_ownership_keys(rendered: Manifest) -> None:
     def nulls(value: Any) -> bool:
         if isinstance(value, dict):
             return any(inner is None or nulls(inner) for inner in value.values())
@@ -171,11 +165,10 @@ def test_no_null_and_no_mark_is_left_in_a_map(rendered: Manifest) -> None:
     assert not any(map(is_mark, clean["metadata"].get("labels") or {}))
 
 
-# Marks and payloads.
+# Ownership metadata and payloads.
 
 
-def test_the_marks_of_a_protected_target() -> None:
-    """Labels by which it is found, annotations by which it is held."""
+def test_protected_target_gets_the_protection_metadata() -> None:
     assert marks(want(), ME, ACCOUNT, created=True) == (
         {
             "copyhold.dev/managed": "true",
@@ -189,8 +182,7 @@ def test_the_marks_of_a_protected_target() -> None:
     )
 
 
-def test_the_marks_of_an_adopted_target_without_protection() -> None:
-    """Nothing that protection would read."""
+def test_unprotected_adopted_target_gets_no_protection_metadata() -> None:
     assert marks(want(protect=False), ME, ACCOUNT, created=False) == (
         {"copyhold.dev/managed": "true", f"parent.copyhold.dev/{ME}": "adopted"},
         {f"service-account.copyhold.dev/{ME}": "system:serviceaccount:platform:distributor"},
@@ -198,8 +190,7 @@ def test_the_marks_of_an_adopted_target_without_protection() -> None:
 
 
 @pytest.mark.parametrize("key", [*marks(want(), ME, ACCOUNT, created=True)[0], *marks(want(), ME, ACCOUNT, created=True)[1]])
-def test_every_mark_that_we_write_is_one_that_we_strip(key: str) -> None:
-    """Or a template could forge it."""
+def test_every_written_ownership_key_is_stripped_from_templates(key: str) -> None:
     assert is_mark(key)
     assert GROUP in key
 
@@ -207,13 +198,11 @@ def test_every_mark_that_we_write_is_one_that_we_strip(key: str) -> None:
 @pytest.mark.parametrize(
     ("kind", "api", "word"), [("ConfigMap", "v1", "ConfigMap./settings"), ("Deployment", "apps/v1", "Deployment.apps/settings")]
 )
-def test_an_object_means_itself_by_kind_group_and_name(kind: str, api: str, word: str) -> None:
-    """A copy under another name or kind does not."""
+def test_target_annotation_identifies_the_object_by_kind_group_and_name(kind: str, api: str, word: str) -> None:
     assert itself(ref(kind=kind, api=api)) == word
 
 
-def test_the_payload_is_the_manifest_with_marks() -> None:
-    """The author's labels stay beside ours; the desired manifest is not touched."""
+def test_payload_is_the_manifest_with_the_ownership_metadata() -> None:
     desired = want()
     desired.manifest["metadata"]["labels"] = {"app": "x"}
     before = deepcopy(desired.manifest)
@@ -226,15 +215,13 @@ def test_the_payload_is_the_manifest_with_marks() -> None:
 
 
 def test_the_payload_is_pinned_only_when_asked() -> None:
-    """An apply over what is there carries the UID alone: another writer's resourceVersion is no conflict."""
     metadata = payload(want(), ME, ACCOUNT, created=True)["metadata"]
     assert "uid" not in metadata
     assert "resourceVersion" not in metadata
 
 
 @pytest.mark.parametrize(("namespace", "expected"), [("solar-dev", {"namespace": "solar-dev"}), ("", {})])
-def test_giving_back_sends_nothing_but_the_identity(namespace: str, expected: dict[str, str]) -> None:
-    """Pinned to the object on which it was decided."""
+def test_release_sends_only_the_identity(namespace: str, expected: dict[str, str]) -> None:
     sent = identity_only(ref(namespace=namespace), "u1", "10")
     assert sent == {
         "apiVersion": "v1",
@@ -261,7 +248,6 @@ def test_giving_back_sends_nothing_but_the_identity(namespace: str, expected: di
     ],
 )
 def test_renderings_are_merged_or_the_clash_is_named(first: Any, second: Any, expected: Any, clash: str) -> None:
-    """What agrees becomes one; what does not is named by its path."""
     result, path = merge(first, second)
     assert path == clash
     if not clash:
@@ -269,8 +255,7 @@ def test_renderings_are_merged_or_the_clash_is_named(first: Any, second: Any, ex
 
 
 @given(OBJECTS, OBJECTS)
-def test_merging_goes_both_ways(first: Manifest, second: Manifest) -> None:
-    """The order of two sources decides neither the result nor whether they clash, and changes no input."""
+def test_merging_is_commutative(first: Manifest, second: Manifest) -> None:
     before = deepcopy((first, second))
     there, clash = merge(first, second)
     back, again = merge(second, first)
@@ -280,5 +265,5 @@ def test_merging_goes_both_ways(first: Manifest, second: Manifest) -> None:
 
 
 def test_a_digest_does_not_depend_on_the_order_of_keys() -> None:
-    """Nor on the process: the value is written down, since records hold digests."""
+    """The expected value is fixed, because stored records contain digests."""
     assert digest_of({"a": 1, "b": [2]}) == digest_of({"b": [2], "a": 1}) == "bc4dd3b9c65854fc"

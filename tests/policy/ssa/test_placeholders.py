@@ -1,4 +1,4 @@
-"""Which empty values are placeholders, and which are statements."""
+"""Which empty values are placeholders, and which are intended values."""
 
 from typing import Any
 

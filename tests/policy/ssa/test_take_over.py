@@ -34,20 +34,18 @@ def written(label, *keys, manager="tool"):
         pytest.param(ALLOWED, "tool", WANTED, [], id="a source of the tool"),
     ],
 )
-def test_only_what_belongs_to_the_old_tool_is_removed(label, manager, wanted, removed):
-    """Data is removed only if a replication tool has copied it."""
+def test_only_metadata_and_copied_data_of_the_old_tool_are_removed(label, manager, wanted, removed):
     live = found(written(label, "a", "old", manager=manager), labels={label: "x"})
     assert [path[-1] for path in remnants(live, wanted)] == removed
 
 
 @pytest.mark.parametrize(("kind", "removed"), [("Secret", [("metadata", "ownerReferences")]), ("Namespace", [])])
 def test_a_namespace_keeps_its_owners(kind, removed):
-    """One of them may be its Capsule Tenant."""
+    """One of the owners may be its Capsule Tenant."""
     assert remnants(found(ownerReferences=[{"uid": "1"}]), ref("v1", kind, "x")) == removed
 
 
 def test_other_managers_lose_only_the_applied_fields():
-    """Another parent and a subresource keep theirs. An entry without fields is dropped."""
     applied = {"f:spec": {"f:replicas": {}, "f:list": {'k:{"name":"a"}': {".": {}, "f:name": {}}}}}
     shared = {"f:spec": {"f:paused": {}, "f:list": {".": {}, 'k:{"name":"a"}': {".": {}, "f:name": {}, "f:default": {}}}}}
     kept = [entry(MANAGER, applied), entry(f"{MANAGER}-2", applied), entry("hpa", applied, subresource="scale")]

@@ -1,4 +1,4 @@
-"""The planner's promises hold for the words of Template Operator: for a shared field manager, and for every manner."""
+"""The planner's guarantees also apply to Template instances, with a shared field manager and all write options."""
 
 from dataclasses import replace
 
@@ -56,7 +56,7 @@ OWNERS = st.sampled_from([INSTANCE, OWNER, replace(OWNER, manager=f"copyhold.dev
 
 @st.composite
 def cases(draw: st.DrawFn) -> tuple[Item, Owner]:
-    """Any item, and who decides about it."""
+    """Any item, and the parent that decides about it."""
     owner = draw(OWNERS)
     desired, remembered = draw(st.none() | DESIRED), draw(st.none() | RECORDS)
     if desired is None and remembered is None:
@@ -81,13 +81,12 @@ def _mine(of: Item, owner: Owner) -> bool:
 
 
 def _lets_go(decision: Decision) -> bool:
-    """Only our finalizer kept a deletion by somebody else from being over."""
+    """Whether the decision only removes Copyhold's finalizer from an object that another client has deleted."""
     return decision.verb is Verb.REMOVE and decision.reason is Reason.TERMINATING
 
 
 @given(cases())
-def test_only_what_is_provably_ours_is_removed(case: tuple[Item, Owner]) -> None:
-    """Not what another living instance holds by the same field manager, and nothing that another parent needs."""
+def test_only_an_object_with_proven_ownership_is_removed(case: tuple[Item, Owner]) -> None:
     of, owner = case
     decision = decide(of, owner)
     if decision.verb is Verb.REMOVE:
@@ -106,16 +105,15 @@ def test_only_what_is_provably_ours_is_removed(case: tuple[Item, Owner]) -> None
         pytest.param(live(hold(house=SHARED_MANAGER)), Verb.REMOVE, Reason.NOT_WANTED, id="the proof: we hold it"),
     ],
 )
-def test_an_orphan_from_which_all_marks_were_taken_is_left_alone(there: Live, verb: Verb, reason: Reason) -> None:
-    """Owned is what bears the marks and the finalizer, as the documents have it; what memory knows is not enough."""
+def test_orphan_without_ownership_metadata_is_left_alone(there: Live, verb: Verb, reason: Reason) -> None:
+    """In Template Operator's documentation, ownership needs the labels and the finalizer. A record is not enough."""
     known = record(want(), uid=there.uid, created=True)
     decision = decide(item(None, there, known), INSTANCE)
     assert (decision.verb, decision.reason) == (verb, reason)
 
 
 @given(cases())
-def test_not_rendered_is_not_the_same_as_not_wanted(case: tuple[Item, Owner]) -> None:
-    """Of what is not known nothing is taken back, and no object that may exist is forgotten."""
+def test_render_failure_removes_nothing(case: tuple[Item, Owner]) -> None:
     of, owner = case
     decision = decide(of, owner)
     if not of.known and not _lets_go(decision):
@@ -125,16 +123,15 @@ def test_not_rendered_is_not_the_same_as_not_wanted(case: tuple[Item, Owner]) ->
 
 
 @given(cases())
-def test_what_another_instance_holds_by_our_field_manager_is_not_written(case: tuple[Item, Owner]) -> None:
-    """An apply by the same field manager would silently end its hold."""
+def test_object_of_another_instance_with_the_same_field_manager_is_not_written(case: tuple[Item, Owner]) -> None:
+    """An apply with the same field manager would silently end the other instance's ownership."""
     of, owner = case
     if any(one.manager == f"{SHARED_MANAGER}/{OTHER}" for one in of.held) and owner is INSTANCE:
         assert not decide(of, owner).writes or _mine(of, owner)
 
 
 @given(cases())
-def test_nothing_is_deleted_that_is_not_going_or_unwanted(case: tuple[Item, Owner]) -> None:
-    """What is desired is removed only to be made anew, after somebody else deleted it."""
+def test_only_terminating_or_unwanted_objects_are_deleted(case: tuple[Item, Owner]) -> None:
     of, owner = case
     decision = decide(of, owner)
     if decision.verb in PRUNES and of.desired is not None:
@@ -144,8 +141,7 @@ def test_nothing_is_deleted_that_is_not_going_or_unwanted(case: tuple[Item, Owne
 
 
 @given(cases())
-def test_only_a_parent_with_a_finalizer_lets_go_of_what_is_going(case: tuple[Item, Owner]) -> None:
-    """And only while that finalizer is on the object."""
+def test_only_a_parent_with_an_output_finalizer_releases_a_terminating_object(case: tuple[Item, Owner]) -> None:
     of, owner = case
     if _lets_go(decide(of, owner)):
         assert owner.finalizer
@@ -154,8 +150,7 @@ def test_only_a_parent_with_a_finalizer_lets_go_of_what_is_going(case: tuple[Ite
 
 
 @given(cases(), LIVES)
-def test_the_second_look_writes_nothing(case: tuple[Item, Owner], there: Live) -> None:
-    """After a success, whatever the manner, it is Skip Unchanged."""
+def test_second_reconcile_writes_nothing(case: tuple[Item, Owner], there: Live) -> None:
     of, owner = case
     if of.desired is None:
         return
@@ -166,8 +161,7 @@ def test_the_second_look_writes_nothing(case: tuple[Item, Owner], there: Live) -
 
 
 @given(cases())
-def test_a_decision_without_a_write_stays_what_it_is(case: tuple[Item, Owner]) -> None:
-    """No pass causes the next."""
+def test_decision_without_a_write_is_stable(case: tuple[Item, Owner]) -> None:
     of, owner = case
     decision = decide(of, owner)
     memory = settle(decision, owner) if not decision.writes else None
@@ -179,15 +173,14 @@ def test_a_decision_without_a_write_stays_what_it_is(case: tuple[Item, Owner]) -
 
 
 @given(cases())
-def test_what_only_drifted_is_not_written_without_repair(case: tuple[Item, Owner]) -> None:
-    """Only absence, another payload or another object is."""
+def test_drift_alone_causes_no_write_if_repair_is_off(case: tuple[Item, Owner]) -> None:
     of, owner = case
     if of.desired is not None and not of.desired.write_options.repair:
         assert decide(of, owner).reason is not Reason.DRIFTED
 
 
-def test_what_is_taken_for_good_is_taken_in_the_state_in_which_it_was_seen() -> None:
-    """Of two instances that find the same object, the second is refused by the server and then sees the first."""
+def test_takeover_is_pinned_to_the_observed_version() -> None:
+    """If two instances find the same object, the server refuses the second, which then sees the first."""
     of = item(want(write_options=WriteOptions(take=True), creation="Merge"), live(version="7"))
     assert to_apply(decide(of, INSTANCE), INSTANCE, pinned=True)["metadata"]["resourceVersion"] == "7"
     ours = replace(of, live=live(hold(house=SHARED_MANAGER), version="7"))

@@ -1,4 +1,4 @@
-"""The drift webhook's verdicts: a row for each of the table, and what must hold for any change."""
+"""The drift webhook's decisions: one case for each row of its table, and properties of all changes."""
 
 import copy
 from typing import Any
@@ -18,7 +18,7 @@ DENIED = "ConfigMap team-a/settings is an output of TemplateInstance team-a/app,
 
 
 def instance(**metadata: Any) -> Manifest:
-    """The instance whose output it is."""
+    """The instance that owns the output."""
     return {
         "apiVersion": f"{V2}/{V2_VERSION}",
         "kind": "TemplateInstance",
@@ -28,7 +28,7 @@ def instance(**metadata: Any) -> Manifest:
 
 
 def template(mode: str = "strict", *ignored: str) -> Manifest:
-    """Its Template."""
+    """The Template of that instance."""
     return {
         "apiVersion": f"{V2}/{V2_VERSION}",
         "kind": "Template",
@@ -78,10 +78,9 @@ UPDATE = RequestedChange("alice", output(), EDIT)
         ),
     ],
 )
-def test_a_request_is_judged_by_the_table(
+def test_request_gets_the_decision_in_the_table(
     change: RequestedChange, of: Manifest | None, by: Manifest | None, allowed: bool
 ) -> None:
-    """Who refuses says whose output it is."""
     told = denial(change, of, by, ACCOUNT)
     assert (told == "") is allowed, told
     assert allowed or told.startswith(DENIED)
@@ -113,24 +112,23 @@ def test_a_request_is_judged_by_the_table(
         pytest.param(output(data__a=1), (), "data.a", id="the same, but a number"),
     ],
 )
-def test_an_edit_may_touch_what_is_ignored_and_what_the_server_sets(new: Manifest, ignored: tuple[str, ...], named: str) -> None:
-    """And the message names what may not change."""
+def test_edit_may_change_ignored_and_server_set_fields(new: Manifest, ignored: tuple[str, ...], named: str) -> None:
     told = denial(RequestedChange("alice", output(), new), instance(), template("strict", *ignored), ACCOUNT)
     assert (told == "") is (named == ""), told
     assert named in told
 
 
 @pytest.mark.parametrize("key", [STRICT, INSTANCE_UID, MANAGED, f"{PARENT_PREFIX}{UID}"])
-def test_our_marks_cannot_be_ignored_away(key: str) -> None:
-    """Who could take them off would be free of every other rule."""
+def test_ownership_metadata_is_protected_even_if_it_is_ignored(key: str) -> None:
+    """A user who could remove it would bypass every other rule."""
     new = output()
     del new["metadata"]["labels"][key]
     told = denial(RequestedChange("alice", output(), new), instance(), template("strict", "metadata.labels"), ACCOUNT)
     assert key in told or "managedFields" in told
 
 
-def test_a_terminating_object_lets_go_of_other_finalizers() -> None:
-    """Else a foreign controller could never finish, and the object would stay for ever."""
+def test_other_finalizers_can_be_removed_from_a_terminating_object() -> None:
+    """Otherwise another controller could never finish, and the object would stay forever."""
     old = output(metadata__deletionTimestamp="now", metadata__finalizers=[OUTPUT_FINALIZER, "x/y"])
     new = output(metadata__deletionTimestamp="now")
     assert denial(RequestedChange("alice", old, new), instance(), template(), ACCOUNT) == ""
@@ -145,23 +143,20 @@ def test_a_terminating_object_lets_go_of_other_finalizers() -> None:
     )
 
 
-def test_a_message_names_some_of_many_places() -> None:
-    """It stays readable."""
+def test_message_names_only_some_of_many_changed_fields() -> None:
     many = output(data={f"k{number}": "x" for number in range(100)})
     told = denial(RequestedChange("alice", output(), many), instance(), template(), ACCOUNT)
     assert told.endswith(" ... may not change: change the Template, or list the field in its spec.sync.ignoreFields")
     assert len(told) < 400
 
 
-def test_no_value_is_told() -> None:
-    """What changes may be the content of a Secret."""
+def test_message_contains_no_value() -> None:
     told = denial(RequestedChange("alice", output(data__a="hush"), output(data__a="secret")), instance(), template(), ACCOUNT)
     assert "hush" not in told
     assert "secret" not in told
 
 
-def test_a_claim_needs_a_proof() -> None:
-    """Labels and annotations alone are copied by anybody."""
+def test_labels_without_an_entry_do_not_prove_ownership() -> None:
     assert claim(output()) == OwningInstance("team-a", "app", UID)
     assert claim(output(metadata__managedFields=[])) is None
     assert claim(output(metadata__annotations=None)) is None
@@ -176,8 +171,7 @@ JSON = st.recursive(
 
 
 @given(JSON, JSON)
-def test_whatever_changes_in_the_body_is_denied_unless_all_of_it_is_ignored(old: Any, new: Any) -> None:
-    """Two bodies that a server tells apart are told apart here; with the body ignored both are the same."""
+def test_any_change_of_the_body_is_denied_unless_it_is_ignored(old: Any, new: Any) -> None:
     one, other = output(), output()
     one["data"], other["data"] = {"v": old}, {"v": new}
     told = denial(RequestedChange("alice", one, other), instance(), template(), ACCOUNT)
@@ -188,7 +182,7 @@ def test_whatever_changes_in_the_body_is_denied_unless_all_of_it_is_ignored(old:
 
 
 def _plain(value: Any) -> Any:
-    """A value in which true is not 1."""
+    """The value in a form in which True differs from 1."""
     if isinstance(value, dict):
         return {key: _plain(inner) for key, inner in value.items()}
     return [_plain(inner) for inner in value] if isinstance(value, list) else (type(value).__name__, value)

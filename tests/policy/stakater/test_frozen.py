@@ -1,4 +1,4 @@
-"""Which units of an instance keep what they have."""
+"""Which units of an instance are frozen."""
 
 from typing import Any
 
@@ -28,7 +28,7 @@ def parent(group: str, kind: str, status: Manifest | None) -> Parent:
 
 
 def intent(family: Family, *, sync: bool = False) -> Intent:
-    """What an instance of this family is lowered to."""
+    """The intent of an instance of this API group."""
     instance = Instance(Ref("g", "v1", "Template", "", "base"), sync=sync)
     return Intent((Group("", instance=instance),), Scope(ScopeKind.ALL_NAMESPACES), family=family)
 
@@ -44,20 +44,16 @@ def intent(family: Family, *, sync: bool = False) -> Intent:
         pytest.param({}, False, set(), "nothing was told", id="an empty status"),
     ],
 )
-def test_an_instance_without_sync_keeps_what_was_deployed(
+def test_deployed_instance_without_sync_is_frozen(
     group: str, status: Manifest | None, sync: bool, still: set[str], reason: str
 ) -> None:
-    """Only success freezes: what failed is tried again."""
     family = Family.V1 if group == V1 else Family.LEGACY
     assert frozen_namespaces(parent(group, "TemplateInstance", status), intent(family, sync=sync), None, {}) == still, reason
 
 
 @pytest.mark.parametrize(("group", "kind"), [(V1, "ClusterTemplateInstance"), (LEGACY, "TemplateGroupInstance")])
 @pytest.mark.parametrize(("sync", "still"), [(False, {"a", "c"}), (True, set())])
-def test_each_namespace_of_a_cluster_instance_keeps_what_was_deployed_there(
-    group: str, kind: str, sync: bool, still: set[str]
-) -> None:
-    """A namespace that failed, or joins, is rendered."""
+def test_each_deployed_namespace_of_a_cluster_instance_is_frozen(group: str, kind: str, sync: bool, still: set[str]) -> None:
     spaces = {"a": DEPLOYED, "b": FAILED, "c": DEPLOYED, "d": {}}
     of = parent(group, kind, {"deployedNamespaces": spaces})
     assert frozen_namespaces(of, intent(Family.V1 if group == V1 else Family.LEGACY, sync=sync), None, {}) == still
@@ -75,16 +71,16 @@ def test_each_namespace_of_a_cluster_instance_keeps_what_was_deployed_there(
         pytest.param(APPLIED, None, set(), "its mode is not known, and nothing can be rendered", id="no Template"),
     ],
 )
-def test_of_version_2_the_template_decides(status: Manifest, template: Manifest | None, still: set[str], reason: str) -> None:
-    """`sync` of an instance is no word of version 2."""
+def test_template_decides_whether_a_v2_instance_is_frozen(
+    status: Manifest, template: Manifest | None, still: set[str], reason: str
+) -> None:
     for sync in (False, True):
         assert frozen_namespaces(parent(V2, "TemplateInstance", status), intent(Family.V2, sync=sync), template, {}) == still, (
             reason
         )
 
 
-def test_the_native_family_freezes_nothing() -> None:
-    """Whatever its status says."""
+def test_copyhold_parents_are_never_frozen() -> None:
     of: Any = native(status={"status": "Deployed", "deployedNamespaces": {"a": DEPLOYED}})
     assert frozen_namespaces(of, of.intent(), OFF, {}) == frozenset()
 
@@ -98,15 +94,13 @@ def test_the_native_family_freezes_nothing() -> None:
         pytest.param(None, "two", {"a"}, id="an entry that another operator wrote"),
     ],
 )
-def test_a_namespace_that_was_made_anew_has_nothing(told: str | None, live: str | None, still: set[str]) -> None:
-    """The entry of a namespace speaks of that very namespace."""
+def test_recreated_namespace_is_not_frozen(told: str | None, live: str | None, still: set[str]) -> None:
     status = {"deployedNamespaces": {"a": DEPLOYED | ({"uid": told} if told else {})}}
     spaces = {"a": {"metadata": {"name": "a", "uid": live}}} if live else {}
     assert frozen_namespaces(parent(V1, "ClusterTemplateInstance", status), intent(Family.V1), None, spaces) == still
 
 
-def test_what_the_original_has_deployed_and_nobody_selects_any_more_is_forsaken() -> None:
-    """Our own entries tell a UID, and are on record; what failed was never frozen; what ends with its namespace needs nobody."""
+def test_deselected_namespace_deployed_by_template_operator_needs_cleanup() -> None:
     ours = DEPLOYED | {"uid": "u"}
     entries = {"left": DEPLOYED, "selected": DEPLOYED, "ours": ours, "failed": FAILED, "gone": DEPLOYED, "ending": DEPLOYED}
     spaces: dict[str, Manifest] = {name: {"metadata": {"name": name}} for name in entries if name != "gone"}
@@ -117,6 +111,5 @@ def test_what_the_original_has_deployed_and_nobody_selects_any_more_is_forsaken(
 
 
 @pytest.mark.parametrize("status", [None, {"deployedNamespaces": {"solar-dev": DEPLOYED}}])
-def test_an_instance_of_one_namespace_leaves_nothing_behind(status: Manifest | None) -> None:
-    """It ends with its namespace."""
+def test_namespaced_instance_has_no_deselected_namespaces(status: Manifest | None) -> None:
     assert of_original(parent(V1, "TemplateInstance", status)) == frozenset()

@@ -1,4 +1,4 @@
-"""Hashes that the status shows: of what was rendered, and of nothing else."""
+"""The hashes in the status depend only on the rendered content."""
 
 from typing import Any
 
@@ -18,20 +18,17 @@ MANIFESTS = st.lists(st.dictionaries(st.sampled_from(["kind", "metadata", "spec"
 
 
 @given(MANIFESTS)
-def test_order_means_nothing(manifests: list[dict[str, Any]]) -> None:
-    """Neither that of the manifests nor that of their keys."""
+def test_hash_ignores_the_order_of_manifests_and_keys(manifests: list[dict[str, Any]]) -> None:
     turned = [dict(reversed(manifest.items())) for manifest in reversed(manifests)]
     assert manifests_hash(manifests) == manifests_hash(turned)
 
 
-def test_another_value_is_another_hash_and_null_counts() -> None:
-    """Null removes a field, so it says something."""
+def test_hash_changes_with_a_value_and_with_a_null() -> None:
     values: list[Any] = [None, True, 1, "1", [], {}]
     made = [manifests_hash([{"a": value}]) for value in values]
     assert len({*made, manifests_hash([{}])}) == len(made) + 1
     assert all(len(one) == 64 for one in made)
 
 
-def test_of_nothing_there_is_no_hash() -> None:
-    """A Template without mappings shows none."""
+def test_empty_input_has_no_hash() -> None:
     assert (manifests_hash([]), mapping_hash([])) == ("", "")

@@ -25,12 +25,11 @@ from policy.stakater.hooks import installs
     ],
 )
 def test_hooks_of_an_installation_are_objects(events: str | None, expected: bool) -> None:
-    """Those of other moments would run at once: a clean-up before deletion among them."""
+    """Hooks for other events, such as a cleanup before deletion, would run at once."""
     annotations = {} if events is None else {"helm.sh/hook": events}
     assert installs({"kind": "Job", "metadata": {"name": "job", "annotations": annotations}}) is expected
 
 
 @pytest.mark.parametrize("manifest", [{}, {"metadata": None}, {"metadata": {"annotations": None}}, {"metadata": []}])
-def test_what_has_no_annotations_is_no_hook(manifest: dict[str, Any]) -> None:
-    """What is wrong with it is told elsewhere."""
+def test_manifest_without_annotations_is_not_a_hook(manifest: dict[str, Any]) -> None:
     assert installs(manifest)

@@ -1,4 +1,4 @@
-"""What Secrets and ConfigMaps hold under a key."""
+"""Reading a key of a Secret or a ConfigMap."""
 
 import pytest
 
@@ -10,7 +10,6 @@ HELD = {"data": {"word": "c2VjcmV0", "bytes": "/w==", "wrong": "c2VjcmV0!", "emp
 
 
 def test_the_value_of_a_secret_is_decoded_and_that_of_a_config_map_is_not() -> None:
-    """An empty one is a value as well."""
     assert (text(ENCODED, HELD, "word"), text("ConfigMap", HELD, "word")) == ("secret", "c2VjcmV0")
     assert (content(ENCODED, HELD, "bytes"), content("ConfigMap", HELD, "bytes")) == (b"\xff", b"/w==")
     assert (text(ENCODED, HELD, "empty"), text("ConfigMap", HELD, "empty")) == ("", "")
@@ -24,15 +23,13 @@ def test_the_value_of_a_secret_is_decoded_and_that_of_a_config_map_is_not() -> N
         pytest.param("wrong", "key wrong is not valid base64: correct it", id="not base64"),
     ],
 )
-def test_what_cannot_be_had_names_the_key_and_no_content(key: str, says: str) -> None:
-    """Whoever reads the message may not read the Secret."""
+def test_error_names_the_key_and_no_content(key: str, says: str) -> None:
     with pytest.raises(Blocked) as caught:
         text(ENCODED, HELD, key)
     assert (caught.value.reason, str(caught.value)) == (Reason.SOURCE_MISSING, says)
 
 
 def test_an_object_without_data_has_no_key() -> None:
-    """Neither has one whose data are null."""
     for found in ({}, {"data": None}):
         with pytest.raises(Blocked, match="there is no key a"):
             text("ConfigMap", found, "a")

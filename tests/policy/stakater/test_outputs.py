@@ -1,4 +1,4 @@
-"""Outputs of v2: which objects they read, under which keys, and what they make of what they find."""
+"""Outputs of v2: their source objects, keys and values."""
 
 from typing import Any
 
@@ -35,7 +35,7 @@ def service(name: str = "web", namespace: str = HOME, **fields: Any) -> dict[str
 
 
 def output(**fields: Any) -> dict[str, Any]:
-    """An output with one field, unless it is said otherwise."""
+    """An output, by default with one field."""
     return {"name": "endpoint", "fields": [{"name": "ip", "jsonPath": "{.spec.clusterIP}"}], **fields}
 
 
@@ -45,7 +45,7 @@ def sources(wanted: dict[str, Any], context: dict[str, Any], there: list[Ref], h
 
 
 def extract(wanted: dict[str, Any], objects: list[dict[str, Any]], looks: int = MAX_VISITS) -> Extracted:
-    """What an output makes of them."""
+    """The values that an output extracts from these objects."""
     return outputs.extract(wanted, objects, VisitBudget(looks))
 
 
@@ -66,32 +66,28 @@ def extract(wanted: dict[str, Any], objects: list[dict[str, Any]], looks: int = 
         pytest.param({"fromAll": source("Pod")}, [], id="none of a kind"),
     ],
 )
-def test_an_output_reads_what_the_instance_applied(wanted: dict[str, Any], found: list[Ref]) -> None:
-    """Names and namespaces may be JSONPath templates over parameters and instance."""
+def test_output_reads_the_objects_that_the_instance_applied(wanted: dict[str, Any], found: list[Ref]) -> None:
     assert sources(output(**wanted), CONTEXT, THERE, HOME) == found
 
 
 def test_an_object_that_the_instance_did_not_render_is_never_read() -> None:
-    """An output is no way to read other objects of the cluster."""
     with pytest.raises(Invalid, match="output 'endpoint': this instance has no Secret 'root'"):
         sources(output(**{"from": source("Secret", name="root")}), CONTEXT, THERE, HOME)
 
 
 def test_value_of_a_parameter_is_not_quoted() -> None:
-    """It may come from a Secret."""
+    """The value may come from a Secret."""
     with pytest.raises(Invalid, match=r"has no Service '\{\.parameters\.port\}'"):
         sources(output(**{"from": source(name="{.parameters.port}")}), CONTEXT, THERE, HOME)
 
 
 def test_a_parameter_that_a_frozen_instance_does_not_know_is_named() -> None:
-    """The remedy is in the message: exposeInStatus."""
     frozen = context_of(INSTANCE, visible_parameters([{"name": "name"}, {"name": "shown", "value": "x"}]))
     with pytest.raises(Invalid, match=r"parameter 'name' is not known.*exposeInStatus"):
         sources(output(**{"from": source(name="{.parameters.name}")}), frozen, THERE, HOME)
 
 
 def test_only_exposed_parameters_are_known_from_the_status() -> None:
-    """Also one whose value is empty."""
     assert visible_parameters([{"name": "a"}, {"name": "b", "value": ""}, {"name": "c", "value": "x"}]) == {"b": "", "c": "x"}
 
 
@@ -99,12 +95,10 @@ def test_only_exposed_parameters_are_known_from_the_status() -> None:
 
 
 def test_the_key_of_a_single_object_is_its_name() -> None:
-    """`status.outputs.ip.web`."""
     assert extract(output(**{"from": source(name="web")}), [service()]).values == {"ip": {"web": "10.0.0.7"}}
 
 
 def test_the_default_key_of_from_all_has_the_namespace_if_the_kind_is_namespaced() -> None:
-    """The key of an object does not depend on the other objects."""
     assert set(extract(output(fromAll=source()), [service(), service("db")]).values["ip"]) == {"team-a/web", "team-a/db"}
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team-c"}, "status": {"phase": "Active"}}
     wanted = output(fromAll=source("Namespace"), fields=[{"name": "phase", "jsonPath": "{.status.phase}"}])
@@ -112,7 +106,6 @@ def test_the_default_key_of_from_all_has_the_namespace_if_the_kind_is_namespaced
 
 
 def test_a_deleted_source_is_unresolved_but_from_all_may_find_nothing() -> None:
-    """The inventory can still list an object that a user has deleted."""
     assert extract(output(fromAll=source()), []) == Extracted()
     (failure,) = extract(output(**{"from": source(name="web")}), []).failures
     assert failure.startswith("output 'endpoint': its Service does not exist")
@@ -120,7 +113,6 @@ def test_a_deleted_source_is_unresolved_but_from_all_may_find_nothing() -> None:
 
 @pytest.mark.parametrize("path", ["{.status.missing}", "{.status.missing[*]}", "{.status.empty}", "{.status.unset}"])
 def test_for_each_without_elements_is_resolved_and_has_no_entries(path: str) -> None:
-    """The list may be missing, empty or null."""
     wanted = output(**{"from": source(name="web"), "forEach": path, "keyTemplate": "{.__index}"})
     assert extract(wanted, [service(status={"empty": [], "unset": None})]) == Extracted()
 
@@ -135,21 +127,18 @@ def test_for_each_without_elements_is_resolved_and_has_no_entries(path: str) -> 
     ],
 )
 def test_the_key_template_of_for_each_can_use_the_index(path: str, key: str, ports: dict[str, str]) -> None:
-    """The index counts the selected elements from 0."""
     fields = [{"name": "port", "jsonPath": "{.port}"}]
     wanted = output(**{"from": source(name="web"), "forEach": path, "keyTemplate": key, "fields": fields})
     assert extract(wanted, [service()]) == Extracted({"port": ports})
 
 
 def test_an_object_without_a_key_does_not_hide_the_other_objects() -> None:
-    """The message names the object."""
     found = extract(output(fromAll=source(), keyTemplate="{.status.zone}"), [service(status={"zone": "a"}), service("db")])
     assert found.values == {"ip": {"a": "10.0.0.7"}}
     assert [failure.partition(": {")[0] for failure in found.failures] == ["output 'endpoint': keyTemplate of team-a/db"]
 
 
-def test_for_each_goes_through_a_list_of_one_object() -> None:
-    """The keys are places, and the fields are looked up in each element."""
+def test_for_each_iterates_over_a_list_in_one_object() -> None:
     wanted = output(
         **{"from": source(name="web"), "forEach": "{.spec.ports}", "fields": [{"name": "port", "jsonPath": "{.port}"}]}
     )
@@ -159,7 +148,6 @@ def test_for_each_goes_through_a_list_of_one_object() -> None:
 
 
 def test_two_results_never_share_a_key() -> None:
-    """The later one would hide the earlier one."""
     found = extract(output(fromAll=source(), keyTemplate="same"), [service(), service("db")])
     assert found.values == {}
     assert "'same'" in found.failures[0]
@@ -185,14 +173,12 @@ def test_two_results_never_share_a_key() -> None:
         ("{..nodePort}", "[]"),
     ],
 )
-def test_a_scalar_is_shown_as_it_is_and_all_else_as_json(path: str, value: str) -> None:
-    """A path that may find several gives a list whatever it finds, so that readers need not guess."""
+def test_scalar_is_shown_as_text_and_other_values_as_json(path: str, value: str) -> None:
     found = extract(output(fields=[{"name": "x", "jsonPath": path}], **{"from": source(name="web")}), [service()])
     assert found == Extracted({"x": {"web": value}}, ())
 
 
-def test_what_is_not_there_yet_is_said_and_hides_nothing_else() -> None:
-    """An address that a cloud has not given yet."""
+def test_missing_value_is_reported_and_the_others_are_shown() -> None:
     fields = [
         {"name": "ip", "jsonPath": "{.status.loadBalancer.ingress[0].ip}"},
         {"name": "inner", "jsonPath": "{.spec.clusterIP}"},
@@ -205,15 +191,14 @@ def test_what_is_not_there_yet_is_said_and_hides_nothing_else() -> None:
 
 
 @pytest.mark.parametrize("path", [".spec.clusterIP", "{.spec[}", "{.metadata.name}:{.spec.ports[*].port}"])
-def test_a_path_that_is_none_is_shown_to_its_author(path: str) -> None:
-    """Braces are needed here, unlike in objectFieldRef."""
+def test_invalid_path_is_reported(path: str) -> None:
     found = extract(output(fields=[{"name": "x", "jsonPath": path}], **{"from": source(name="web")}), [service()])
     assert found.values == {}
     assert path in found.failures[0]
 
 
 def test_the_content_of_a_secret_is_never_an_output() -> None:
-    """Not even when a Template asks for it: everyone who can read the instance would see it."""
+    """Anyone who can read the instance would see it."""
     secret = {
         "apiVersion": "v1",
         "kind": "Secret",
@@ -231,8 +216,7 @@ def test_the_content_of_a_secret_is_never_an_output() -> None:
     assert "djE=" not in found.failures[0]
 
 
-def test_all_outputs_together_are_bounded() -> None:
-    """A status is no store: what exceeds the bound is left out and said."""
+def test_total_size_of_the_outputs_is_limited() -> None:
     big = Extracted({"big": {"a": "x" * LIMIT}})
     found = join_outputs([Extracted({"small": {"a": "1"}}, ("one",)), big])
     assert found.values == {"small": {"a": "1"}}
@@ -240,8 +224,7 @@ def test_all_outputs_together_are_bounded() -> None:
     assert "'big'" in found.failures[1]
 
 
-def test_a_path_that_looks_at_too_much_is_given_up() -> None:
-    """Whoever reads the outputs waits for it."""
+def test_path_that_visits_too_many_nodes_is_stopped() -> None:
     wanted = output(fields=[{"name": "x", "jsonPath": "{..name}"}], **{"from": source(name="web")})
     found = extract(wanted, [service()], looks=3)
     assert found.values == {}

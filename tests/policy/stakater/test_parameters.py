@@ -1,4 +1,4 @@
-"""What an instance gives for the parameters of its Template."""
+"""The values that an instance sets for the parameters of its Template."""
 
 from typing import Any
 
@@ -17,7 +17,7 @@ TEXT = Declared(name="TEXT")
 
 
 def resolved(declared: list[Declared], **overrides: str | None) -> dict[str, str]:
-    """What these overrides come to, under the Template `limits`."""
+    """The resolved values for these overrides, with the Template `limits`."""
     return resolve_values(declared, [ParameterValue(name, value) for name, value in overrides.items()], "limits")
 
 
@@ -31,8 +31,7 @@ def resolved(declared: list[Declared], **overrides: str | None) -> dict[str, str
         pytest.param({"TEXT": "x"}, {"CPU": "1", "REQUESTS": "0.5", "TEXT": "x"}, id="without default"),
     ],
 )
-def test_what_the_instance_sets_wins_over_the_default(overrides: Any, expected: dict[str, str]) -> None:
-    """A parameter that neither has is not there, so that its reference stays."""
+def test_value_of_the_instance_overrides_the_default(overrides: Any, expected: dict[str, str]) -> None:
     assert resolved([CPU, REQUESTS, TEXT], **overrides) == expected
 
 
@@ -58,27 +57,24 @@ def test_what_the_instance_sets_wins_over_the_default(overrides: Any, expected: 
         pytest.param([Declared(value="2")], {}, "a parameter without a name", id="without a name"),
     ],
 )
-def test_parameters_that_do_not_fit_are_refused(declared: list[Declared], overrides: Any, said: str) -> None:
-    """All of it is ErrorReplaceParameters; no message holds the value."""
+def test_invalid_parameters_are_refused(declared: list[Declared], overrides: Any, said: str) -> None:
     with pytest.raises(Invalid, match=said) as caught:
         resolved(declared, **overrides)
     assert caught.value.reason == Reason.PARAMETERS_UNRESOLVED
     assert "abc" not in str(caught.value)
 
 
-def test_a_pattern_may_match_anywhere_unless_it_says_otherwise() -> None:
-    """Go's regular expressions are not anchored."""
+def test_pattern_is_not_anchored() -> None:
     loose = Declared(name="A", validation="b+")
     assert resolved([loose], A="abbc") == {"A": "abbc"}
 
 
-def test_a_default_is_not_judged() -> None:
-    """An empty default beside `^.+$` is how authors ask for a value without `required`."""
+def test_default_is_not_validated() -> None:
+    """Authors combine an empty default with `^.+$` to ask for a value without `required`."""
     assert resolved([Declared(name="A", value="", validation="^.+$")]) == {"A": ""}
 
 
 def test_one_parameter_set_twice_is_refused_unless_both_agree() -> None:
-    """Which of them would win nobody has promised."""
     one, other = ParameterValue("CPU", "1"), ParameterValue("CPU", "2")
     assert resolve_values([CPU], [one, one], "limits") == {"CPU": "1"}
     with pytest.raises(Invalid, match="parameter CPU is set twice"):
@@ -86,5 +82,4 @@ def test_one_parameter_set_twice_is_refused_unless_both_agree() -> None:
 
 
 def test_a_go_template_sees_an_empty_text_for_a_parameter_without_a_value() -> None:
-    """`{{ if .TEXT }}` works; what is not declared stays an error."""
     assert unset([CPU, TEXT], {"CPU": "1"}) == {"TEXT": ""}

@@ -29,7 +29,6 @@ from tests.support.build import OWNER, hold, item, live, record, want
     ],
 )
 def test_either_annotation_keeps_an_object(policy: object, helm: object, expected: Retention) -> None:
-    """A rendered manifest can have a value of any type."""
     assert retention_of({"annotations": {DELETION_POLICY: policy, HELM_RESOURCE_POLICY: helm}}) is expected
 
 
@@ -40,5 +39,4 @@ def test_other_parents_ignore_the_annotations() -> None:
 
 
 def test_the_deletion_policy_can_be_an_ignored_field() -> None:
-    """It does not identify the instance."""
     assert not is_stamp(DELETION_POLICY)

@@ -1,4 +1,4 @@
-"""Instances of version 2 share one field manager: what proves whose an object is, and what goes when one of them leaves."""
+"""Instances of v2 share one field manager: the proof of ownership, and the cleanup after one of them."""
 
 from collections.abc import Callable
 from typing import Any
@@ -20,13 +20,13 @@ def shared(*parents: str, manager: str = "template-operator") -> Manifest:
 
 
 def marked(*entries: Manifest, of: tuple[str, ...] = (ME,), **metadata: Any) -> Manifest:
-    """An object with these entries that bears the labels of these parents."""
+    """An object with these entries and the labels of these parents."""
     labels = {MANAGED: "true", STRICT: "true"} | {f"{PARENT_PREFIX}{uid}": "created" for uid in of}
     return stored(*entries, labels=labels, finalizers=["example.com/keep", OUTPUT_FINALIZER], **metadata)
 
 
 def held_by(manifest: Manifest) -> list[str]:
-    """Who holds an object."""
+    """The parents that own an object."""
     return [hold.manager for hold in observe(manifest).holdings]
 
 
@@ -38,8 +38,7 @@ def held_by(manifest: Manifest) -> list[str]:
         ("kubectl", "kubectl"),
     ],
 )
-def test_a_holder_sends_its_field_manager(holder: str, sent: str) -> None:
-    """All of version 2 one and the same, everybody else their own."""
+def test_v2_instances_share_a_field_manager_and_other_parents_have_their_own(holder: str, sent: str) -> None:
     assert field_manager(holder) == sent
 
 
@@ -59,52 +58,46 @@ def test_a_holder_sends_its_field_manager(holder: str, sent: str) -> None:
         ),
     ],
 )
-def test_the_shared_entry_proves_whose_label_it_owns(manifest: Manifest, holders: list[str], reason: str) -> None:
-    """Not the name of the manager alone."""
+def test_shared_entry_proves_ownership_for_the_labels_that_it_owns(manifest: Manifest, holders: list[str], reason: str) -> None:
     assert held_by(manifest) == holders, reason
 
 
-def test_a_hold_says_what_was_applied() -> None:
-    """As one with a manager of its own does."""
+def test_ownership_has_the_parent_the_field_manager_and_the_label_value() -> None:
     hold = observe(marked(shared(ME))).holdings[0]
     assert (hold.parent, hold.house, hold.mark) == (ME, SHARED_MANAGER, "created")
     assert isinstance(hold, Holding)
 
 
-def test_the_entry_of_a_holder_is_that_of_its_field_manager() -> None:
-    """Whatever parent it speaks for."""
+def test_entry_of_an_owner_is_that_of_its_field_manager() -> None:
     assert entry_of(marked(shared(OTHER)), MINE) == shared(OTHER)["fieldsV1"]
 
 
-def test_who_has_an_entry_is_told_also_without_its_label() -> None:
-    """A mark that was torn off leaves the entry: it goes in the sweep."""
+def test_parent_with_an_entry_is_found_even_without_its_label() -> None:
     found = marked(shared(ME), applied(OTHER), KUBECTL, of=())
     assert list(applied_by(found)) == [MINE, f"copyhold.dev/globaltenantresource/{OTHER}"]
 
 
-def test_what_an_object_says_of_finalizers_and_controller_is_seen() -> None:
-    """An owner that does not control it is none."""
+def test_finalizers_and_the_controller_reference_are_observed() -> None:
     owners = [{"uid": "uid-a"}, {"uid": "uid-b", "controller": True}]
     live = observe(marked(shared(ME), ownerReferences=owners))
     assert (live.finalizers, live.controller) == (("example.com/keep", OUTPUT_FINALIZER), "uid-b")
     assert observe(stored(ownerReferences=owners[:1])).controller == ""
 
 
-# Letting go.
+# Releasing.
 
 
 def living(*uids: str) -> Callable[[str], bool]:
-    """Who still exists."""
+    """A predicate for the parents that still exist."""
     return lambda uid: uid in uids
 
 
 def dropped(operations: list[Manifest]) -> set[str]:
-    """The places that a patch removes."""
+    """The paths that a patch removes."""
     return {operation["path"] for operation in operations if operation["op"] == "remove"}
 
 
-def test_with_an_instance_goes_what_would_keep_its_target_for_ever() -> None:
-    """The finalizer that nobody would take off, and the label by which others are kept from changing it."""
+def test_release_removes_the_output_finalizer_and_the_strict_label() -> None:
     patch = orphan_patch(marked(KUBECTL, shared(ME)), MINE, exists=living())
     assert dropped(patch) == {
         "/metadata/labels/copyhold.dev~1managed",
@@ -116,21 +109,18 @@ def test_with_an_instance_goes_what_would_keep_its_target_for_ever() -> None:
     assert {"op": "test", "path": "/metadata/finalizers/1", "value": OUTPUT_FINALIZER} in patch
 
 
-def test_what_a_living_instance_needs_stays() -> None:
-    """Of one that is gone only the mark goes; entry and finalizer are the other's."""
+def test_entry_and_finalizer_of_a_remaining_instance_stay() -> None:
     patch = orphan_patch(marked(shared(OTHER), of=(ME, OTHER)), MINE, exists=living(OTHER))
     assert dropped(patch) == {f"/metadata/labels/parent.copyhold.dev~1{ME}"}
 
 
 def test_a_parent_with_its_own_manager_leaves_the_finalizer_of_an_instance() -> None:
-    """It is not its own."""
     found = marked(applied(OTHER), shared(ME), of=(ME, OTHER))
     patch = orphan_patch(found, f"copyhold.dev/globaltenantresource/{OTHER}", exists=living(ME, OTHER))
     assert dropped(patch) == {f"/metadata/labels/parent.copyhold.dev~1{OTHER}", "/metadata/managedFields/0"}
 
 
-def test_a_finalizer_is_taken_off_where_it_stands() -> None:
-    """Tested: a finalizer that came or went meanwhile moves it."""
+def test_finalizer_is_removed_by_its_tested_index() -> None:
     assert without_finalizer(marked(), OUTPUT_FINALIZER) == [
         {"op": "test", "path": "/metadata/finalizers/1", "value": OUTPUT_FINALIZER},
         {"op": "remove", "path": "/metadata/finalizers/1"},

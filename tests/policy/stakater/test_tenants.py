@@ -1,4 +1,4 @@
-"""Who may map a Secret from where."""
+"""The namespaces from which an instance may map a Secret."""
 
 from dataclasses import replace
 
@@ -12,7 +12,7 @@ from policy.tenancy import Tenancy
 
 
 def world() -> Tenancy:
-    """Two namespaces of alpha by label, one of beta by label, one of gamma by our own Tenant, two of nobody."""
+    """Two namespaces of alpha and one of beta by label, one of gamma by a Copyhold Tenant, and two without a tenant."""
     labels = {"a1": "alpha", "a2": "alpha", "b1": "beta", "g1": "", "n1": "", "n2": "", "both": "alpha"}
     spaces = {
         name: {"metadata": {"name": name} | ({"labels": {TENANT_LABEL: tenant}} if tenant else {})}
@@ -25,8 +25,7 @@ def world() -> Tenancy:
     ("namespace", "expected"),
     [("a1", "alpha"), ("g1", "gamma"), ("both", "alpha"), ("n1", ""), ("not-there", "")],
 )
-def test_the_label_names_the_tenant_and_else_our_own_tenants_do(namespace: str, expected: str) -> None:
-    """The published label wins."""
+def test_tenant_comes_from_the_label_and_otherwise_from_copyhold_tenants(namespace: str, expected: str) -> None:
     assert tenant_of(namespace, world()) == expected
 
 
@@ -43,7 +42,7 @@ def test_the_label_names_the_tenant_and_else_our_own_tenants_do(namespace: str, 
     ],
 )
 def test_an_instance_in_a_namespace_maps_only_within_its_tenant(source: str, target: str, allowed: bool) -> None:
-    """Otherwise anybody who may create an instance could have another tenant's Secret."""
+    """Otherwise anyone who may create an instance could copy another tenant's Secret."""
     if allowed:
         check_mapping(source, target, world())
         return
@@ -54,8 +53,8 @@ def test_an_instance_in_a_namespace_maps_only_within_its_tenant(source: str, tar
     assert caught.value.reason == Reason.MAPPING_FAILED
 
 
-def test_while_a_tenant_cannot_be_read_nothing_is_mapped_where_it_might_matter() -> None:
-    """Nobody knows which namespaces it has, so two without a label may not be of one tenant."""
+def test_invalid_tenant_blocks_the_mappings_that_it_could_affect() -> None:
+    """Its namespaces are unknown, so two unlabelled namespaces may belong to different tenants."""
     unclear = replace(world(), unclear=frozenset({"delta"}))
     check_mapping("a1", "a2", unclear)
     with pytest.raises(Blocked, match="correct Tenant delta"):

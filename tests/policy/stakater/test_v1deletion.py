@@ -1,4 +1,4 @@
-"""What becomes of the targets of an instance that is being deleted."""
+"""What happens to the targets of a terminating instance."""
 
 from dataclasses import replace
 
@@ -67,14 +67,14 @@ def _decided(parent: Parent, there: Live | None, remembered: Record) -> Decision
         ),
     ],
 )
-def test_what_becomes_of_a_target(parent: Parent, there: Live | None, remembered: Record, verb: Verb | None, reason: str) -> None:
-    """Nothing is deleted by us; what garbage collection has is not touched."""
+def test_target_gets_the_decision_in_the_table(
+    parent: Parent, there: Live | None, remembered: Record, verb: Verb | None, reason: str
+) -> None:
     found = leave(_decided(parent, there, remembered), parent)
     assert (found.verb if found else None) == verb, reason
 
 
-def test_what_another_object_has_the_name_of_is_left_alone() -> None:
-    """The name was taken by an object that is not ours."""
+def test_unmanaged_object_with_the_same_name_is_left_alone() -> None:
     stranger = replace(_live(ONE, ONE.uid), uid="u2", holdings=())
     found = leave(_decided(ONE, stranger, _remembered()), ONE)
     assert found is not None
@@ -89,10 +89,9 @@ def test_what_another_object_has_the_name_of_is_left_alone() -> None:
     st.booleans(),
     st.booleans(),
 )
-def test_nothing_is_ever_deleted_and_nothing_of_others_collected(
+def test_nothing_is_deleted_and_shared_targets_are_not_garbage_collected(
     parent: Parent, controller: str, created: bool, cluster: bool, joined: bool, terminating: bool
 ) -> None:
-    """Whatever stands there; and what another parent holds is never left to garbage collection."""
     others = (OTHER,) if joined else ()
     there = _live(parent, controller, *others, mark="created" if created else "adopted", terminating=terminating)
     found = leave(_decided(parent, there, _remembered(created=created, cluster=cluster)), parent)

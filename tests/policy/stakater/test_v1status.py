@@ -1,4 +1,4 @@
-"""What a status of version 1 shows, and that it always has room for it."""
+"""The content of a v1 status, and its size limits."""
 
 import base64
 import json
@@ -27,7 +27,6 @@ from policy.stakater.v1status import (
 
 
 def config(name: str = "settings", **data: str) -> Manifest:
-    """A ConfigMap."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "build"}, "data": data}
 
 
@@ -35,18 +34,15 @@ def config(name: str = "settings", **data: str) -> Manifest:
 
 
 def test_manifests_are_shown_as_yaml_documents() -> None:
-    """What is shown can be read back, object by object."""
     manifests = [config("a", x="1"), config("b", y="2: 3")]
     assert list(yaml.safe_load_all(format_manifests(manifests))) == manifests
 
 
-def test_nothing_rendered_is_shown_as_nothing() -> None:
-    """No text for no objects."""
+def test_no_manifests_give_an_empty_text() -> None:
     assert format_manifests([]) == ""
 
 
 def test_the_values_of_secrets_are_shown_as_digests() -> None:
-    """Neither data nor stringData nor the copy that kubectl keeps is in the status."""
     word = "hunter2-and-more"
     secret = {
         "apiVersion": "v1",
@@ -61,8 +57,7 @@ def test_the_values_of_secrets_are_shown_as_digests() -> None:
     assert text.count("sha256:") == 2
 
 
-def test_what_has_no_room_is_named() -> None:
-    """The first manifests stand there, the others are counted and named."""
+def test_manifests_beyond_the_limit_are_only_named() -> None:
     manifests = [config(f"c{n}", text="x" * 10_000) for n in range(12)]
     text = format_manifests(manifests)
     assert len(list(yaml.safe_load_all(text))) == 7  # six, and the end
@@ -76,8 +71,7 @@ NAMES = st.text("abc", min_size=1, max_size=40)
 
 
 @given(st.lists(st.builds(config, NAMES, text=st.integers(0, 30_000).map(lambda size: "x" * size)), max_size=12))
-def test_manifests_never_need_more_room_than_there_is(manifests: list[Manifest]) -> None:
-    """Whole documents, in order, or names."""
+def test_manifests_never_exceed_the_size_limit(manifests: list[Manifest]) -> None:
     text = format_manifests(manifests)
     assert len(text.encode()) <= SINGLE_LIMIT
     found = [document for document in yaml.safe_load_all(text) if document]
@@ -89,25 +83,22 @@ def test_manifests_never_need_more_room_than_there_is(manifests: list[Manifest])
 
 
 def _entries(count: int, size: int, word: V1State = V1State.DEPLOYED, message: str = "") -> dict[str, Manifest]:
-    """So many namespaces with a text of this size each."""
+    """`count` namespaces, each with a text of this size."""
     verdicts = {f"space-{n:04}": UnitStatus(word, "Why" if message else "", message) for n in range(count)}
     return truncate_entries(verdicts, lambda _name: "x" * size)
 
 
 def test_few_namespaces_are_shown_whole() -> None:
-    """Nothing is left out while there is room."""
     assert {len(one["templateManifests"]) for one in _entries(4, SINGLE_LIMIT).values()} == {SINGLE_LIMIT}
 
 
-def test_late_namespaces_say_that_their_manifests_are_left_out() -> None:
-    """By name, so that two passes leave out the same."""
+def test_last_namespaces_report_that_their_manifests_are_omitted() -> None:
     found = _entries(6, 60_000)
     assert [found[name]["templateManifests"] == LEFT_OUT for name in sorted(found)] == [False] * 4 + [True] * 2
     assert all(one["status"] == "Deployed" for one in found.values())
 
 
-def test_what_nobody_sees_is_not_made() -> None:
-    """Ten thousand namespaces cost no more text than there is room for."""
+def test_omitted_texts_are_not_generated() -> None:
     asked: list[str] = []
 
     def text(name: str) -> str:
@@ -118,8 +109,7 @@ def test_what_nobody_sees_is_not_made() -> None:
     assert len(asked) < 300
 
 
-def test_only_some_failures_are_spelled_out() -> None:
-    """The reason of each is told, the message of the first."""
+def test_only_the_first_failures_have_a_message() -> None:
     found = _entries(SPELLED_LIMIT + 5, 0, V1State.FAILED, "m" * 5000)
     assert [name for name in sorted(found) if "message" not in found[name]] == [f"space-{n:04}" for n in range(50, 55)]
     assert {one["reason"] for one in found.values()} == {"Why"}
@@ -127,8 +117,8 @@ def test_only_some_failures_are_spelled_out() -> None:
 
 
 @pytest.mark.parametrize("word", [V1State.DEPLOYED, V1State.FAILED])
-def test_a_status_of_very_many_namespaces_fits_into_the_store(word: V1State) -> None:
-    """Five thousand namespaces, each with as much to say as it may, take half of etcd's 1.5 MiB; managedFields need some too."""
+def test_status_of_five_thousand_namespaces_fits_into_etcd(word: V1State) -> None:
+    """The status may use half of etcd's 1.5 MiB, because managedFields need space too."""
     copies = {f"space-{n:04}": {"pull": mapped_status(UnitStatus(word, message="m" * 2000))} for n in range(5000)}
     told = {
         "deployedNamespaces": _entries(5000, SINGLE_LIMIT, word, "m" * 2000),
@@ -138,8 +128,7 @@ def test_a_status_of_very_many_namespaces_fits_into_the_store(word: V1State) -> 
     assert len(json.dumps(told)) < 800_000
 
 
-def test_bounding_twice_changes_nothing() -> None:
-    """What was left out stays so: a pass that applies nothing writes nothing."""
+def test_limiting_the_size_is_idempotent() -> None:
     once = _entries(8, SINGLE_LIMIT)
     again = truncate_entries(
         {name: as_told(one) for name, one in once.items()}, lambda name: once[name].get("templateManifests", "")
@@ -147,8 +136,7 @@ def test_bounding_twice_changes_nothing() -> None:
     assert again == once
 
 
-def test_failed_copies_are_told_before_the_others() -> None:
-    """Where there is no room for all."""
+def test_failed_copies_are_listed_first() -> None:
     word = mapped_status(UnitStatus(V1State.DEPLOYED))
     copies: dict[str, Any] = {f"a-{n:05}": {f"copy-{m}": word for m in range(10)} for n in range(1000)}
     copies["z-last"] = {
@@ -181,12 +169,10 @@ def test_failed_copies_are_told_before_the_others() -> None:
         ),
     ],
 )
-def test_all_namespaces_together(words: dict[str, str], expected: UnitStatus) -> None:
-    """One that failed is more than one that waits, and that is more than all that are deployed."""
+def test_overall_state_is_the_worst_state_of_the_namespaces(words: dict[str, str], expected: UnitStatus) -> None:
     entries = {name: {"status": word, **({"reason": "Why"} if word == "Failed" else {})} for name, word in words.items()}
     assert outcome(entries) == expected
 
 
-def test_a_word_of_another_operator_says_nothing() -> None:
-    """Its objects are taken over with the status that they have."""
+def test_unknown_state_of_another_operator_is_ignored() -> None:
     assert as_told({"status": "Installing", "reason": "r"}) == UnitStatus(V1State.PENDING, "r", "")

@@ -1,4 +1,4 @@
-"""Who owns what an instance of v1 renders, and what drift is left alone there."""
+"""The owner of the objects of a v1 instance, and the exceptions from drift repair."""
 
 from typing import Any
 
@@ -11,7 +11,6 @@ from policy.stakater.v1write_options import IGNORED, write_options
 
 
 def template(group: str = V1) -> Manifest:
-    """A Template."""
     about = {"name": "limits", "uid": "template-uid", "generation": 4}
     return {"apiVersion": f"{group}/{VERSION}", "kind": "Template", "metadata": about}
 
@@ -25,7 +24,7 @@ def parent(group: str, kind: str) -> Parent:
 
 
 def document(kind: str = "ConfigMap", **metadata: Any) -> Manifest:
-    """What is written."""
+    """A rendered document."""
     return {"apiVersion": "v1", "kind": kind, "metadata": {"name": "x", **metadata}}
 
 
@@ -44,7 +43,6 @@ def document(kind: str = "ConfigMap", **metadata: Any) -> Manifest:
 def test_the_owner_is_the_instance_or_its_template(
     group: str, kind: str, cluster_scoped: bool, owner: str, yields: str | None
 ) -> None:
-    """The table of the documents; the legacy object of the same name gives way to an owner of v1."""
     found = write_options(document(), parent(group, kind), template(group), cluster_scoped=cluster_scoped)
     assert found.owner is not None
     of_template = owner == "Template"
@@ -70,7 +68,6 @@ def test_the_owner_is_the_instance_or_its_template(
         pytest.param(document(labels=None), True, "", id="labels that are null"),
     ],
 )
-def test_drift_is_left_alone_where_the_documents_say_so(manifest: Manifest, repair: bool, salt: str) -> None:
-    """The label of the manifest, whatever its value; ServiceAccounts always. With the label any edit writes again."""
+def test_drift_is_ignored_in_the_documented_cases(manifest: Manifest, repair: bool, salt: str) -> None:
     found = write_options(manifest, parent(V1, "ClusterTemplateInstance"), template(), cluster_scoped=False)
     assert (found.repair, found.salt) == (repair, salt)

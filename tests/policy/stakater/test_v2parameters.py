@@ -1,4 +1,4 @@
-"""The parameters of a v2 Template: who may set them, of which type they are, and what templates see."""
+"""The parameters of a v2 Template: overrides, types, and the values that templates get."""
 
 import json
 from typing import Any
@@ -25,7 +25,7 @@ def declared(name: str = "replicas", **fields: Any) -> Parameter:
 
 
 def value(parameter: Parameter, override: Given | None = None, read: Any = None) -> Any:
-    """What one parameter comes to."""
+    """The resolved value of one parameter."""
     given = [override] if override else []
     return resolve([parameter], given, {parameter.name: read})[parameter.name]
 
@@ -84,10 +84,10 @@ def value(parameter: Parameter, override: Given | None = None, read: Any = None)
         ),
     ],
 )
-def test_what_is_wrong_with_a_spec_is_said_before_anything_is_read(
+def test_spec_errors_are_reported_before_any_source_is_read(
     parameter: Parameter, given: list[Given], reason: Reason, message: str
 ) -> None:
-    """Reason and message are those that the documents print."""
+    """The reasons and messages are those in Template Operator's documentation."""
     with pytest.raises(Invalid) as caught:
         check([parameter], given, "foo/app")
     assert (caught.value.reason, str(caught.value)) == (reason, message)
@@ -96,8 +96,7 @@ def test_what_is_wrong_with_a_spec_is_said_before_anything_is_read(
 @pytest.mark.parametrize(
     "given", [[], [Given("replicas", "3")], [Given("replicas", source=SECRET)], [Given("replicas", source=SECRET, default="two")]]
 )
-def test_what_is_read_is_not_judged_before(given: list[Given]) -> None:
-    """Nor is a default that may never be needed."""
+def test_values_from_sources_and_defaults_are_not_validated_in_advance(given: list[Given]) -> None:
     check([declared(type="number", value=2)], given, "foo/app")
 
 
@@ -128,7 +127,6 @@ def test_what_is_read_is_not_judged_before(given: list[Given]) -> None:
     ],
 )
 def test_templates_see_text_lists_and_maps(parameter: Parameter, override: Given | None, read: Any, expected: Any) -> None:
-    """Whatever its type, a scalar is text."""
     assert value(parameter, override, read) == expected
 
 
@@ -141,15 +139,13 @@ def test_templates_see_text_lists_and_maps(parameter: Parameter, override: Given
         ("array", {}, "a map from .items[*].metadata.name of the list of ConfigMap"),
     ],
 )
-def test_a_list_or_a_map_is_no_scalar(type_: str, read: Any, got: str) -> None:
-    """Rejected, rather than printed the way Go prints it."""
+def test_list_or_map_is_refused_for_a_scalar_parameter(type_: str, read: Any, got: str) -> None:
     with pytest.raises(Invalid, match="type mismatch") as caught:
         value(declared(type=type_), Given("replicas", source=ALL), read)
     assert str(caught.value) == f'parameter "replicas" type mismatch: expected {type_}, got {got}'
 
 
-def test_a_value_that_was_read_is_never_quoted() -> None:
-    """It may be a password."""
+def test_value_from_a_source_is_never_quoted() -> None:
     with pytest.raises(Invalid) as caught:
         value(declared(type="number"), Given("replicas", source=SECRET), "swordfish")
     assert str(caught.value) == (
@@ -157,28 +153,25 @@ def test_a_value_that_was_read_is_never_quoted() -> None:
     )
 
 
-def test_a_default_is_of_the_declared_type() -> None:
-    """It is a literal, so that it may be quoted."""
+def test_default_must_have_the_declared_type() -> None:
     with pytest.raises(Invalid, match='expected number, got "two"'):
         value(declared(type="number"), Given("replicas", source=SECRET, default="two"), MISSING)
 
 
 @pytest.mark.parametrize("problem", [MISSING, Unavailable("the server is busy", reason=Reason.PARAMETER_RESOLUTION_FAILED)])
-def test_what_cannot_be_read_fails_without_a_default(problem: Problem) -> None:
-    """Nothing renders with a value missing."""
+def test_unreadable_source_fails_without_a_default(problem: Problem) -> None:
     with pytest.raises(type(problem)) as caught:
         value(declared(value="2"), Given("replicas", source=SECRET), problem)
     assert caught.value is problem
 
 
-def test_a_server_that_does_not_answer_is_not_answered_for_by_a_default() -> None:
+def test_default_is_not_used_during_a_server_outage() -> None:
     """An outage would switch the targets to the default and back."""
     with pytest.raises(Unavailable):
         value(declared(), Given("replicas", source=SECRET, default="d"), Unavailable("busy"))
 
 
 def test_empty_default_is_not_used() -> None:
-    """The message says so, because the user has set a default."""
     with pytest.raises(Blocked, match=r"is not there \(an empty defaultValue is not used\)"):
         value(declared(), Given("replicas", source=SECRET, default=""), MISSING)
 
@@ -188,29 +181,25 @@ def test_empty_default_is_not_used() -> None:
     [("array", ["a", 1]), ("array", []), ("object", {"a": {"b": [True]}}), ("object", {}), (None, ["a"]), (None, {"a": "b"})],
 )
 def test_default_of_a_template_can_be_a_list_or_a_map(kind: str | None, default: Any) -> None:
-    """The values inside keep their types."""
     assert value(declared(type=kind, value=default)) == default
 
 
 @pytest.mark.parametrize(("kind", "default", "got"), [("string", ["a"], "list"), ("object", [], "list"), ("array", {}, "map")])
 def test_list_or_map_must_have_the_declared_type(kind: str, default: Any, got: str) -> None:
-    """This also applies to a default that the instance overrides."""
     with pytest.raises(Invalid, match=f"expected {kind}, got a {got}"):
         check([declared(type=kind, value=default)], [Given("replicas", source=ALL)], "foo/app")
 
 
-def test_literals_are_what_a_dry_run_has() -> None:
-    """All of a Template's own values, typed."""
+def test_dry_run_uses_the_literal_values_of_the_template() -> None:
     assert literals([declared(value=2), declared("hosts", type="array", value="[]")]) == {"replicas": "2", "hosts": []}
 
 
 @for_all(st.lists(st.integers() | st.text() | st.booleans() | st.none()) | st.dictionaries(st.text(), st.integers(0, 1000)))
-def test_a_list_or_a_map_in_json_is_what_it_says(found: Any) -> None:
-    """Whatever its values are."""
+def test_json_list_or_map_is_parsed(found: Any) -> None:
     kind = ParameterType.ARRAY if isinstance(found, list) else ParameterType.OBJECT
     whole = json.dumps(found, ensure_ascii=True)
     try:
         assert convert(declared(type=kind), whole) == json.loads(whole)
     except Invalid:
-        # Half a surrogate pair, or a number of more than 64 bits: nothing that a manifest can hold.
+        # A lone surrogate or a number of more than 64 bits, which no manifest can contain.
         assert any(isinstance(one, int) and not -(1 << 63) <= one < 1 << 64 for one in found)

@@ -43,7 +43,6 @@ FAILED = Reason.PARAMETER_RESOLUTION_FAILED
     ],
 )
 def test_value_of_a_list_is_a_list(path: str, items: list[Any], expected: Any) -> None:
-    """Its depth does not depend on the number of objects."""
     assert value_of_list(ObjectRef("v1", "Service", path), items) == expected
 
 
@@ -73,14 +72,12 @@ def test_mistake_in_a_source_is_found_before_it_is_read(source: ObjectRef, fault
     [(SHARED, False, "cluster-scoped kind"), (ObjectRef("v1", "Service", ".spec", "web"), True, "namespace is missing")],
 )
 def test_source_must_fit_the_scope_of_its_kind(source: ObjectRef, namespaced: bool, fault: str) -> None:
-    """The same source is valid for a kind of the other scope."""
     with pytest.raises(BadSource, match=fault):
         check_scope(source, namespaced=namespaced)
     check_scope(source, namespaced=not namespaced)
 
 
 def test_terminating_namespace_is_not_selected() -> None:
-    """It still has its labels."""
     ending = {"metadata": {"name": "c", "deletionTimestamp": "2026-01-01T00:00:00Z"}}
     assert selected(SHARED, [{"metadata": {"name": "b"}}, ending, {"metadata": {"name": "a"}}]) == ["a", "b"]
     with pytest.raises(Blocked, match=r"no namespace matches namespaceSelector shared in \(true\)"):
@@ -102,7 +99,6 @@ def test_terminating_namespace_is_not_selected() -> None:
     ],
 )
 def test_failure_has_a_reason_and_may_allow_the_default(problem: Problem, reason: Reason, fallback: str | None) -> None:
-    """The message names the parameter and its source."""
     failure = source_failure("password", KeyRef("Secret", "db", "key", "team-a"), problem)
     assert (failure.reason, fallback_reason(failure)) == (reason, fallback)
     assert failure.message.startswith(f'parameter "password": key key of Secret team-a/db: {problem}')

@@ -1,4 +1,4 @@
-"""The status of a v2 TemplateInstance: one condition per stage of the pipeline, and what each course of a pass makes of them."""
+"""The status of a v2 TemplateInstance has one condition for each stage of the pipeline."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -43,7 +43,7 @@ def record(name: str = "settings", *, kind: str = "ConfigMap", namespace: str = 
 
 
 def rows(course: Summary) -> list[tuple[str, str, str]]:
-    """The conditions of a course: type, status, reason."""
+    """The type, status and reason of each condition."""
     return [(each["type"], each["status"], each["reason"]) for each in build_conditions(course, ())]
 
 
@@ -56,8 +56,7 @@ UP_TO_APPLIED = [
 ]
 
 
-def test_a_pass_that_applied_everything_says_so_at_every_stage() -> None:
-    """Each stage has its published reason, and Ready comes last."""
+def test_successful_reconcile_sets_the_condition_of_every_stage() -> None:
     assert rows(GOOD) == [*UP_TO_APPLIED, ("Ready", "True", "Reconciled")]
     assert phase_of(GOOD) == "Ready"
 
@@ -74,8 +73,7 @@ def test_a_pass_that_applied_everything_says_so_at_every_stage() -> None:
         (Unavailable("x", reason=Reason.REPOSITORY_UNREACHABLE), "Rendered", "TemplateExecutionFailed"),
     ],
 )
-def test_the_first_stage_that_failed_is_the_last_that_is_spoken_of(problem: Problem, stage: str, reason: str) -> None:
-    """Ready copies its reason and message, and what was not looked at is absent."""
+def test_conditions_end_at_the_first_failed_stage(problem: Problem, stage: str, reason: str) -> None:
     course = replace(GOOD, failure=failure_of(problem), clean=False)
     told = rows(course)
     assert told[-2:] == [(stage, "False", reason), ("Ready", "False", reason)]
@@ -84,39 +82,33 @@ def test_the_first_stage_that_failed_is_the_last_that_is_spoken_of(problem: Prob
     assert phase_of(course) == "Failed"
 
 
-def test_what_holds_the_whole_instance_blames_no_stage() -> None:
-    """A missing account is not the Template's fault: only Ready tells of it."""
+def test_blocked_instance_fails_no_stage() -> None:
     failure = failure_of(Blocked(Reason.ACCOUNT_MISSING, "set the flag"))
     assert rows(replace(GOOD, failure=failure)) == [("Ready", "False", "AccountMissing")]
 
 
-def test_what_is_rendered_can_only_fail_to_be_applied() -> None:
-    """A kind that nobody serves is found out after rendering."""
+def test_failure_after_rendering_belongs_to_the_apply_stage() -> None:
     failure = failure_of(Blocked(Reason.KIND_UNKNOWN, "Widget is not served"), rendered=True)
     assert failure == StageFailure(Stage.APPLIED, "ApplyFailed", "KindUnknown: Widget is not served")
 
 
 def test_every_stage_has_a_reason_that_leads_to_it() -> None:
-    """The table of reasons leaves no stage without a way to fail."""
     assert set(STAGE_OF.values()) == set(Stage)
 
 
-def test_a_synced_instance_says_that_drift_is_watched() -> None:
-    """The reason is the same in the modes revert and strict."""
+def test_synced_instance_reports_that_drift_is_watched() -> None:
     told = {each["type"]: each for each in build_conditions(replace(GOOD, synced=True), ())}
     assert (told["Synced"]["status"], told["Synced"]["reason"]) == ("True", "SyncActive")
     assert told["Synced"]["message"] == SYNC_ACTIVE
 
 
 def test_a_frozen_instance_is_ready_and_not_synced() -> None:
-    """Frozen is normal on a Ready instance."""
     course = replace(GOOD, frozen=True)
     assert rows(course)[-2:] == [("Synced", "False", "Frozen"), ("Ready", "True", "Reconciled")]
     assert phase_of(course) == "Ready"
 
 
 def test_an_output_that_cannot_be_read_changes_no_phase() -> None:
-    """OutputsResolved is for information."""
     course = replace(GOOD, outputs=("output 'endpoint': the object has no value at {.status.ip} yet",))
     assert ("OutputsResolved", "False", "OutputResolutionFailed") in rows(course)
     assert phase_of(course) == "Ready"
@@ -124,7 +116,6 @@ def test_an_output_that_cannot_be_read_changes_no_phase() -> None:
 
 
 def test_an_object_that_cannot_be_removed_fails_the_instance_although_all_is_applied() -> None:
-    """DisposalFailed is a phase of its own: Applied stays True."""
     course = replace(GOOD, disposal={KEY: "ConfigMap team-a/settings: Refused: no"}, clean=False)
     assert ("Applied", "True", "Success") in rows(course)
     assert rows(course)[-1] == ("Ready", "False", "DisposalFailed")
@@ -132,7 +123,6 @@ def test_an_object_that_cannot_be_removed_fails_the_instance_although_all_is_app
 
 
 def test_the_time_of_a_condition_is_that_of_its_last_change_of_status() -> None:
-    """A new message is no transition."""
     before = build_conditions(GOOD, ())
     after = build_conditions(replace(GOOD, now=LATER, generation=4, disposal={KEY: "no"}), before)
     times: Mapping[str, str] = {each["type"]: each["lastTransitionTime"] for each in after}
@@ -142,14 +132,12 @@ def test_the_time_of_a_condition_is_that_of_its_last_change_of_status() -> None:
 
 @given(st.sampled_from(list(STAGE_OF)), st.booleans(), st.booleans())
 def test_a_failed_stage_is_never_followed_by_another(reason: Reason, synced: bool, frozen: bool) -> None:
-    """Whatever else is true of the pass, the conditions end at the failure, and at Ready."""
     course = replace(GOOD, failure=failure_of(Blocked(reason, "x")), synced=synced, frozen=frozen)
     assert [status for _, status, _ in rows(course)].count("False") == 2
     assert rows(course)[-1][0] == "Ready"
 
 
-def test_the_rendered_resources_are_those_that_a_server_confirmed() -> None:
-    """What was only announced, and what is gone, is no cleanup entry."""
+def test_rendered_resources_are_those_that_the_server_confirmed() -> None:
     records = {each.key: each for each in (record("b"), record("a"), record("c", uid="", pending=True), record("d", gone=NOW))}
     assert [entry["name"] for entry in rendered_resources(records, ())] == ["a", "b"]
     assert rendered_resources(records, ())[0] == {
@@ -161,21 +149,18 @@ def test_the_rendered_resources_are_those_that_a_server_confirmed() -> None:
     }
 
 
-def test_an_entry_of_what_should_be_gone_is_marked_as_failed() -> None:
-    """So is one that could not be applied: both are tried again."""
+def test_entry_of_a_failed_removal_is_marked_as_failed() -> None:
     records = {each.key: each for each in (record("a"), record("b", ok=False, reason=Reason.REFUSED))}
     entries = rendered_resources(records, {record("a").key})
     assert [entry["status"] for entry in entries] == ["Failed", "Failed"]
 
 
 def test_a_cluster_scoped_entry_has_no_namespace() -> None:
-    """As the published schema has it."""
     one = record("admin", kind="ClusterRole", namespace="")
     assert "namespace" not in rendered_resources({one.key: one}, ())[0]
 
 
-def test_beyond_the_bound_what_failed_is_shown_first() -> None:
-    """The status has room for 500, and nobody needs to see what is as it should be."""
+def test_failed_entries_come_first_beyond_the_limit() -> None:
     good = {each.key: each for each in (record(f"a{number:04}") for number in range(RENDERED_LIMIT + 20))}
     bad = record("zzz", ok=False, reason=Reason.REFUSED)
     entries = rendered_resources({**good, bad.key: bad}, ())
@@ -184,7 +169,6 @@ def test_beyond_the_bound_what_failed_is_shown_first() -> None:
 
 
 def test_a_kind_that_was_ever_rendered_is_never_forgotten() -> None:
-    """The core group has an empty first part."""
     known = track_kinds(["apps/v1/Deployment"], [Ref("", "v1", "ConfigMap", "a", "b"), Ref("apps", "v1", "Deployment", "a", "b")])
     assert known == ["/v1/ConfigMap", "apps/v1/Deployment"]
     assert tracked_kinds([*known, "nonsense"]) == {("", "ConfigMap"), ("apps", "Deployment")}
@@ -209,6 +193,5 @@ def test_a_kind_that_was_ever_rendered_is_never_forgotten() -> None:
     ],
 )
 def test_a_refusal_and_another_finalizer_are_reported(one: Record, finalizers: tuple[str, ...], line: str) -> None:
-    """A grace period is not."""
     found = undisposed({one.key: one}, [one.key], lambda _key: finalizers)
     assert found == ({one.key: line} if line else {})

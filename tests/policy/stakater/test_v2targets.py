@@ -43,13 +43,12 @@ LISTED = {"explicit": {"allow": {"literal": ["shared-platform"]}}}
     ],
 )
 def test_a_namespace_is_allowed_by_name_or_by_label(targets: Any, namespace: str, labels: dict[str, str], allowed: bool) -> None:
-    """Specification 4.8: B17, B18."""
+    """Specification 4.8, cases B17 and B18."""
     parsed = None if targets is None else TargetNamespaces.model_validate(targets)
     assert is_permitted(parsed, TEMPLATE, namespace, labels) is allowed
 
 
-def test_the_refusal_names_both_and_the_remedy() -> None:
-    """Word for word as published."""
+def test_refusal_has_the_documented_message() -> None:
     with pytest.raises(Blocked) as caught:
         check_target(None, TEMPLATE, "team-x", {})
     assert caught.value.reason is Reason.NAMESPACE_NOT_PERMITTED
@@ -69,8 +68,7 @@ def test_the_refusal_names_both_and_the_remedy() -> None:
         pytest.param(Ref("example.com", "v1", "Namespace", "", "copyhold-system"), False, id="another kind of that name"),
     ],
 )
-def test_nothing_is_put_into_the_managers_namespace(ref: Ref, refused: bool) -> None:
-    """Nor is it adopted, which would have it removed with the instance."""
+def test_nothing_is_written_to_the_controller_namespace(ref: Ref, refused: bool) -> None:
     reserved = frozenset({"copyhold-system"})
     if not refused:
         check_output(ref, reserved, "gotemplate, line 1")

@@ -1,4 +1,4 @@
-"""The status of a v2 Template: what each finding of its check says, in the published words."""
+"""The status of a v2 Template for each validation result, with the documented messages."""
 
 from typing import Any
 
@@ -105,7 +105,6 @@ def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tupl
 def test_each_finding_has_its_phase_and_its_conditions(
     verdict: TemplateVerdict, phase: str, conditions: list[tuple[str, str, str]]
 ) -> None:
-    """Invalid is about the spec, and Error is about the chart."""
     assert template_status(template(), verdict, 0, NOW)["phase"] == phase
     assert rows(verdict) == conditions
 
@@ -117,7 +116,6 @@ def test_each_finding_has_its_phase_and_its_conditions(
 def test_a_strict_template_reports_whether_its_webhook_is_registered(
     mode: str, unenforced: bool, expected: list[tuple[str, str]]
 ) -> None:
-    """The other modes do not have the condition."""
     given = template() | {"spec": {"sync": {"mode": mode}}}
     found = template_status(given, TemplateVerdict(), 0, NOW, unenforced=unenforced)["conditions"]
     assert [(each["status"], each["reason"]) for each in found if each["type"] == "EnforcementActive"] == expected
@@ -128,14 +126,12 @@ def test_a_strict_template_reports_whether_its_webhook_is_registered(
     [TemplateVerdict(dry_run="", warning="no key"), TemplateVerdict(source="", open_parameters=("a",), warning="no key")],
 )
 def test_a_warning_of_the_dry_run_is_shown_and_the_template_stays_valid(verdict: TemplateVerdict) -> None:
-    """The author sees a typo before the first instance fails."""
     status = template_status(template(), verdict, 0, NOW)
     assert status["phase"] == "Valid"
     assert status["conditions"][-1]["message"].endswith(": no key")
 
 
-def test_a_template_in_use_says_in_the_published_words_why_it_stays() -> None:
-    """Word for word, with the number of instances."""
+def test_template_in_use_has_the_documented_deletion_message() -> None:
     status = template_status(template(deletionTimestamp=NOW), TemplateVerdict(dry_run=""), 3, NOW)
     assert status["conditions"][-1] == {
         "type": "Deleting",
@@ -147,13 +143,11 @@ def test_a_template_in_use_says_in_the_published_words_why_it_stays() -> None:
     }
 
 
-def test_a_template_that_nobody_deletes_speaks_of_no_deletion() -> None:
-    """However many instances name it."""
+def test_template_that_is_not_terminating_has_no_deletion_condition() -> None:
     assert "Deleting" not in [type_ for type_, _, _ in rows(TemplateVerdict(), users=3)]
 
 
-def test_a_finding_that_stays_the_same_changes_no_time() -> None:
-    """So that nothing is written."""
+def test_unchanged_result_keeps_the_transition_times() -> None:
     first = template_status(template(), TemplateVerdict(dry_run=""), 0, NOW)
     again = template_status(template() | {"status": first}, TemplateVerdict(dry_run=""), 0, LATER)
     assert again == first

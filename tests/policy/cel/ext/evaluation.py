@@ -1,4 +1,4 @@
-"""What the tests of the libraries share: an expression is compiled and evaluated in one step."""
+"""Compiles and evaluates an expression in one step, for the tests of the CEL libraries."""
 
 from collections.abc import Mapping
 from typing import Any

@@ -1,4 +1,4 @@
-"""Questions about who may do what, asked from within an expression."""
+"""The CEL authorizer library."""
 
 from collections.abc import Callable
 from typing import Any
@@ -11,7 +11,7 @@ from policy.cel.program import program
 
 
 def asked(text: str, check: Callable[[Attributes], tuple[bool, str]], budget: Budget | None = None) -> Any:
-    """Evaluate with an authorizer that answers by `check`."""
+    """Evaluate with an authorizer that calls `check`."""
     environment = Environment({"authorizer": AUTHORIZER, "requested": RESOURCE_CHECK}, default())
     requested = request_resource(check, group="apps", resource="deployments", namespace="solar", name="web")
     return program(text, environment).evaluate({"authorizer": Authorizer(check), "requested": requested}, budget)
@@ -42,8 +42,7 @@ def asked(text: str, check: Callable[[Attributes], tuple[bool, str]], budget: Bu
         ("requested.name('').check('patch')", Attributes("patch", None, "", "apps", "deployments", "", "solar", "")),
     ],
 )
-def test_a_question_says_what_it_is_about(text: str, attributes: Attributes) -> None:
-    """Verb, path or resource, and whom it is about."""
+def test_check_passes_its_attributes_to_the_authorizer(text: str, attributes: Attributes) -> None:
     questions: list[Attributes] = []
 
     def check(question: Attributes) -> tuple[bool, str]:
@@ -55,9 +54,7 @@ def test_a_question_says_what_it_is_about(text: str, attributes: Attributes) -> 
     assert questions == [attributes, attributes]
 
 
-def test_a_check_that_fails_is_a_value() -> None:
-    """It allows nothing, and says why."""
-
+def test_failed_check_denies_and_returns_its_error_as_a_value() -> None:
     def check(question: Attributes) -> tuple[bool, str]:
         raise NoDecision("the webhook is away")
 
@@ -79,14 +76,13 @@ def test_a_check_that_fails_is_a_value() -> None:
         "authorizer.group('').check('get')",
     ],
 )
-def test_a_question_about_nothing_is_an_error(text: str) -> None:
-    """Nobody is asked."""
+def test_check_with_invalid_attributes_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         asked(text, lambda question: pytest.fail("was asked"))
 
 
-def test_a_question_is_expensive() -> None:
-    """It may go to a webhook."""
+def test_check_has_a_high_cost() -> None:
+    """A check may call a webhook."""
     budget = Budget()
     asked("authorizer.path('/x').check('get').allowed()", lambda question: (True, ""), budget)
     assert budget.spent >= COST

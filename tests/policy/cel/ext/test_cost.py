@@ -1,4 +1,4 @@
-"""Hostile inputs: each library charges for what it does, before it does it."""
+"""With hostile input, each library charges the cost of an operation before it runs."""
 
 import tracemalloc
 
@@ -47,8 +47,7 @@ MEMORY = 20_000_000  # bytes
         'isURL("/" + long)',
     ],
 )
-def test_what_is_too_much_takes_neither_memory_nor_an_answer(text: str) -> None:
-    """The budget ends before the memory is taken."""
+def test_oversized_operation_is_refused_before_it_allocates_memory(text: str) -> None:
     tracemalloc.start()
     try:
         with pytest.raises(Exhausted):
@@ -78,8 +77,7 @@ def test_what_is_too_much_takes_neither_memory_nor_an_answer(text: str) -> None:
         "numbers.max()",
     ],
 )
-def test_what_is_long_is_answered_within_the_budget(text: str) -> None:
-    """In time that grows with the length alone, and in little memory."""
+def test_long_input_is_processed_within_the_budget(text: str) -> None:
     budget = Budget()
     tracemalloc.start()
     try:
@@ -90,13 +88,11 @@ def test_what_is_long_is_answered_within_the_budget(text: str) -> None:
     assert 0 < budget.spent <= LIMIT
 
 
-def test_a_precision_has_a_limit() -> None:
-    """Digits that nobody asked for in earnest."""
+def test_format_precision_is_limited() -> None:
     with pytest.raises(CelError):
         evaluate('"%.10000000f".format([1.0])')
 
 
-def test_every_library_has_a_name_of_its_own() -> None:
-    """And lists are in the order of the names."""
+def test_every_library_has_a_unique_name() -> None:
     names = [library.name for library in LIBRARIES]
     assert names == sorted(set(names))

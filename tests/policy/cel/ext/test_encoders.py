@@ -1,4 +1,4 @@
-"""Base64 and the steps of JSON pointers."""
+"""Base64 and the escaping of JSON pointer segments."""
 
 import pytest
 from hypothesis import given
@@ -20,20 +20,17 @@ from tests.policy.cel.ext.evaluation import evaluate
         ('jsonpatch.escapeKey("k8s.io/my~label")', "k8s.io~1my~0label"),
     ],
 )
-def test_an_encoder_gives_a_value(text: str, value: object) -> None:
-    """Padding may be missing."""
+def test_encoders_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
 @pytest.mark.parametrize("text", ["a", "aGVsbG8==", "a b=", "aGVsbG8=x", "=", "-_-_", "é"])
-def test_what_is_no_base64_is_an_error(text: str) -> None:
-    """Wrong letters, wrong length, wrong padding."""
+def test_invalid_base64_is_an_error(text: str) -> None:
     with pytest.raises(CelError, match="not a valid base64"):
         evaluate("base64.decode(text)", {"text": text})
 
 
 @given(st.binary(max_size=40))
-def test_bytes_come_back(value: bytes) -> None:
-    """With their padding and without."""
+def test_bytes_round_trip_through_base64(value: bytes) -> None:
     text = encoders.encode(Budget(), value)
     assert encoders.decode(Budget(), text) == encoders.decode(Budget(), text.rstrip("=")) == value

@@ -39,27 +39,23 @@ BAD = {
 
 
 def test_every_format_has_good_and_bad_examples() -> None:
-    """So that none is forgotten here."""
     assert set(GOOD) == set(BAD) == set(CHECKS)
 
 
 @pytest.mark.parametrize(("name", "text"), [(name, text) for name, texts in GOOD.items() for text in texts])
-def test_a_good_text_has_nothing_wrong(name: str, text: str) -> None:
-    """By the name of the format and by its function."""
+def test_valid_text_has_no_errors(name: str, text: str) -> None:
     assert evaluate(f"format.{name}().validate(text).hasValue()", {"text": text}) is False
     assert evaluate(f'format.named("{name}").value().validate(text).hasValue()', {"text": text}) is False
 
 
 @pytest.mark.parametrize(("name", "text"), [(name, text) for name, texts in BAD.items() for text in texts])
-def test_a_bad_text_has_a_sentence_for_what_is_wrong(name: str, text: str) -> None:
-    """It does not show the text."""
+def test_invalid_text_has_an_error_that_does_not_quote_it(name: str, text: str) -> None:
     problems = evaluate(f"format.{name}().validate(text).value()", {"text": text})
     assert problems
     assert len(text) < 4 or not any(text in problem for problem in problems)
 
 
-def test_a_format_is_known_by_its_name() -> None:
-    """Others are absent, and two are equal when their names are."""
+def test_format_is_looked_up_by_name() -> None:
     assert evaluate('format.named("nothing").hasValue()') is False
     assert evaluate('format.named("uri").value() == format.uri()') is True
     assert evaluate("format.uri() == format.uuid()") is False

@@ -43,8 +43,7 @@ from tests.policy.cel.ext.evaluation import evaluate
         ('"%s".format([1, 2])', "1"),
     ],
 )
-def test_a_clause_writes_its_value(text: str, value: str) -> None:
-    """Doubles without an exponent, maps by their keys, hexadecimal of numbers and of bytes."""
+def test_clause_formats_its_value(text: str, value: str) -> None:
     assert evaluate(text) == value
 
 
@@ -67,22 +66,20 @@ def test_a_clause_writes_its_value(text: str, value: str) -> None:
         '"%s".format([quantity("1")])',
     ],
 )
-def test_a_clause_that_does_not_fit_is_an_error(text: str) -> None:
-    """A verb that is none, a value of another type, or no value at all."""
+def test_clause_that_does_not_match_its_value_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 def test_a_message_shows_no_value() -> None:
-    """It could be the content of a Secret."""
+    """A value could come from a Secret."""
     with pytest.raises(CelError) as caught:
         evaluate('"%d".format([secret])', {"secret": "hunter2"})
     assert "hunter2" not in str(caught.value)
     assert "string" in str(caught.value)
 
 
-def test_lists_within_lists_end_somewhere() -> None:
-    """Nesting that no stack would hold is refused."""
+def test_nesting_depth_of_lists_is_limited() -> None:
     nested: list[object] = []
     for _ in range(500):
         nested = [nested]
@@ -90,7 +87,6 @@ def test_lists_within_lists_end_somewhere() -> None:
         evaluate('"%s".format([deep])', {"deep": nested})
 
 
-def test_what_is_written_is_paid_for() -> None:
-    """Before it is made."""
+def test_output_is_charged_before_it_is_built() -> None:
     with pytest.raises(Exhausted):
         evaluate('"%s%s%s%s%s".format([a, a, a, a, a])', {"a": "a" * 1_000_000})

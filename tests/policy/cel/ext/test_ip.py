@@ -56,8 +56,7 @@ from tests.policy.cel.ext.evaluation import evaluate
         ('isCIDR("fe80::1%eth0/64")', False),
     ],
 )
-def test_an_address_answers(text: str, value: object) -> None:
-    """Strictly read: no leading zeros, no zones, no IPv4 within IPv6."""
+def test_ip_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
@@ -74,23 +73,21 @@ def test_an_address_answers(text: str, value: object) -> None:
         'ip("1.2.3.4") < ip("1.2.3.5")',
     ],
 )
-def test_what_is_no_address_is_an_error(text: str) -> None:
-    """Of a text when it is read, of a type when it is compiled."""
+def test_invalid_address_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 @given(st.ip_addresses())
-def test_an_address_is_canonical_when_it_was_written_by_us(address: object) -> None:
-    """Unless it is IPv4 within IPv6, which nobody can read."""
+def test_formatted_address_is_canonical(address: object) -> None:
+    """The exception is an IPv4-mapped IPv6 address, which the parser refuses."""
     text = str(address)
     if ip.is_ip(text):
         assert ip.is_canonical(text)
 
 
 @given(st.ip_addresses(v=4), st.integers(0, 32), st.integers(0, 32))
-def test_a_network_contains_its_address_and_what_is_narrower(address: object, length: int, other: int) -> None:
-    """Masking changes nothing about it."""
+def test_network_contains_its_address_and_its_subnets(address: object, length: int, other: int) -> None:
     wide, narrow = sorted((length, other))
     network = cidr.parse(f"{address}/{wide}")
     assert cidr.contains_ip(network, ip.parse(str(address)))

@@ -78,8 +78,7 @@ VALUES = st.one_of(
         ("sets.intersects([], [1])", False),
     ],
 )
-def test_a_function_of_lists_gives_a_value(text: str, value: object) -> None:
-    """Numbers of all types are equal by value, and what is equal keeps its order."""
+def test_list_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
@@ -107,15 +106,13 @@ def test_a_function_of_lists_gives_a_value(text: str, value: object) -> None:
         "sortBy(x, 2)",
     ],
 )
-def test_what_has_no_result_is_an_error(text: str) -> None:
-    """Empty lists, overflow, values without an order, and places outside of the list."""
+def test_invalid_list_operation_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 @given(st.lists(VALUES, max_size=12))
-def test_distinct_values_are_those_that_comparison_tells_apart(items: list[Any]) -> None:
-    """The table behind it finds what comparing each with each finds."""
+def test_distinct_agrees_with_pairwise_comparison(items: list[Any]) -> None:
     budget = Budget(10**9)
     expected: list[Any] = []
     for item in items:
@@ -125,8 +122,7 @@ def test_distinct_values_are_those_that_comparison_tells_apart(items: list[Any])
 
 
 @given(st.lists(VALUES, max_size=8), VALUES)
-def test_a_value_was_seen_when_an_equal_one_was(items: list[Any], wanted: Any) -> None:
-    """By table or by comparison."""
+def test_value_counts_as_seen_if_an_equal_one_was_seen(items: list[Any], wanted: Any) -> None:
     budget = Budget(10**9)
     seen = Seen(budget)
     for item in items:
@@ -136,7 +132,6 @@ def test_a_value_was_seen_when_an_equal_one_was(items: list[Any], wanted: Any) -
 
 @given(st.one_of(st.lists(st.integers(-9, 9)), st.lists(st.text(max_size=3)), st.lists(st.floats(allow_nan=False))))
 def test_a_sorted_list_is_sorted(items: list[Any]) -> None:
-    """Its first value is the least, its last the greatest."""
     budget = Budget(10**9)
     found = lists.sort(budget, items)
     assert found == sorted(items)

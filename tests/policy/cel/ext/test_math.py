@@ -49,8 +49,7 @@ INTS = st.integers(-(2**63), 2**63 - 1)
         ("type(math.abs(1u)) == uint", True),
     ],
 )
-def test_a_function_of_math_gives_a_value(text: str, value: object) -> None:
-    """Halves go away from zero, shifts fall out of 64 bits, and a uint stays one."""
+def test_math_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
@@ -72,15 +71,13 @@ def test_a_function_of_math_gives_a_value(text: str, value: object) -> None:
         "math.bitAnd(1, 1u)",
     ],
 )
-def test_what_has_no_result_is_an_error(text: str) -> None:
-    """Overflow, negative shifts, and arguments that are no numbers."""
+def test_invalid_math_operation_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 @given(st.floats(allow_nan=False, allow_infinity=False))
-def test_rounding_stays_within_a_half(number: float) -> None:
-    """And is whole, and of the same sign."""
+def test_rounding_changes_a_number_by_at_most_a_half(number: float) -> None:
     found = ours.rounded(number)
     assert abs(found - number) <= 0.5
     assert found.is_integer()
@@ -89,7 +86,6 @@ def test_rounding_stays_within_a_half(number: float) -> None:
 
 @given(INTS, st.integers(0, 70))
 def test_shifts_stay_within_64_bits(number: int, by: int) -> None:
-    """To the left as multiplication without overflow, to the right with zeros from above."""
     assert -(2**63) <= ours.shift_left(number, by) < 2**63
     assert (ours.shift_left(number, by) - number * 2**by) % 2**64 == 0
     assert ours.shift_right(number, by) % 2**64 == number % 2**64 >> by

@@ -1,4 +1,4 @@
-"""Quantities as values of CEL; how they are read is tested beside `policy.kube.quantity`."""
+"""Quantities as CEL values. The tests of `policy.kube.quantity` cover their parsing."""
 
 import pytest
 
@@ -25,8 +25,7 @@ from tests.policy.cel.ext.evaluation import evaluate
         ('quantity("1").add(quantity("1Ki"))', "1025"),
     ],
 )
-def test_a_quantity_answers(text: str, value: object) -> None:
-    """Exactly, whatever the suffixes."""
+def test_quantity_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
@@ -44,7 +43,6 @@ def test_a_quantity_answers(text: str, value: object) -> None:
         'string(quantity("1"))',
     ],
 )
-def test_what_has_no_result_is_an_error(text: str) -> None:
-    """What is no number, what would be too long, and what the API server does not compile either."""
+def test_invalid_quantity_operation_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)

@@ -42,8 +42,7 @@ ABSENT = "absent"
         ('regex.replace("é", "", "-")', "-é-"),
     ],
 )
-def test_a_function_of_patterns_gives_a_value(text: str, value: object) -> None:
-    """An empty match behind another match is none, and no match begins within a character."""
+def test_regex_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
@@ -62,28 +61,25 @@ def test_a_function_of_patterns_gives_a_value(text: str, value: object) -> None:
         'regex.replace("a", "a", "b", 2147483648)',
     ],
 )
-def test_a_pattern_that_is_none_is_an_error(text: str) -> None:
-    """So are groups that are too many, and references to groups that are not there."""
+def test_invalid_pattern_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 @pytest.mark.parametrize("source", ["a{900}b", "(?:a{1,30}){1,30}b", "(a?){500}a{500}c", "(?:a|b)*a(?:a|b){200}c"])
-def test_a_pattern_that_is_large_inside_is_too_expensive_for_a_long_text(source: str) -> None:
-    """Linear time would still be seconds."""
+def test_pattern_with_a_large_program_is_too_expensive_for_a_long_text(source: str) -> None:
+    """Even in linear time, the match would take seconds."""
     with pytest.raises(Exhausted):
         evaluate("text.find(pattern)", {"text": "a" * 1_000_000, "pattern": source})
 
 
 def test_many_matches_are_too_expensive() -> None:
-    """Each match costs more than its characters."""
     with pytest.raises(Exhausted):
         evaluate('text.findAll("a")', {"text": "ab" * 50_000})
 
 
 @given(st.text("aé1", max_size=12), st.sampled_from(["a*", "é|", "[^a]*", "1?a", "(a|é)+", ".", "$", "^"]))
-def test_what_is_replaced_by_itself_stays(text: str, source: str) -> None:
-    """And all that is found is in the text, in its order."""
+def test_replacing_each_match_with_itself_changes_nothing(text: str, source: str) -> None:
     assert regex.replace(Budget(), text, f"({source})", r"\1") == text
     place = 0
     for part in regex.find_all(Budget(), text, source):

@@ -38,21 +38,18 @@ ORDERED = ["0.0.1", "0.9.0", "1.0.0-1", "1.0.0-2", "1.0.0-10", "1.0.0-a", "1.0.0
         ('isSemver("18446744073709551616.0.0")', False),
     ],
 )
-def test_a_version_answers(text: str, value: object) -> None:
-    """Strictly, or after normalization."""
+def test_semver_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
 @pytest.mark.parametrize("text", ['semver("1")', 'semver("1.0-rc", true)', 'semver("1.2.3") < semver("1.2.4")', "semver(1)"])
-def test_what_is_no_version_is_an_error(text: str) -> None:
-    """Versions are compared by name, not by operators."""
+def test_invalid_version_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 @given(st.integers(0, len(ORDERED) - 1), st.integers(0, len(ORDERED) - 1))
 def test_versions_have_the_order_of_the_specification(low: int, high: int) -> None:
-    """Numbers before texts, fewer parts before more, a pre-release before its version."""
     a, b = (semver.parse(Budget(), ORDERED[place]) for place in (low, high))
     assert semver.compare(a, b) == (low > high) - (low < high)
     assert (a == b) == (low == high)

@@ -46,8 +46,7 @@ PARTS = st.text("ab", max_size=8)
         (r'strings.quote("a\"b\n\\")', r'"a\"b\n\\"'),
     ],
 )
-def test_a_function_of_strings_gives_a_value(text: str, value: object) -> None:
-    """Places count characters, and each function has its corners."""
+def test_string_functions_return_the_expected_values(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
@@ -67,24 +66,22 @@ def test_a_function_of_strings_gives_a_value(text: str, value: object) -> None:
         '"abc".charAt("a")',
     ],
 )
-def test_a_place_outside_of_the_text_is_an_error(text: str) -> None:
-    """And so is a value of another type."""
+def test_index_outside_the_text_is_an_error(text: str) -> None:
     with pytest.raises(CelError):
         evaluate(text)
 
 
 @given(st.text("ab", max_size=600), PARTS, st.integers(0, 600))
-def test_the_last_place_is_found_in_long_texts_as_in_short_ones(text: str, wanted: str, start: int) -> None:
-    """What is long is looked for from the other end, which changes nothing."""
-    wanted *= 40  # on both sides of what is short
+def test_last_index_of_gives_the_same_result_for_long_and_short_texts(text: str, wanted: str, start: int) -> None:
+    """A long substring is searched with another algorithm."""
+    wanted *= 40  # both below and above the threshold for that algorithm
     start = min(start, max(len(text) - 1, 0))
     found = strings.last_index_of_until(Budget(), text, wanted, start)
     assert found == (text.rfind(wanted, 0, start + len(wanted)) if wanted else start)
 
 
 @given(st.text("ab,", max_size=20), st.sampled_from([",", "", "b,"]), st.integers(-1, 8))
-def test_the_parts_of_a_text_make_it_up(text: str, separator: str, limit: int) -> None:
-    """Joined again they are the text, unless none were wanted."""
+def test_joining_the_split_parts_restores_the_text(text: str, separator: str, limit: int) -> None:
     parts = strings.split(Budget(), text, separator, limit)
     assert limit != 0 or parts == []
     assert limit == 0 or separator.join(parts) == text

@@ -1,4 +1,4 @@
-"""URLs in their parts."""
+"""The CEL URL library."""
 
 import pytest
 from hypothesis import given
@@ -82,31 +82,28 @@ PIECES = st.sampled_from(
         ('isURL("1a://x")', False),
     ],
 )
-def test_a_url_has_its_parts(text: str, value: object) -> None:
-    """As Go's `net/url` takes it apart: strict where the host begins, patient in the query."""
+def test_url_is_split_into_its_parts_as_in_go(text: str, value: object) -> None:
     assert evaluate(text) == value
 
 
-def test_a_text_that_is_no_url_has_no_parts() -> None:
-    """The message does not show it: it could be a token."""
+def test_invalid_url_is_an_error_that_does_not_quote_it() -> None:
     with pytest.raises(CelError) as caught:
         evaluate('url("hunter2").getHost()')
     assert "hunter2" not in str(caught.value).replace('url("hunter2")', "")
 
 
-def test_a_query_of_very_many_parameters_is_not_read() -> None:
-    """Go has that limit, too."""
+def test_query_with_too_many_parameters_is_not_parsed() -> None:
+    """Go has the same limit."""
     assert url.query(Budget(10**9), url.parse(Budget(10**9), "/?" + "&" * url.PARAMETERS)) == {}
     assert url.query(Budget(10**9), url.parse(Budget(10**9), "/?a=1" + "&" * 99)) == {"a": ["1"]}
 
 
 @given(st.lists(PIECES, max_size=8).map("".join))
-def test_a_url_that_was_read_is_read_again(text: str) -> None:
-    """What has a scheme is written out as a URL with the same text, unless a fragment follows the host."""
+def test_parsed_url_round_trips(text: str) -> None:
     try:
         found = url.parse(Budget(), text)
     except CelError:
-        # Two slashes are a path for the first of Go's two looks, and a host for the second.
+        # Go parses twice: two slashes are a path the first time, and a host the second time.
         assert not url.is_url(Budget(), text) or "#" in text or text.startswith("//")
         return
     assert url.is_url(Budget(), text)
