@@ -1,4 +1,4 @@
-"""Our admission server in a thread, for tests that let an API server ask it."""
+"""Copyhold's admission server in a thread, for tests in which an API server calls it."""
 
 import asyncio
 from collections.abc import Callable, Iterator
@@ -19,7 +19,7 @@ NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
 class ThreadedWebhook:
-    """A server with handlers that a test exchanges; `seen` are the requests that it was asked about, by path."""
+    """A server whose handlers a test can replace. `seen` has the received requests by path."""
 
     def __init__(self) -> None:
         self.handlers: dict[str, Callable[[Manifest], Manifest]] = {}
@@ -31,19 +31,19 @@ class ThreadedWebhook:
         self._server: Server | None = None
 
     def start(self) -> None:
-        """Listen, on the port of before if there was one."""
+        """Listen, on the previous port if there was one."""
         if not self._thread.is_alive():
             self._thread.start()
         self._run(self._start())
 
     def stop(self) -> None:
-        """Listen no longer."""
+        """Stop listening."""
         if self._server is not None:
             self._run(self._server.stop(0))
             self._server = None
 
     def close(self) -> None:
-        """End for good."""
+        """Stop the server and its thread."""
         self.stop()
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
@@ -87,22 +87,22 @@ def outside() -> Iterator[ThreadedWebhook]:
 
 
 def allowed(request: Manifest) -> Manifest:
-    """The answer yes."""
+    """A response that allows the request."""
     return {"allowed": True}
 
 
 def ours(place: Place, bundle: str, name: str, namespace: str) -> tuple[Manifest, Manifest]:
-    """Our own configurations, under another name and for one namespace alone, so that they are in nobody's way."""
+    """Copyhold's webhook configurations, renamed and limited to one namespace so that they affect no other test."""
     made = manifests(place, bundle)
     expression = {"key": NAMESPACE_NAME, "operator": "In", "values": [namespace]}
     for manifest in made:
-        manifest["metadata"] = {"name": name}  # without our label: whoever uninstalls leaves it alone
+        manifest["metadata"] = {"name": name}  # without Copyhold's label, so that an uninstall ignores it
         manifest["webhooks"][0]["namespaceSelector"] = {"matchExpressions": [expression]}
     return made
 
 
 def judging(api: Api, namespace: str) -> None:
-    """Wait until permit templates of a namespace are judged: a server learns of each of our configurations by itself."""
+    """Wait until the permit templates of a namespace are validated. The server loads each configuration separately."""
     target = ref("v1", "ConfigMap", "trial")
     spec = {"maxDuration": "1h", "approvals": {"conditions": ["=="]}, "resources": [{"targets": [target]}]}
     wrong = ref(f"{GROUP}/v1alpha1", "ResourcePermitTemplate", "trial", namespace) | {"spec": spec}
@@ -110,7 +110,7 @@ def judging(api: Api, namespace: str) -> None:
 
 
 def asked(api: Api, attempt: Callable[[], object], outside: ThreadedWebhook, path: str) -> None:
-    """Wait until an attempt makes the server ask: it takes a moment to know of a configuration."""
+    """Wait until `attempt` makes the server call the webhook. A new configuration takes effect after a short delay."""
 
     def tried() -> bool:
         attempt()

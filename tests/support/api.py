@@ -1,6 +1,6 @@
-"""A small synchronous client of a Kubernetes API server: what was sent and what was answered, nothing in between.
+"""A small synchronous Kubernetes client for tests, independent of the code under test.
 
-It is the tests' own, apart from the code under test, and it never raises for a status: `api.create(manifest).expect(201)`.
+It never raises for an HTTP status. Check the status explicitly: `api.create(manifest).expect(201)`.
 """
 
 import json
@@ -31,19 +31,19 @@ METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
 
 WATCHING = int(scaled(20))
-"""Seconds that a watch waits for what has to come."""
+"""The timeout of a watch in seconds."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """One answer: its status and its decoded body (text when it was not JSON)."""
+    """The status of a response, and its decoded JSON body or its text."""
 
     status: int
     body: Any
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)
 
     def expect(self, *statuses: int) -> Self:
-        """Fail with the whole answer unless its status is one of `statuses`; return it otherwise."""
+        """Assert that the status is one of `statuses`, and return the reply."""
         __tracebackhide__ = True
         assert self.status in statuses, f"{self.status}, wanted {' or '.join(map(str, statuses))}: {_text(self.body)}"
         return self
@@ -68,12 +68,12 @@ class Event:
 
 
 class NotServed(AssertionError):
-    """A kind is not in discovery; an assertion, since a server lists a new kind a moment after it has accepted its definition."""
+    """A kind is not in discovery. It is an assertion, so that `eventually` waits for a new CRD to be served."""
 
 
 @dataclass(slots=True)
 class _Resources:
-    """Which path serves a kind, asked of discovery once per group version and again for a kind it did not name."""
+    """The path of each kind. Discovery is read once for each group version, and again for an unknown kind."""
 
     http: Exchange
     token: str
@@ -126,11 +126,11 @@ class Api:
         self._http.close()
 
     def as_user(self, name: str, *, groups: Sequence[str] = (), extra: Mapping[str, Sequence[str]] | None = None) -> Self:
-        """Return the same server through the same connections, impersonating `name`; this client's token stays the proof."""
+        """Return a client that impersonates `name`, with the same connections and the same token."""
         return self._sharing(self._token, _identity(self._token, name, groups, extra or {}))
 
     def with_token(self, token: str) -> Self:
-        """Return the same server through the same connections, as whoever owns `token`."""
+        """Return a client with the same connections that authenticates with `token`."""
         return self._sharing(token, _identity(token, None, (), {}))
 
     def _sharing(self, token: str, identity: Headers) -> Self:
@@ -150,9 +150,9 @@ class Api:
         content_type: str = "application/json",
         **query: Any,
     ) -> Reply:
-        """Send one request to a path of the server; `body` may be text that is sent as it is.
+        """Send one request to a path of the server. A `body` that is text is sent unchanged.
 
-        A read whose connection is closed before an answer comes is sent once more, as Go's client and kubectl do.
+        Like Go's client, it repeats a read once if the connection closes before the response.
         """
         content = body if body is None or isinstance(body, str) else json.dumps(body)
         headers = self._headers(accept, content_type if content is not None else None)
@@ -272,9 +272,9 @@ class Api:
         timeout: int = WATCHING,
         **query: Any,
     ) -> Iterator[Iterator[Event]]:
-        """Watch a kind inside a `with` block; the server ends the stream after `timeout` seconds.
+        """Watch a kind inside a `with` block. The server ends the stream after `timeout` seconds.
 
-        The request has been answered when the block is entered: what is done inside it is seen.
+        The watch is established before the block starts, so it sees every change made inside the block.
         """
         query = {"watch": True, "timeoutSeconds": timeout} | query
         path = self.path(api_version, kind, namespace=namespace)
@@ -320,10 +320,10 @@ def ref(api_version: str, kind: str, name: str, namespace: str | None = None) ->
 
 
 def eventually(fn: Callable[[], T], timeout: float = 20) -> T:
-    """Return what `fn` answers once that is true; until `timeout` (seconds of a quiet machine), a failed assertion is not yet.
+    """Poll `fn` with a growing interval until its result is truthy, and return that result.
 
-    So does a field that is not there: a status is null, or without its conditions, until somebody has written it. What lasts is
-    asked for less and less often, since each question takes time from what is waited for.
+    Until `timeout`, which is scaled for busy machines, a failed assertion or a missing field causes another attempt. A status is
+    null or lacks its conditions until the controller has written it.
     """
     __tracebackhide__ = True
     deadline = monotonic() + scaled(timeout)

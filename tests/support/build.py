@@ -1,4 +1,4 @@
-"""Builders for what decisions are made of, so that a row of a table test reads as a sentence."""
+"""Builders for the inputs of decisions, which keep the rows of table tests short."""
 
 from dataclasses import replace
 from typing import Any
@@ -19,10 +19,10 @@ OTHER = "uid-other"
 MANAGER = f"{GROUP}/globaltenantresource/{ME}"
 OWNER = Owner(MANAGER, ME, "platform/distributor")
 SHARED_MANAGER = "template-operator/templateinstance"
-"""The house of the parents that share a field manager."""
+"""The `house` value of the parents that share a field manager."""
 INSTANCE = Owner(f"{SHARED_MANAGER}/{ME}", ME, "platform/distributor", finalizer=OUTPUT_FINALIZER)
 FIELDS = "f0f0f0f0f0f0f0f0"
-"""The digest of the field set that we own after an apply, unless told otherwise."""
+"""The default digest of the field set that Copyhold owns after an apply."""
 
 
 def ref(name: str = "settings", *, kind: str = "ConfigMap", namespace: str = "solar-dev", api: str = "v1") -> Ref:
@@ -31,7 +31,7 @@ def ref(name: str = "settings", *, kind: str = "ConfigMap", namespace: str = "so
 
 
 def policy(**changes: Any) -> Policy:
-    """The default policy with some fields changed; `Merge` and `Orphan` may be words."""
+    """The default policy with some fields changed. Enum values may be given as strings."""
     words: dict[str, Any] = {"creation": Creation, "deletion": Deletion}
     return Policy(**{field: words[field](value) if field in words else value for field, value in changes.items()})
 
@@ -48,7 +48,7 @@ def want(
     write_options: WriteOptions | None = None,
     **rules: Any,
 ) -> Desired:
-    """A desired target. `body` are its top-level fields beside identity, `rules` those of its policy."""
+    """A desired target. `body` has its top-level fields except the identity, and `rules` the fields of its policy."""
     target, metadata = ref(name, kind=kind, namespace=namespace, api=api), {"name": name}
     if namespace:
         metadata["namespace"] = namespace
@@ -75,19 +75,19 @@ def hold(
     kind: str = "globaltenantresource",
     house: str = "",
 ) -> Holding:
-    """A parent's proven hold on an object; `house` stands for field manager and kind."""
+    """A parent's proven ownership of an object. `house` stands for the field manager and the kind."""
     return Holding(f"{house or f'{GROUP}/{kind}'}/{parent}", mark, fields)
 
 
 def live(
     *holds: Holding, uid: str = "u1", version: str = "10", terminating: bool = False, finalizers: tuple[str, ...] = ()
 ) -> Live:
-    """What is there, and who holds it; without holds, it is nobody's of ours."""
+    """A live object and its owners. Without owners, it is unmanaged."""
     return Live(uid, version, terminating, holds, finalizers)
 
 
 def record(of: Desired | None = None, **known: Any) -> Record:
-    """What memory says after a successful apply of `of`; `known` changes parts of it."""
+    """The inventory record after a successful apply of `of`. `known` overrides its fields."""
     target = of or want()
     applied = Record(
         ref=target.ref,
@@ -116,7 +116,7 @@ def item(
     condition: bool | Problem = True,
     **facts: Any,
 ) -> Item:
-    """What is decided on: desired, live, recorded, and facts of the surroundings (`known`, `kin`, `held` ...)."""
+    """The input of a decision: the desired, live and recorded state, and facts such as `known`, `kin` and `held`."""
     source = desired or remembered
     key = source.key if source is not None else ref().key
     return Item(key, desired, there, remembered, condition, **facts)
@@ -133,7 +133,7 @@ def parent(
     status: Manifest | None = None,
     **metadata: Any,
 ) -> Parent:
-    """An object of one of our kinds, as a server would hold it; `spec` is added to one that renders a ConfigMap."""
+    """A stored parent. `spec` is merged into a spec that renders a ConfigMap."""
     found = find(GROUP, kind)
     assert found is not None
     about: Manifest = {"name": name, "uid": uid, "generation": generation, "resourceVersion": "1", **metadata}
@@ -152,7 +152,7 @@ def stored(
     body: Manifest | None = None,
     **metadata: Any,
 ) -> Manifest:
-    """An object as a server answers it, with these managedFields entries."""
+    """An object as the server returns it, with these managedFields entries."""
     about: Manifest = {"name": "settings", "namespace": "solar-dev", "uid": "u1", "resourceVersion": "10", **metadata}
     about["managedFields"] = list(entries)
     if labels is not None:
@@ -176,7 +176,7 @@ def entry(manager: str, fields: Manifest, *, operation: str = "Apply", subresour
 
 
 def applied(parent_uid: str = ME, *, kind: str = "globaltenantresource", **fields: Manifest) -> Manifest:
-    """The entry of a parent that applied its marks and these top-level fields (`f_data` stands for `f:data`)."""
+    """The entry of a parent that applied its metadata and these top-level fields. `f_data` stands for `f:data`."""
     labels: Manifest = {f"f:{MANAGED}": {}, f"f:{PARENT_PREFIX}{parent_uid}": {}}
     more = {f"f:{name.removeprefix('f_')}": inner for name, inner in fields.items()}
     return entry(f"{GROUP}/{kind}/{parent_uid}", {"f:metadata": {"f:labels": labels}, **more})

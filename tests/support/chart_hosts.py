@@ -1,4 +1,4 @@
-"""Fixtures for what is pulled in a test: the real helm, and hosts of charts over TLS that it trusts."""
+"""Fixtures for chart pulls: the real helm, and chart servers with a trusted TLS certificate."""
 
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
@@ -17,7 +17,7 @@ from tests.support.charts import Host, Registry, Repository, served
 from tests.support.required_programs import found
 
 Start = Callable[[], Charts]
-"""Makes what renders charts, in the loop of a manager."""
+"""Creates the chart renderer in the event loop of a controller."""
 
 Serve = Callable[[Repository | Registry], Host]
 """Serves charts until the test is over."""
@@ -29,19 +29,19 @@ def _over(program: Path) -> Start:
 
 @pytest.fixture
 def helm(pytestconfig: pytest.Config) -> Start:
-    """Charts over a real helm, which may be pulled from loopback."""
+    """A chart renderer with the real helm, which may pull from loopback."""
     return _over(found(pytestconfig, find_3))
 
 
 @pytest.fixture
 def helm4(pytestconfig: pytest.Config) -> Start:
-    """The same over helm of version 4."""
+    """Like `helm`, with helm 4."""
     return _over(found(pytestconfig, find_4))
 
 
 @pytest.fixture
 def tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> SSLContext:
-    """A certificate of loopback that pulls trust."""
+    """A certificate for loopback that pulls trust."""
     now = datetime.now(UTC)
     ca = authority("registry", now, timedelta(days=1))
     pair = issue(ca, "chart host", ["127.0.0.1"], now, timedelta(days=1))
@@ -52,6 +52,6 @@ def tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> SSLContext:
 
 @pytest.fixture
 def serve(tls: SSLContext) -> Iterator[Serve]:
-    """Serve something over TLS until the test is over."""
+    """Serve a repository or a registry over TLS until the test ends."""
     with ExitStack() as stack:
         yield lambda handle: stack.enter_context(served(handle, tls))

@@ -1,4 +1,4 @@
-"""Charts for tests, and where they can be pulled from: a repository and a registry on loopback, served by threads."""
+"""Test charts, and a repository and a registry that serve them on loopback."""
 
 import io
 import json
@@ -39,7 +39,7 @@ def chart(
     values: Mapping[str, Any] | None = None,
     files: Mapping[str, str | bytes] | None = None,
 ) -> bytes:
-    """The archive of a chart: one ConfigMap with a greeting unless there are templates. `files` are beside Chart.yaml."""
+    """A chart archive, by default with one ConfigMap. `files` are stored next to Chart.yaml."""
     inside: dict[str, str | bytes] = {
         "Chart.yaml": yaml.safe_dump({"apiVersion": "v2", "name": name, "version": version}),
         "values.yaml": yaml.safe_dump(dict({"greeting": "hello"} if values is None else values)),
@@ -65,18 +65,18 @@ class Login:
 
     @property
     def header(self) -> str:
-        """As a request bears it."""
+        """The value of the Authorization header."""
         return f"Basic {self.encoded}"
 
     @property
     def encoded(self) -> str:
-        """As a `.dockerconfigjson` has it."""
+        """The `auth` value of a `.dockerconfigjson`."""
         return b64encode(f"{self.username}:{self.password}".encode()).decode()
 
 
 @dataclass
 class Answer:
-    """What a server answers."""
+    """An HTTP response."""
 
     status: int = 200
     body: bytes = b""
@@ -96,13 +96,13 @@ class Host:
     seen: list[str | None] = field(default_factory=list)
 
     def count(self, end: str) -> int:
-        """How many requests there were for a path that ends so."""
+        """The number of requests whose path ends with `end`."""
         return sum(path.endswith(end) for path in self.asked)
 
 
 @contextmanager
 def served(handle: Handle, context: SSLContext | None = None) -> Iterator[Host]:
-    """A server for as long as the block lasts; with a context it speaks TLS."""
+    """Serve within the block, with TLS if there is a `context`."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -123,14 +123,14 @@ def served(handle: Handle, context: SSLContext | None = None) -> Iterator[Host]:
             self.do_GET()
 
         def log_message(self, *_: Any) -> None:
-            """Nothing: `asked` has it."""
+            """Log nothing, because `asked` records the requests."""
 
     class Server(ThreadingHTTPServer):
         def handle_error(self, *_: Any) -> None:
-            """A client that hangs up is no error of a test."""
+            """Ignore clients that disconnect."""
 
         def finish_request(self, request: Any, address: Any) -> None:
-            """The handshake is the connection's own, so that one that fails stops no other."""
+            """Run the handshake in the connection's thread, so that a failed one blocks no other."""
             with context.wrap_socket(request, server_side=True) if context else request as connection:
                 super().finish_request(connection, address)
 
@@ -147,23 +147,22 @@ def served(handle: Handle, context: SSLContext | None = None) -> Iterator[Host]:
 
 
 class Repository:
-    """What a chart repository answers: its index, and archives, to whoever has the login if it wants one."""
+    """A chart repository with an index and archives, and an optional login."""
 
     def __init__(self, login: Login | None = None) -> None:
         self._login = login
         self._entries: dict[str, list[dict[str, Any]]] = {}
         self._archives: dict[str, bytes] = {}
-        self.special: dict[str, Handle] = {}  # by path: what is answered there instead
+        self.special: dict[str, Handle] = {}  # handlers that override single paths
 
     def add(self, archive: bytes, name: str = "hello", version: str = "1.0.0", url: str | None = None) -> None:
-        """Publish an archive; `url` as the index shall name it."""
+        """Publish an archive. `url` is its URL in the index."""
         file = f"{name}-{version}.tgz"
         self._archives[f"/charts/{file}"] = archive
         entry = {"name": name, "version": version, "urls": [url or f"charts/{file}"], "digest": sha256(archive).hexdigest()}
         self._entries.setdefault(name, []).append(entry)
 
     def __call__(self, request: Request) -> Answer:
-        """The answer to a request."""
         if self._login is not None and request.headers.get("Authorization") != self._login.header:
             return Answer(401, b"secret page of the server")
         if request.path in self.special:
@@ -175,7 +174,7 @@ class Repository:
 
 
 class Registry:
-    """What an OCI registry answers, as far as a chart is pulled from it. `bearer`: it gives tokens for the login."""
+    """The part of an OCI registry that a chart pull needs. With `bearer`, it issues tokens for the login."""
 
     def __init__(self, login: Login | None = None, *, bearer: bool = False) -> None:
         self._login, self._bearer = login, bearer
@@ -190,7 +189,6 @@ class Registry:
         self._tags.setdefault(repository, {})[tag] = json.dumps(manifest).encode()
 
     def __call__(self, request: Request) -> Answer:
-        """The answer to a request."""
         given = request.headers.get("Authorization")
         if request.path.startswith("/token"):
             right = self._login is None or given == self._login.header

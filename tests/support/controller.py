@@ -1,4 +1,4 @@
-"""A manager under test: one replica in a thread of its own, as its ServiceAccount, for the parents of one test."""
+"""The controller under test: one replica in its own thread, with its ServiceAccount, for the parents of one test."""
 
 import asyncio
 import threading
@@ -42,12 +42,12 @@ T = TypeVar("T")
 READS = frozenset({"GET", "WATCH"})
 
 LABEL = "copyhold-tests"
-"""A label of what belongs to a test, with the test's mark as its value: for what must not be called after it."""
+"""The label that assigns an object to a test, for objects whose name cannot contain the test's mark."""
 
 
 @dataclass(frozen=True)
 class Sent:
-    """One request that the manager sent."""
+    """One request that the controller sent."""
 
     method: str
     path: str
@@ -61,7 +61,7 @@ class Sent:
 
 @dataclass(frozen=True)
 class RecordedEvent:
-    """One thing that the manager told about a parent; the product makes an Event of it."""
+    """A notice about a parent, which the product would write as an Event."""
 
     parent: str
     type: str
@@ -70,15 +70,15 @@ class RecordedEvent:
 
 
 class Clock(Passing):
-    """The time of day as the manager sees it: the real one, and what a test has let pass beyond it."""
+    """The controller's clock: the real time plus an offset that a test can increase."""
 
     def forward(self, **by: float) -> None:
-        """Let time pass: `hours=1`. Nothing is woken by that; an edit of a parent is."""
+        """Advance the clock, for example by `hours=1`. This triggers no reconcile."""
         self.passed += timedelta(**by)
 
 
 class OwnParentsElector(NoElection):
-    """What belongs to one test: what is called after its mark, or bears it as a label. Tests share a server, not a manager."""
+    """Selects the objects whose name or label has the test's mark. Tests share a server, but not a controller."""
 
     def __init__(self, mark: str, serves: Callable[[str], bool] = lambda _name: True) -> None:
         self.mark, self._serves = mark, serves
@@ -104,7 +104,7 @@ class OwnParentsElector(NoElection):
 
 @dataclass
 class RunningController:
-    """Start, stop and look into a manager from a synchronous test."""
+    """Starts, stops and inspects a controller from a synchronous test."""
 
     access: Access
     mark: str
@@ -114,7 +114,7 @@ class RunningController:
     wrap: Callable[[Any], Any] = lambda cluster: cluster
     clock: Clock = field(default_factory=Clock)
     permits: bool = False
-    charts: Callable[[], Charts | None] = lambda: None  # called in the manager's loop, and closed with it
+    charts: Callable[[], Charts | None] = lambda: None  # called in the controller's loop, and closed with it
     transitions: list[Manifest] = field(default_factory=list)
     receivers: tuple[str, ...] = ()  # the names of notification Secrets
     metrics: Metrics = field(default_factory=Metrics)
@@ -135,7 +135,7 @@ class RunningController:
         self.stop()
 
     def start(self) -> "RunningController":
-        """Run until everything has been seen once."""
+        """Start, and wait until the caches are synced."""
         self._ready.clear()
         self._thread = threading.Thread(target=self._run, name=f"manager {self.mark}", daemon=True)
         self._thread.start()
@@ -154,7 +154,7 @@ class RunningController:
                 raise self._error
 
     def restart(self) -> "RunningController":
-        """Stop, and start with an empty memory."""
+        """Stop, and start again with empty caches."""
         self.stop()
         return self.start()
 
@@ -218,13 +218,13 @@ class RunningController:
         return self._thread is not None
 
     def call(self, work: Callable[[Controller], Coroutine[Any, Any, T]]) -> T:
-        """Run something in the manager's own loop."""
+        """Run a coroutine in the controller's event loop."""
         assert self._loop is not None
         assert self.controller is not None
         return asyncio.run_coroutine_threadsafe(work(self.controller), self._loop).result(scaled(60))
 
     def idle(self) -> None:
-        """Wait until there is nothing to do now."""
+        """Wait until the controller is idle."""
         self.call(lambda controller: controller.idle())
 
     def has_cached(self, manifest: Manifest) -> bool:
@@ -235,7 +235,7 @@ class RunningController:
         return found is not None and found["metadata"]["uid"] == metadata["uid"]
 
     def knows_the_end(self, namespace: str) -> None:
-        """Wait until the manager has heard that a namespace is on its way out: before that it may well write there."""
+        """Wait until the controller has seen that a namespace is terminating. Until then, it may write there."""
 
         async def known(controller: Controller) -> bool:
             found = controller.cache.namespaces.get(namespace)
@@ -252,22 +252,22 @@ class RunningController:
         eventually(lambda: self.call(synced))
 
     def so_far(self) -> int:
-        """How many requests were sent, once there is nothing to do now: what an answer is waited for is counted, too."""
+        """Wait until the controller is idle, and return the number of its requests, including pending ones."""
         if self.alive:
             self.idle()
         return len(self.sent)
 
     def since(self, mark: int) -> list[Sent]:
-        """The requests after the first `mark`, once there is nothing to do now."""
+        """Wait until the controller is idle, and return its requests after the first `mark`."""
         return self.sent[mark : self.so_far()]
 
     def writes_since(self, mark: int) -> list[Sent]:
-        """The writes among them."""
+        """Like `since`, but only the writes."""
         return [sent for sent in self.since(mark) if sent.writes]
 
 
 def endpoint(access: Access) -> Endpoint:
-    """Where our client finds the server, with the token of this access."""
+    """The endpoint for Copyhold's client, with the token of `access`."""
     if access.plain:
         where = urlsplit(access.plain)
         return Endpoint(where.hostname or "", where.port or 80, None, credentials=Bearer(access.token))
@@ -275,5 +275,5 @@ def endpoint(access: Access) -> Endpoint:
 
 
 def options(default: Identity | None = None, **other: Any) -> Options:
-    """Options with a default account for cluster-scoped parents."""
+    """Options with a default ServiceAccount for cluster-scoped parents."""
     return replace(Options(accounts=Accounts(default=default)), **other)

@@ -1,4 +1,4 @@
-"""The fixture that gives the manager under test its own account, with the rights that the product asks for and no more."""
+"""Fixtures that give the controller under test its ServiceAccount with exactly the shipped permissions."""
 
 from dataclasses import replace
 from functools import partial
@@ -19,7 +19,7 @@ NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"
 
 @pytest.fixture(scope="session")
 def manager_access(admin: Api, server: Access, crds: tuple[Kind, ...]) -> Access:
-    """The real server as the manager may use it: what `kubectl apply -k deploy/manager` gives, and a token of that account."""
+    """Access with a token of the controller's ServiceAccount, after `kubectl apply -k deploy/manager`."""
     _install(admin, FOLDER)
     token = server.account_token(NAMESPACE, ACCOUNT, seconds=7200)
     return replace(server, tokens={"admin": token})
@@ -27,7 +27,7 @@ def manager_access(admin: Api, server: Access, crds: tuple[Kind, ...]) -> Access
 
 @pytest.fixture(scope="session")
 def families_access(admin: Api, manager_access: Access, family_crds: tuple[Kind, ...]) -> Access:
-    """The same account, with what the families of Template Operator need beyond it: `kubectl apply -k deploy/families/NAME`."""
+    """The same ServiceAccount with the permissions of Template Operator's API groups, from `deploy/families/NAME`."""
     for folder in sorted(path.parent for path in FAMILIES.glob("*/kustomization.yaml")):
         _install(admin, folder)
     return manager_access

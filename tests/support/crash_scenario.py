@@ -1,15 +1,15 @@
-"""The scenario of the six promises: two parents that create, change, shrink, move and delete, and the world after each step.
+"""The scenario for the six guarantees: two parents create, change, drop, move and delete targets.
 
-| target | in | policy | what happens to it |
+| Target | Namespace | Policy | What happens to it |
 | --- | --- | --- | --- |
-| settings | every namespace | Owner, protected | changes; leaves with one namespace and arrives with another |
-| extra | a | Owner, protected | goes when its parent shrinks |
-| moved | a | Owner, protected | goes from parent one to parent two |
+| settings | all | Owner, protected | changes; is pruned from one namespace and created in another |
+| extra | a | Owner, protected | is pruned when its parent drops it |
+| moved | a | Owner, protected | moves from parent one to parent two |
 | joint | a | Owner, protected | belongs to both parents |
-| theirs | a | Owner, protected | is there before, and foreign: a conflict, never touched |
-| merged | a | Merge | is there before, and foreign: adopted, and given back |
-| gated | a | a condition | is made once and never changed |
-| kept | a | Orphan, protected | stays when its parent goes |
+| theirs | a | Owner, protected | exists already and is unmanaged: a conflict, never changed |
+| merged | a | Merge | exists already and is unmanaged: adopted and released |
+| gated | a | a condition | is created once and never changed |
+| kept | a | Orphan, protected | stays when its parent is deleted |
 """
 
 from collections.abc import Mapping
@@ -23,13 +23,13 @@ from tests.support.stage import VERSION, Stage, config_map, group
 
 KIND = "GlobalTenantResource"
 TARGETS = frozenset({"configmaps"})
-"""The resources of which the story has targets."""
+"""The resources of the scenario's targets."""
 STAYS = {"theirs": "as it was"}
 
 
 @dataclass(frozen=True, slots=True)
 class ScenarioStep:
-    """What the users want after a step."""
+    """The desired state after a step."""
 
     title: str
     text: str = "first"
@@ -51,18 +51,18 @@ CHAPTERS = (CREATED, CHANGED, SHRUNK, JOINED, MOVED, RESCOPED, DELETED)
 
 @dataclass(frozen=True, slots=True)
 class Copy:
-    """One ConfigMap as the story sees it: its content, and how each parent holds it."""
+    """The content of one ConfigMap, and each parent's ownership of it."""
 
     data: Mapping[str, str]
     holds: Mapping[str, str] = field(default_factory=dict)
 
 
 Sight = dict[str, Copy]
-"""`<namespace>/<name>` -> what is there."""
+"""The live ConfigMaps by `<namespace>/<name>`."""
 
 
 def expected(chapter: ScenarioStep) -> Sight:
-    """All ConfigMaps of the story after a step."""
+    """The expected ConfigMaps after a step."""
     if chapter.over:
         return {"a/theirs": Copy(STAYS), "a/merged": Copy(STAYS), "a/kept": Copy({"text": chapter.text})}
     made = {"one": "created"}
@@ -79,7 +79,7 @@ def expected(chapter: ScenarioStep) -> Sight:
 
 
 class CrashScenario:
-    """One place where the story is told again and again: everything in it is put back at the end of each telling."""
+    """The objects for repeated runs of the scenario. They are reset after each run."""
 
     chapters = CHAPTERS
     targets = TARGETS
@@ -101,10 +101,10 @@ class CrashScenario:
         self.parents: dict[str, Manifest] = {}
         self._uids: dict[str, str] = {}
 
-    # What users do. Each is called once per telling, in the order of CHAPTERS.
+    # The actions of users. Each is called once per run, in the order of CHAPTERS.
 
     def act(self, chapter: ScenarioStep) -> None:
-        """Do what leads to a chapter."""
+        """Perform the action that leads to a chapter."""
         if chapter == CREATED:
             self._told += 1
             self._uids = {}
@@ -164,10 +164,10 @@ class CrashScenario:
             group(self._target("kept", {"text": chapter.text}), **full, policy={"deletion": "Orphan"}),
         ]
 
-    # What is there.
+    # The live state.
 
     def difference(self, chapter: ScenarioStep) -> str:
-        """What is not yet as it must be; empty when all is."""
+        """The difference from the expected state, or an empty string."""
         parents = {word: self.stage.api.get(parent) for word, parent in self.parents.items()}
         objects = self._objects()
         sight = {place: self._copy(found) for place, found in objects.items()}
@@ -202,7 +202,7 @@ class CrashScenario:
         return "" if remembered == wanted else f"{word} remembers {remembered} instead of {wanted}; "
 
     def check(self, chapter: ScenarioStep) -> None:
-        """What must hold beside the expected world: nothing was made anew, and what is foreign was not touched."""
+        """Assert that no object was recreated and that no unmanaged object was changed."""
         objects = self._objects()
         for place, found in objects.items():
             uid = found["metadata"]["uid"]
@@ -228,7 +228,7 @@ class CrashScenario:
         return f"{self._letters[item['namespace']]}/{item['name']}"
 
     def _copy(self, found: Manifest) -> Copy:
-        """A hold counts when label and managedFields agree; anything else of ours shows up as a hold of its own."""
+        """Ownership counts if the label and managedFields agree. Any other Copyhold metadata appears as a separate owner."""
         holds: dict[str, str] = {}
         left = holders(found)
         for word, parent in self.parents.items():
@@ -248,10 +248,10 @@ class CrashScenario:
         items: list[Manifest] = listing.expect(200).body["items"]
         return items
 
-    # Between two tellings, and after the last.
+    # Between two runs, and after the last.
 
     def put_back(self) -> None:
-        """Make the place as it was before the first chapter."""
+        """Restore the state from before the first chapter."""
         self._label("b", self.red)
         self._label("d", None)
         kept = ref("v1", "ConfigMap", "kept", self.spaces["a"])
@@ -259,7 +259,7 @@ class CrashScenario:
         self.parents = {}
 
     def close(self) -> None:
-        """Clear the place, also when a telling ended in the middle."""
+        """Delete everything, even if a run was interrupted."""
         for parent in self.parents.values():
             self.stage.api.delete(parent).expect(200, 404)
             eventually(partial(self._let_go, parent))

@@ -1,4 +1,4 @@
-"""The fixtures that make a server know our kinds."""
+"""Fixtures that install Copyhold's CRDs."""
 
 from functools import partial
 
@@ -13,16 +13,16 @@ DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
 @pytest.fixture(scope="session")
 def crds(admin: Api) -> tuple[Kind, ...]:
-    """All our kinds, served by the run's real server. They are installed once and left: other tests may be using them.
+    """Copyhold's CRDs on the run's server. They are never deleted, because other tests may be using them.
 
-    Server-side apply of the same text changes nothing, so every worker of a run may do this at any time.
+    The apply is idempotent, so every worker may run it at any time.
     """
     return install_crds(admin, kinds())
 
 
 @pytest.fixture(scope="session")
 def family_crds(admin: Api) -> tuple[Kind, ...]:
-    """The same of every family."""
+    """The CRDs of all API groups."""
     return install_crds(admin, kinds(EVERY))
 
 
@@ -32,7 +32,7 @@ def conditions_of(live: Manifest) -> dict[str, Manifest]:
 
 
 def established(definition: Manifest) -> bool:
-    """Whether the server has taken a CustomResourceDefinition."""
+    """Whether the CRD is established."""
     return bool(conditions_of(definition).get("Established", {}).get("status") == "True")
 
 
@@ -46,14 +46,14 @@ def install_crds(admin: Api, served: tuple[Kind, ...]) -> tuple[Kind, ...]:
 
 
 def _applied(admin: Api, manifest: Manifest) -> Reply:
-    """Forced, since a server that is kept may know another manager."""
+    """Apply with force, because a reused server may have another field manager."""
     reply = admin.apply(manifest, manager="copyhold-tests", force=True)
     assert reply.status != 409, "another worker wrote at the same moment"
     return reply
 
 
 def _served(admin: Api, kind: Kind) -> bool:
-    """Established, and reachable: the server begins to serve a kind a moment after it says so."""
+    """Whether the kind is established and reachable. The server starts serving it shortly after it is established."""
     definition = admin.request("GET", f"{DEFINITIONS}/{kind.crd_name}").expect(200).body
     conditions = conditions_of(definition)
     assert conditions.get("NamesAccepted", {}).get("status") != "False", conditions["NamesAccepted"]["message"]

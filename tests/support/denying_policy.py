@@ -1,4 +1,4 @@
-"""Admission of somebody else in one namespace: it keeps what bears a label, and refuses what a dry run was let pass."""
+"""A third-party admission policy in one namespace, which blocks deletions by label and refuses writes after a dry run."""
 
 from functools import partial
 
@@ -8,14 +8,14 @@ from tests.support.stage import Stage, config_map
 ADMISSION = "admissionregistration.k8s.io/v1"
 
 KEPT = "kept"
-"""A ConfigMap with this label is not deleted."""
+"""A ConfigMap with this label cannot be deleted."""
 
 REFUSED = "refused"
-"""A ConfigMap whose `data.a` says so passes a dry run and no more."""
+"""A ConfigMap with this value in `data.a` passes a dry run, but the real write is refused."""
 
 
 class DenyingPolicy:
-    """Begins at once and lasts as long as the stage; what it is about is said object by object."""
+    """Active from its creation until the stage ends. Each object opts in by its label or its data."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -42,11 +42,11 @@ class DenyingPolicy:
         return reply.status == 422
 
     def keep(self, target: Manifest) -> None:
-        """From now on it is not deleted."""
+        """Block the deletion of the target."""
         self._label(target, "yes")
 
     def give(self, target: Manifest) -> None:
-        """From now on it may be deleted."""
+        """Allow the deletion of the target."""
         self._label(target, None)
 
     def _label(self, target: Manifest, value: str | None) -> None:

@@ -1,4 +1,4 @@
-"""Which kinds a shared server has for as long as it runs: the API groups of other tests come and go at any moment."""
+"""The kinds that a shared server always serves. The API groups of other tests can appear and disappear at any time."""
 
 from policy.plan.placement import NEEDED_VERBS
 from tests.support.api import Api, Manifest
@@ -6,7 +6,7 @@ from tests.support.ownership import GROUP
 
 
 def cluster_kinds(api: Api) -> list[tuple[str, str]]:
-    """The cluster-scoped kinds of Kubernetes and our native ones that can be managed, each as (apiVersion, kind)."""
+    """The apiVersion and kind of each manageable cluster-scoped kind of Kubernetes and of Copyhold."""
     groups = api.request("GET", "/apis").expect(200).body["groups"]
     versions = [group["preferredVersion"]["groupVersion"] for group in groups if _lasts(group["name"])]
     paths = {"v1": "/api/v1"} | {version: f"/apis/{version}" for version in versions}

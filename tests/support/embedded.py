@@ -1,7 +1,7 @@
-"""The embedded cluster as a process of its own, with the same face as the real control plane has for tests.
+"""The embedded cluster as a separate process, with the same interface as the real control plane.
 
-`python -m tests.support.embedded FOLDER` runs it: its data, certificate and tokens are in that folder, so that it can be
-killed and started again as it was.
+`python -m tests.support.embedded FOLDER` runs it. The folder has its data, certificate and tokens, so it can be killed and
+restarted.
 """
 
 import asyncio
@@ -32,12 +32,11 @@ ACCESS, LOG, DATA = "access.json", "embedded.log", "data"
 
 
 class EmbeddedServer:
-    """An embedded cluster of its own, for as long as the `with` block lasts; see RealServer.
+    """An embedded cluster that runs within the `with` block, like RealServer.
 
-    `durable` keeps its objects in SQLite, so that `restart` finds them again; without it, they are in memory. `unserved` are
-    resources that it does not know. With `ticking` its clock is a second later at every reading, whatever time passes.
-    With `plain` it also listens without TLS: a controller opens a connection for each watch, and in a short scenario the
-    handshakes cost more than the reconciles.
+    `durable` stores its objects in SQLite, so that they survive `restart`. `unserved` lists resources that it does not serve.
+    With `ticking`, its clock advances one second at every reading. With `plain`, it also listens without TLS: a controller opens
+    a connection for each watch, and in a short scenario the handshakes cost more than the reconciles.
     """
 
     access: Access
@@ -67,20 +66,20 @@ class EmbeddedServer:
 
     @property
     def pids(self) -> list[int]:
-        """The processes that it consists of."""
+        """The IDs of its processes."""
         return [self._process.pid]
 
     def signal(self, name: str, number: int) -> None:
-        """Send a signal to the server, which is all that there is: any name of a program means it."""
+        """Send a signal to the server. It is a single process, so `name` is ignored."""
         self._process.send_signal(number)
 
     def restart(self, name: str) -> None:
-        """Kill the server and start it again as it was; it is not waited for."""
+        """Kill the server and start it again, without waiting until it is ready."""
         self._kill()
         self._run(port=int(self.access.url.rpartition(":")[2]))
 
     def failed(self) -> str | None:
-        """Return what a server that ended by itself left in its log, or None while it runs."""
+        """Return the log of a server that has exited, or None while it runs."""
         code = self._process.poll()
         return None if code is None else f"the embedded server ended with code {code}:\n{self._tail()}"
 
@@ -121,7 +120,7 @@ class EmbeddedServer:
 
 
 def beside(server: Access) -> EmbeddedServer | RealServer:
-    """A server of the same kind as a given one, for a test that needs one of its own."""
+    """A new server of the same kind as `server`."""
     return EmbeddedServer(durable=True) if server.programs is None else RealServer(server.programs)
 
 

@@ -1,6 +1,6 @@
-"""HTTP of the tests' own client: a request and its answer, straight on httpcore.
+"""The HTTP layer of the tests' client, built directly on httpcore.
 
-What httpx makes around each request (URLs, cookies, models) took a fifth of the CPU of the test processes.
+The per-request overhead of httpx took a fifth of the CPU time of the test processes.
 """
 
 import json
@@ -16,23 +16,23 @@ import httpcore
 Headers = Sequence[tuple[str, str]]
 
 AGENT = "copyhold-tests"
-"""What we are called: a server takes it for the field manager of whoever names none."""
+"""The User-Agent, which the server uses as the default field manager."""
 
 _BROKEN = (httpcore.NetworkError, httpcore.ProtocolError, httpcore.TimeoutException)
-_PATH = "/:?&=%,+~@!$'()*;"  # what a path that is given with its query may have unquoted
+_PATH = "/:?&=%,+~@!$'()*;"  # the characters that stay unquoted in a path with a query
 
 
 class Broken(Exception):
-    """No answer came: no connection, one that was cut, or none in time."""
+    """There was no response: the connection failed, was cut, or timed out."""
 
 
 class Closed(Broken):
-    """The connection was closed before an answer began."""
+    """The connection was closed before the response began."""
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """Status, headers with names in lower case (joined by commas where there are several of a name), and the body."""
+    """A response. Header names are in lower case, and repeated headers are joined by commas."""
 
     status: int
     headers: Mapping[str, str]
@@ -40,14 +40,14 @@ class Answer:
 
     @property
     def body(self) -> Any:
-        """What JSON says, or text; /openapi/v3 calls its JSON text/plain."""
+        """The parsed JSON, or the text. /openapi/v3 serves JSON as text/plain."""
         if "json" in self.headers.get("content-type", "") or self.content.startswith(b"{"):
             return json.loads(self.content)
         return self.content.decode(errors="replace")
 
 
 class Exchange:
-    """Connections to one server, kept and shared by threads. `seconds` bounds each wait, not the whole."""
+    """Connections to one server that threads share. `seconds` limits each wait, and not the whole request."""
 
     def __init__(self, url: str, trust: ssl.SSLContext | None, seconds: float) -> None:
         self._url = url.rstrip("/")
@@ -75,7 +75,7 @@ class Exchange:
             self._idle.append(pool)
 
     def request(self, method: str, path: str, query: Mapping[str, str], headers: Headers, content: str | None = None) -> Answer:
-        """Send one request and read its answer. Raises Broken."""
+        """Send one request and read its response. Raises Broken."""
         with _telling(), self._borrowed() as pool:
             answer = pool.request(
                 method,
@@ -90,7 +90,7 @@ class Exchange:
     def stream(
         self, path: str, query: Mapping[str, str], headers: Headers, seconds: float
     ) -> Iterator[tuple[int, Iterator[bytes]]]:
-        """The status and the pieces of an answer that goes on; `seconds` bounds the wait for each. Raises Broken."""
+        """The status and the chunks of a streamed response. `seconds` limits the wait for each chunk. Raises Broken."""
         with (
             _telling(),
             self._borrowed() as pool,
@@ -104,7 +104,7 @@ class Exchange:
 
 
 def lines(pieces: Iterator[bytes]) -> Iterator[bytes]:
-    """The lines of a stream as they come, whatever pieces they come in."""
+    """Split a stream of chunks into lines."""
     rest = b""
     for piece in pieces:
         *whole, rest = (rest + piece).split(b"\n")

@@ -1,4 +1,4 @@
-"""API servers without ValidatingAdmissionPolicy, as before Kubernetes 1.30, and our webhook in the place of our policies."""
+"""API servers without ValidatingAdmissionPolicy, as before Kubernetes 1.30, and the webhook that replaces the policies."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -24,7 +24,7 @@ POLICIES = policies(manager_namespace=MANAGER_NAMESPACE, allowed=[ALLOWED])
 
 
 def older_embedded() -> EmbeddedServer:
-    """An embedded cluster that does not know the kind."""
+    """An embedded cluster that does not serve the kind."""
     return EmbeddedServer(plain=True, unserved=[f"{plural}.{GROUP}" for plural in UNSERVED])
 
 
@@ -35,30 +35,30 @@ def older_real(programs: Path) -> RealServer:
 
 @dataclass(slots=True)
 class FallbackWebhook:
-    """The product's webhook in the place of our policies, as the manager's account, on a server that is ours alone."""
+    """The fallback webhook, running as the controller's ServiceAccount on a server that no other test uses."""
 
     admin: Api
     webhook: PermitWebhook
 
     @classmethod
     def begin(cls, admin: Api, manager: Access) -> "FallbackWebhook":
-        """Listen, and be registered."""
+        """Start and register the webhook."""
         made = cls(admin, PermitWebhook(manager, policies=POLICIES).start())
         made.register()
         return made
 
     @property
     def configuration(self) -> Manifest:
-        """What the server is told."""
+        """The webhook configuration."""
         return standing(POLICIES, self.webhook.place, self.webhook.bundle)
 
     def register(self) -> None:
-        """Tell the server of it, whatever it knew."""
+        """Create or replace the webhook configuration."""
         self.admin.apply(self.configuration, force=True).expect(200, 201)
 
     @contextmanager
     def silent(self) -> Iterator[None]:
-        """Nobody answers within the block."""
+        """Stop the webhook within the block."""
         self.webhook.stop()
         try:
             yield

@@ -1,6 +1,6 @@
-"""An embedded cluster whose requests meet faults, lane by lane: each lane is a user of its own, with faults of its own.
+"""An embedded cluster that injects faults into requests. Each lane is a separate user with its own faults.
 
-The faults are on the server's side of the wire, so that discovery, watches and the HTTP client are in them, too.
+The server injects the faults, so they also affect discovery, watches and the HTTP client.
 """
 
 import asyncio
@@ -43,37 +43,37 @@ from tests.support.restarts import Restarter
 from tests.support.timeouts import scaled
 
 LANES = 4
-"""Tellings side by side: enough that their waiting overlaps."""
+"""The number of scenarios that run in parallel, so that their waits overlap."""
 
 WATCH = Match(verb="watch")
 
 
-# The server, in a loop of its own beside the test's.
+# The server, in its own event loop.
 
 
 @dataclass
 class FaultServer:
-    """A running server. Each lane has a user of its own, so that a fault finds its requests."""
+    """A running server. Each lane has its own user, which identifies its requests."""
 
     access: Access
     lanes: list[str]  # tokens
     loop: asyncio.AbstractEventLoop
     reborn: Reborn
     faults: dict[str, Faults] = field(default_factory=dict)  # by token
-    calm: threading.Lock = field(default_factory=threading.Lock)  # held by whoever must not meet a restart, and by the restart
+    calm: threading.Lock = field(default_factory=threading.Lock)  # keeps requests of test users and restarts apart
 
     def intercept(self, request: Request) -> Fault | None:
-        """Each lane's faults see that lane's requests alone."""
+        """The fault for a request, from the faults of its lane."""
         faults = self.faults.get(request.header("authorization").removeprefix("Bearer "))
         return faults(request) if faults is not None else None
 
     def entry(self, lane: str) -> Access:
-        """The server as the user of a lane reaches it."""
+        """Access to the server as the user of a lane."""
         return Access(self.access.url, self.access.ca, {"admin": lane}, None)
 
     @contextmanager
     def struck(self, lane: str, faults: Faults) -> Iterator[Faults]:
-        """Within this block the requests of a lane meet these faults."""
+        """Inject these faults into the requests of a lane within the block."""
         self.faults[lane] = faults
         try:
             with noting(lambda: f"struck: {[(hit.method, hit.path, hit.query) for hit in faults.hits]}"):
@@ -82,7 +82,7 @@ class FaultServer:
             faults.clear()
 
     def restart(self) -> None:
-        """Stop and start the server, as soon as no user is at it; called in its loop."""
+        """Restart the server as soon as no test user has a request in flight. Call this in the server's loop."""
         self.restarting = self.loop.create_task(self._restart())
 
     async def _restart(self) -> None:
@@ -95,26 +95,26 @@ class FaultServer:
 
 
 class RestartSafeApi(Api):
-    """The users of the story: none of their requests meets a restart, which is the manager's to live with."""
+    """The client of the test users. Its requests never overlap with a restart."""
 
     def __init__(self, at: FaultServer) -> None:
         super().__init__(at.access.url, at.access.ca, at.access.token)
         self._calm = at.calm
 
     def request(self, method: str, path: str, body: Any = None, **query: Any) -> Reply:
-        """Wait until the server is there."""
+        """Send the request while no restart is in progress."""
         with self._calm:
             return super().request(method, path, body, **query)
 
     def path(self, api_version: str, kind: str, **where: str | None) -> str:
-        """The same: discovery may have to be asked."""
+        """Look up the path while no restart is in progress, because that may read discovery."""
         with self._calm:
             return super().path(api_version, kind, **where)
 
 
 @contextmanager
 def wiring(folder: Path) -> Iterator[FaultServer]:
-    """A server with our kinds and policies, in a thread of its own, until the end of the block."""
+    """Run a server with Copyhold's CRDs and policies in its own thread within the block."""
     loop = uvloop.new_event_loop()
     thread = threading.Thread(target=loop.run_forever, name="embedded", daemon=True)
     thread.start()
@@ -151,16 +151,16 @@ async def _installed(access: Access, ca: str) -> None:
 
 
 Choose = Callable[[FaultServer, Restarter, asyncio.AbstractEventLoop], Make]
-"""The fault of a lane: some need to know whom they hit."""
+"""Creates the fault of a lane. Some faults need the server or the controller."""
 
 
 def of(make: Make) -> Choose:
-    """A fault that hits whoever asks."""
+    """A fault that needs neither the server nor the controller."""
     return lambda _house, _player, _loop: make
 
 
 def killed(*, late: bool) -> Choose:
-    """The manager dies, before its request is carried out or after."""
+    """The controller is killed, before or after its request is processed."""
 
     def choose(_house: FaultServer, playing: Restarter, loop: asyncio.AbstractEventLoop) -> Make:
         return partial(Strike, lambda: loop.call_soon_threadsafe(lambda: playing.life.faulty.kill()), late=late)
@@ -169,12 +169,12 @@ def killed(*, late: bool) -> Choose:
 
 
 def restarted(*, late: bool) -> Choose:
-    """The server stops and comes back, before it carries a request out or after."""
+    """The server restarts, before or after it processes a request."""
     return lambda at, _player, _loop: partial(Strike, at.restart, late=late)
 
 
 RESTARTED = "server restarted"
-"""What hits everybody: one lane, so that it is known whom the restart was for."""
+"""A restart affects all lanes, so this fault runs in a single lane."""
 
 FAULTS = [
     pytest.param(of(Drop), Match(), id="dropped"),

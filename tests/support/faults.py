@@ -1,8 +1,8 @@
-"""A Cluster that counts what a manager asks for, and lets one request fail, hang, be lost, or be the manager's last.
+"""A Cluster that counts the controller's requests, and can fail, delay or lose one of them, or kill the controller.
 
-Counted are the methods that send one request each; watches, discovery and raw reads are not: a watch changes nothing, and it is
-cut with `disturb`. `kill` is what SIGKILL is to a process: nothing that was under way is answered any more, and nothing is sent.
-With `within`, collections are followed by that label only: neighbours on a shared server then cost nothing.
+Only the methods that send one request each are counted. Watches, discovery and raw reads are not; `disturb` cuts the watches.
+`kill` simulates SIGKILL: no request is sent or answered afterwards. With `within`, lists and watches select only that label, so
+other tests on a shared server cause no load.
 """
 
 import asyncio
@@ -24,7 +24,7 @@ READS = frozenset({"get", "list"})
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """One request that the manager asks for, before it is sent. `number` counts from 1; reads and deletions have no body."""
+    """One request of the controller, before it is sent. `number` counts from 1. Reads and deletions have no body."""
 
     number: int
     verb: str  # the method of Cluster
@@ -51,22 +51,22 @@ class Call:
 
 Send = Callable[[], Awaitable[Any]]
 Fault = Callable[["Faulty", Send], Awaitable[Any]]
-"""What happens instead of sending: it may send, before or after something else, or not at all."""
+"""Replaces the sending of a request. It may still send the request, before or after another action."""
 
 Judge = Callable[[Call], Fault | None]
-"""Asked right before each request; None lets it pass. A place to look at the server at that very moment, too."""
+"""Called just before each request. It returns a fault, or None to send the request. It may also inspect the server."""
 
 
 # Faults.
 
 
 async def kill_before(faulty: "Faulty", _send: Send) -> None:
-    """The manager dies before the request is sent."""
+    """Kill the controller before the request is sent."""
     faulty.kill()
 
 
 async def kill_after(faulty: "Faulty", send: Send) -> None:
-    """The request is carried out, and the manager dies before it hears of that."""
+    """Send the request, and kill the controller before it gets the response."""
     try:
         await send()
     finally:
@@ -74,7 +74,7 @@ async def kill_after(faulty: "Faulty", send: Send) -> None:
 
 
 async def lose_answer(_faulty: "Faulty", send: Send) -> None:
-    """The request is carried out, or refused, and the answer is lost on its way."""
+    """Send the request, and lose the response."""
     try:
         await send()
     except Problem as refusal:
@@ -83,7 +83,7 @@ async def lose_answer(_faulty: "Faulty", send: Send) -> None:
 
 
 def fail(problem: Problem) -> Fault:
-    """The request is not carried out."""
+    """Fail without sending the request."""
 
     async def fault(_faulty: "Faulty", _send: Send) -> None:
         raise problem
@@ -92,7 +92,7 @@ def fail(problem: Problem) -> Fault:
 
 
 def land_late(gate: asyncio.Event) -> Fault:
-    """No answer comes in time, and the request is carried out when `gate` opens."""
+    """Time out, and send the request later, when `gate` opens."""
 
     async def fault(faulty: "Faulty", send: Send) -> None:
         async def land() -> None:
@@ -107,7 +107,7 @@ def land_late(gate: asyncio.Event) -> Fault:
 
 @dataclass
 class Once:
-    """A judge that lets one fault happen: at the request (or the write) of this number, counted from 1 over all lives."""
+    """Injects one fault at the request or write with this number, counted from 1 across controller restarts."""
 
     number: int
     fault: Fault
@@ -116,7 +116,6 @@ class Once:
     trace: list[Call] = field(default_factory=list)
 
     def __call__(self, call: Call) -> Fault | None:
-        """Count, and strike once."""
         if self.writes_only and not call.writes:
             return None
         self.trace.append(call)
@@ -127,7 +126,7 @@ class Once:
 
 
 class Faulty:
-    """Implements `Cluster` in front of the real one."""
+    """Implements `Cluster` by wrapping the real one."""
 
     def __init__(self, inner: ApiCluster, judge: Judge = lambda _call: None, *, within: str = "") -> None:
         self.inner = inner
@@ -139,14 +138,14 @@ class Faulty:
         self._disturbance: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 
     def kill(self) -> None:
-        """From now on nothing is sent and nothing answered: whoever waits, waits until it is cancelled."""
+        """Stop sending and answering requests. Callers wait until they are cancelled."""
         self.killed.set()
 
     def disturb(self, problem: Problem) -> None:
         """End every open watch with this problem."""
         former, self._disturbance = self._disturbance, asyncio.get_running_loop().create_future()
         former.set_exception(problem)
-        former.exception()  # seen, also when no watch was open
+        former.exception()  # mark it as retrieved, even if no watch was open
 
     @property
     def writes(self) -> list[Call]:
@@ -161,7 +160,7 @@ class Faulty:
             return
         task = asyncio.current_task()
         if task is not None and task.cancelling():
-            raise asyncio.CancelledError  # the test is clearing away: a `finally` of the dead sends nothing either
+            raise asyncio.CancelledError  # during cleanup, a killed controller's `finally` must send nothing
         await asyncio.get_running_loop().create_future()
 
     async def _pass(self, send: Callable[[], Awaitable[T]], verb: str, resource: Resource, *where: str, **what: Any) -> T:
@@ -179,33 +178,27 @@ class Faulty:
     # World
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """As the real one."""
         await self._alive()
         return await self.inner.resource(api_version, kind)
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """As the real one."""
         await self._alive()
         return await self.inner.any_version(group, kind)
 
     async def served(self) -> tuple[Resource, ...]:
-        """As the real one."""
         await self._alive()
         return await self.inner.served()
 
     def doubt(self) -> None:
-        """As the real one."""
         self.inner.doubt()
 
     async def get_raw(self, path: str, *, accept: str = "application/json") -> bytes:
-        """As the real one."""
         await self._alive()
         return await self.inner.get_raw(path, accept=accept)
 
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
-        """Counted."""
         send = lambda: self.inner.get(resource, namespace, name, actor=actor, metadata=metadata)  # noqa: E731
         return await self._pass(send, "get", resource, namespace, name)
 
@@ -219,7 +212,6 @@ class Faulty:
         actor: Actor | None = None,
         metadata: bool = False,
     ) -> Listing:
-        """Counted."""
         labels = self._labels(labels, fields)
         send = lambda: self.inner.list(  # noqa: E731
             resource, namespace, labels=labels, fields=fields, actor=actor, metadata=metadata
@@ -237,7 +229,7 @@ class Faulty:
         metadata: bool = False,
         accepted: Callable[[], None] = lambda: None,
     ) -> AsyncIterator[Event]:
-        """Not counted; ended by `disturb`, silent after `kill`."""
+        """Watches are not counted. `disturb` ends them, and after `kill` they deliver nothing."""
         await self._alive()
         labels = self._labels(labels, fields)
         events = self.inner.watch(
@@ -281,7 +273,6 @@ class Faulty:
         proof: str = "",
         sensitive: bool = False,
     ) -> Applied:
-        """Counted."""
         send = lambda: self.inner.apply(  # noqa: E731
             resource,
             namespace,
@@ -309,7 +300,6 @@ class Faulty:
         subresource: str = "",
         proof: str = "",
     ) -> Manifest:
-        """Counted."""
         send = lambda: self.inner.json_patch(  # noqa: E731
             resource, namespace, name, operations, manager=manager, actor=actor, subresource=subresource, proof=proof
         )
@@ -326,25 +316,21 @@ class Faulty:
         subresource: str = "",
         proof: str = "",
     ) -> Manifest:
-        """Counted."""
         send = lambda: self.inner.merge_patch(  # noqa: E731
             resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof
         )
         return await self._pass(send, "merge_patch", resource, namespace, name, body=patch, subresource=subresource)
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """Counted."""
         send = lambda: self.inner.create(resource, namespace, manifest)  # noqa: E731
         return await self._pass(send, "create", resource, namespace, text_at(manifest, "metadata", "name"), body=manifest)
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
-        """Counted."""
         metadata = manifest["metadata"]
         send = lambda: self.inner.check_create(resource, manifest, actor=actor, sensitive=sensitive)  # noqa: E731
         await self._pass(send, "check_create", resource, metadata.get("namespace", ""), metadata["name"], body=manifest)
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """Counted."""
         metadata = manifest["metadata"]
         send = lambda: self.inner.replace(resource, manifest)  # noqa: E731
         return await self._pass(send, "replace", resource, metadata.get("namespace", ""), metadata["name"], body=manifest)
@@ -361,7 +347,6 @@ class Faulty:
         proof: str = "",
         late: bool = False,
     ) -> bool:
-        """Counted."""
         send = lambda: self.inner.delete(  # noqa: E731
             resource, namespace, name, uid=uid, resource_version=resource_version, actor=actor, proof=proof, late=late
         )

@@ -1,4 +1,4 @@
-"""Templates executed by Go, and by us, to be compared."""
+"""Executes templates with Go and with Copyhold, for comparison."""
 
 import json
 import re
@@ -21,7 +21,7 @@ _POSITION = re.compile(r"^template: test:\d+(:\d+)?: (executing \"(?:[^\"\\]|\\.
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """A template and its data. A plain one has the functions of text/template alone."""
+    """A template and its data. A plain case has only the functions of text/template."""
 
     template: str
     data: Any = None
@@ -49,7 +49,7 @@ class Go:
         self._process = process
 
     def outcome(self, case: Case) -> Outcome:
-        """What Go makes of a template."""
+        """Go's outcome for a template."""
         asked = {"template": case.template, "data": case.data, "missingkey": case.missingkey, "plain": case.plain}
         asking, answering = self._process.stdin, self._process.stdout
         assert asking is not None
@@ -61,13 +61,13 @@ class Go:
         return Outcome(**json.loads(line))
 
     def outcomes(self, cases: Iterable[Case]) -> list[Outcome]:
-        """What Go makes of each."""
+        """Go's outcome for each template."""
         return [self.outcome(case) for case in cases]
 
 
 @contextmanager
 def running(program: Path) -> Iterator[Go]:
-    """The program, until the block is left."""
+    """Run the program within the block."""
     with subprocess.Popen(
         [program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, encoding="utf-8", env={"TZ": "UTC"}
     ) as process:
@@ -84,7 +84,7 @@ def ours(
     now: datetime | None = None,
     random: Callable[[int], bytes] | None = None,
 ) -> Outcome:
-    """What we make of a template."""
+    """Copyhold's outcome for a template."""
     try:
         template = parse("test", case.template, functions)
         return Outcome(output=template.execute(decoded(case.data), missingkey=case.missingkey, now=now, random=random))  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""Templates by chance: a grammar of text/template, in which most are right, and some fail when they are executed."""
+"""Generates random text/template templates. Most are valid, and some fail when they are executed."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -95,7 +95,7 @@ _ARITY: Final = {
     "ne": 2,
     "lt": 2,
 }
-# Functions of sprig that answer the same each time, by how many arguments they take.
+# Deterministic Sprig functions, by their number of arguments.
 _SPRIG_ONE: Final = """
     upper lower title trim quote squote toString int int64 float64 toJson first last initial rest empty kindOf typeOf b64enc
     b64dec sha256sum sortAlpha uniq reverse floor ceil compact
@@ -113,21 +113,21 @@ _VERBS: Final = "vvvsdqtTxXbocUeEfFgGO"
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """Where in a template we are: what is visible, whether dot is the data, and what may stand here."""
+    """The state at one position in a template: the visible variables, the value of dot, and the allowed actions."""
 
-    variables: list[str] = field(default_factory=list)  # what is declared is added
+    variables: list[str] = field(default_factory=list)  # declarations are appended
     root: bool = True  # `.` is the data
-    ranged: bool = False  # `break` may stand here
+    ranged: bool = False  # `break` is allowed
     callable: int = 0  # how many templates may be called
-    sprig: bool = False  # its functions are there
+    sprig: bool = False  # Sprig functions are available
 
     def inner(self, *names: str, **changes: Any) -> "Scope":
         """The scope of a block in this one."""
         return replace(self, variables=[*self.variables, *names], **changes)
 
 
-# The rules are functions that draw, and no strategies of their own: making a strategy for each use of a rule takes longer than
-# executing the template that comes of it.
+# The rules are functions that draw, and not strategies. Creating a strategy for each use of a rule takes longer than executing
+# the resulting template.
 
 
 @cache
@@ -140,7 +140,7 @@ def _rarely(draw: Draw, one_of: int) -> bool:
 
 
 def patterns(draw: Draw) -> str:
-    """A pattern of printf, as a literal."""
+    """A printf format string, as a literal."""
     pieces = []
     for _ in range(draw(st.integers(1, 3))):
         flags = "".join(draw(st.lists(_one(*"+-# 0"), max_size=2)))
@@ -166,7 +166,7 @@ def operands(draw: Draw, scope: Scope, depth: int) -> str:
 
 
 def calls(draw: Draw, scope: Scope, depth: int, *, piped: bool) -> str:
-    """A function and its arguments, of which a pipeline may bring the last one."""
+    """A function call, whose last argument may come from a pipeline."""
     kind = draw(st.integers(0, 7))
     if kind == 0:
         given = [operands(draw, scope, depth) for _ in range(draw(st.integers(0, 3)))]
@@ -193,7 +193,7 @@ def pipelines(draw: Draw, scope: Scope, depth: int) -> str:
 
 
 def actions(draw: Draw, inside: str) -> str:
-    """The delimiters, now and then with trim markers."""
+    """An action in its delimiters, sometimes with trim markers."""
     left = draw(_one("{{", "{{", "{{ ", "{{- ", "{{-\n"))
     return f"{left}{inside}{draw(_one('}}', '}}', ' }}', ' -}}', chr(10) + '-}}'))}"
 
@@ -266,7 +266,7 @@ def _range(draw: Draw, scope: Scope, depth: int) -> str:
 
 @st.composite
 def templates(draw: Draw, *, sprig: bool = False) -> str:
-    """A whole text, some with definitions before it. A definition calls only those before it."""
+    """A whole template, sometimes with definitions. A definition calls only earlier ones."""
     count = draw(_one(0, 0, 1, 3))
     made = ""
     for number, name in enumerate(_TEMPLATES[:count]):
@@ -282,7 +282,7 @@ _INSERTED: Final = [*"\"`'()|:=,.$- \n1é", "", "{{", "}}", "end", "$a", "nil", 
 
 @st.composite
 def broken(draw: Draw) -> str:
-    """A template of which a few characters were changed."""
+    """A template with a few changed characters."""
     text: str = draw(templates().filter(bool))
     for _ in range(draw(st.integers(1, 2))):
         at = draw(st.integers(0, len(text)))

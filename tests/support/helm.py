@@ -1,4 +1,4 @@
-"""The program helm over our chart: what it renders, and releases on a server."""
+"""Runs helm on Copyhold's chart, to render it and to manage releases."""
 
 import os
 import subprocess
@@ -15,20 +15,20 @@ Manifest = dict[str, Any]
 
 CHART = Path(__file__).parents[2] / "deploy" / "chart"
 SECONDS = scaled(120)
-"""Until a command counts as hanging."""
+"""The timeout of a command."""
 
 
 @dataclass(frozen=True)
 class Helm:
-    """helm with caches and settings of its own; `kubeconfig` says on which server releases are."""
+    """helm with its own caches and settings. `kubeconfig` selects the server for releases."""
 
     program: Path
     folder: Path
     kubeconfig: Path | None = None
-    texts: dict[str, str] = field(default_factory=dict)  # what was rendered before: many tests look at the same values
+    texts: dict[str, str] = field(default_factory=dict)  # a cache, because many tests render the same values
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
-        """Run a command; answers it whatever came of it."""
+        """Run a command, and return its result even if it fails."""
         places = {f"HELM_{name}_HOME": str(self.folder / name.lower()) for name in ("CACHE", "CONFIG", "DATA")}
         reach = {"KUBECONFIG": str(self.kubeconfig or self.folder / "absent")}
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder), **places, **reach}
@@ -37,20 +37,20 @@ class Helm:
         )
 
     def said(self, *words: str) -> str:
-        """What a command that succeeds prints."""
+        """The output of a command that must succeed."""
         done = self.run(*words)
         assert done.returncode == 0, f"helm {' '.join(words)}: {done.stderr}{done.stdout}"
         return done.stdout
 
     def rendered(self, values: Manifest | None = None, *, namespace: str = "copyhold-system") -> list[Manifest]:
-        """The objects that the chart gives with these values, hooks among them."""
+        """The objects that the chart renders with these values, including hooks."""
         asked = f"{namespace} {values!r}"
         if asked not in self.texts:
             self.texts[asked] = self.said("template", "copyhold", str(CHART), "--namespace", namespace, *self.given(values))
         return [manifest for manifest in yaml.load_all(self.texts[asked], yaml.CSafeLoader) if manifest]
 
     def given(self, values: Manifest | None) -> list[str]:
-        """The options that give a command these values."""
+        """The command line options for these values."""
         if not values:
             return []
         path = self.folder / f"values-{os.getpid()}-{abs(hash(repr(values)))}.yaml"
@@ -59,7 +59,7 @@ class Helm:
 
 
 def is_hook(manifest: Manifest) -> bool:
-    """Is this an object for one moment of a release, and not part of it?"""
+    """Whether the object is a Helm hook."""
     return "helm.sh/hook" in (manifest["metadata"].get("annotations") or {})
 
 

@@ -1,11 +1,11 @@
-"""Builders for Templates of Template Operator and for the instances that name them, as a server would hold them."""
+"""Builders for stored Templates of Template Operator and their instances."""
 
 from apis.kind import Parent, find
 from apis.meta import Manifest
 from apis.stakater import LEGACY, V1
 
 SPREADS = {V1: "ClusterTemplateInstance", LEGACY: "TemplateGroupInstance"}
-"""The kind of each group that has many namespaces."""
+"""The cluster-scoped instance kind of each API group."""
 
 
 def single(
@@ -16,7 +16,7 @@ def single(
 
 
 def spread(name: str = "limits", *, group: str = V1, status: Manifest | None = None, **spec: object) -> Parent:
-    """An instance in many namespaces, of the same groups; without a selector in `spec` in all."""
+    """A cluster-scoped instance of v1 or of the legacy group. By default it selects all namespaces."""
     return _instance(group, SPREADS[group], name, "", status, {"selector": {}, **spec})
 
 

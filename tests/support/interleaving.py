@@ -1,4 +1,4 @@
-"""A manager in the middle of whose pass a test does something."""
+"""Runs a test's action in the middle of a reconcile."""
 
 import asyncio
 from collections.abc import Callable, Mapping
@@ -11,7 +11,7 @@ from tests.support.stage import PARENTS, Stage
 
 
 class Interleaved:
-    """The first request of which `when` is true waits until `act` is done. Targets are written one by one, and at once."""
+    """Delays the first request that matches `when` until `act` has run. Targets are written one by one, without delays."""
 
     def __init__(self, stage: Stage, when: Callable[[Call], bool], act: Callable[[], object]) -> None:
         self.manager = stage.stopped_manager(width=1, patience=0)
@@ -19,12 +19,12 @@ class Interleaved:
         self._stage, self._when, self._act = stage, when, act
 
     def start(self, wrap: Callable[[Any], Any] = lambda cluster: cluster) -> None:
-        """Let the manager run until the end of the test, on its cluster as `wrap` shows it."""
+        """Run the controller until the end of the test. `wrap` wraps its cluster."""
         self.manager.wrap = lambda cluster: Faulty(wrap(cluster), self._judge)
         self._stage.stack.enter_context(self.manager)
 
     def label(self, namespace: str, labels: Mapping[str, str]) -> None:
-        """Give a namespace these labels, and wait until the manager knows whom that concerns."""
+        """Set labels on a namespace, and wait until the controller has processed the event."""
         self._stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": labels}}).expect(200)
 
         async def heard(controller: Controller) -> bool:
@@ -34,7 +34,7 @@ class Interleaved:
         eventually(lambda: self.manager.call(heard))
 
     def statuses_before(self, last: Callable[[Call], bool]) -> list[Manifest]:
-        """What was patched into the statuses of parents before the last such request."""
+        """The status patches of parents before the last request that matches `last`."""
         earlier = self.calls[: max(at for at, call in enumerate(self.calls) if last(call))]
         return [call.body["status"] for call in earlier if call.subresource == "status" and call.resource.kind in PARENTS]
 

@@ -1,4 +1,4 @@
-"""The same kubectl commands on two servers, and their outputs without what differs from run to run."""
+"""Runs the same kubectl commands on two servers, and normalizes their output."""
 
 import os
 import re
@@ -11,12 +11,12 @@ from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
 SECONDS = scaled(60)
-"""Until a command counts as hanging."""
+"""The timeout of a command."""
 
 
 @dataclass(frozen=True, slots=True)
 class Output:
-    """What a command printed, made comparable, and its exit code."""
+    """The normalized output of a command, and its exit code."""
 
     command: str
     code: int
@@ -29,15 +29,15 @@ class Output:
 
 @dataclass(frozen=True)
 class Kubectl:
-    """kubectl with the kubeconfig of one server, in a folder of its own (caches are kept by address)."""
+    """kubectl for one server, with its own folder, because kubectl caches by address."""
 
     program: Path
     kubeconfig: Path
     folder: Path
-    words: dict[str, str] = field(default_factory=dict)  # what stands for `{word}` in a command
+    words: dict[str, str] = field(default_factory=dict)  # the value of each `{word}` in a command
 
     def run(self, command: str) -> Output:
-        """Run one command line (without the word kubectl); `{ns}` and such are filled in, and taken out of the output again."""
+        """Run a command line without the word kubectl. Placeholders such as `{ns}` are expanded, and restored in the output."""
         line = [_filled(word, self.words) for word in shlex.split(command)]
         done = subprocess.run(
             tethered(str(self.program), f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.folder / 'cache'}", *line),
@@ -80,6 +80,6 @@ def _filled(text: str, words: dict[str, str]) -> str:
 
 
 def _cells(line: str) -> str:
-    """A row of a table is as wide as its widest cell, which may be an age: compare cells, but keep indentation."""
+    """Normalize the spacing of a table row, which depends on ages, but keep its indentation."""
     indent = len(line) - len(line.lstrip())
     return " " * indent + re.sub(r" {2,}", "  ", line.strip())

@@ -1,4 +1,4 @@
-"""A cluster whose watches have not come to everything yet, for as long as a test lasts."""
+"""A cluster whose watches omit some events for the whole test."""
 
 from collections.abc import AsyncIterator, Callable
 from typing import Any
@@ -7,11 +7,11 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Event, Resource
 
 Unseen = Callable[[Resource, Event], bool]
-"""Is an event of this resource one that the watch has not come to?"""
+"""Whether the watch of this resource omits the event."""
 
 
 class LaggingWatches:
-    """As the cluster that it wraps, but that its watches leave out what is unseen."""
+    """Wraps a cluster, and omits the events that `unseen` selects from its watches."""
 
     def __init__(self, inner: ApiCluster, unseen: Unseen) -> None:
         self._inner = inner
@@ -21,7 +21,6 @@ class LaggingWatches:
         return getattr(self._inner, name)
 
     async def watch(self, resource: Resource, *where: str, **how: Any) -> AsyncIterator[Event]:
-        """As of every cluster, less what it withholds."""
         async for event in self._inner.watch(resource, *where, **how):
             if not self._unseen(resource, event):
                 yield event

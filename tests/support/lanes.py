@@ -1,4 +1,4 @@
-"""A story told again and again, each time with a fault at another request, in lanes side by side: their waiting overlaps."""
+"""Runs a scenario repeatedly with a fault at each request in turn, in parallel lanes whose waits overlap."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator
@@ -14,17 +14,17 @@ FAULTS = [
     pytest.param(kill_after, False, id="killed after a request"),
     pytest.param(lose_answer, False, id="an answer is lost"),
 ]
-"""What may happen to a request on the manager's side of the wire, and whether it may happen to writes only."""
+"""The client-side faults, each with a flag for whether it applies only to writes."""
 
 Lane = Callable[[Renderer], Awaitable[int]]
-"""Tells the story until there is nothing new to tell; answers how often a fault struck."""
+"""Runs the scenario until no request is left to test. Returns the number of injected faults."""
 
 Telling = Callable[[int], Awaitable[bool]]
-"""Tells the story with the fault at the request of this number; answers whether there was such a request."""
+"""Runs the scenario with the fault at the request of this number. Returns whether that request occurred."""
 
 
 async def side_by_side(lanes: Iterable[Lane]) -> int:
-    """How often faults struck in all of them. The first that fails ends the others."""
+    """Run the lanes, and return the total number of injected faults. The first failure cancels the other lanes."""
     renderer = Renderer(workers=2)
     try:
         async with asyncio.TaskGroup() as group:
@@ -39,7 +39,7 @@ async def _run(lane: Lane, renderer: Renderer) -> int:
 
 
 async def one_after_the_other(numbers: Iterator[int], telling: Telling) -> int:
-    """Tell the story for one number after the other, which lanes may share, until it has fewer requests."""
+    """Run the scenario for each number until it has fewer requests than that. Lanes may share `numbers`."""
     struck = 0
     for number in numbers:
         if not await telling(number):
@@ -50,7 +50,7 @@ async def one_after_the_other(numbers: Iterator[int], telling: Telling) -> int:
 
 @contextmanager
 def noting(what: Callable[[], str]) -> Iterator[None]:
-    """Say in any error what was being told."""
+    """Add a description of the current run to any exception."""
     try:
         yield
     except BaseException as error:
@@ -59,5 +59,5 @@ def noting(what: Callable[[], str]) -> Iterator[None]:
 
 
 def blow(once: Once) -> str:
-    """What has struck where, and after which requests."""
+    """Describe the injected fault, its request, and the preceding requests."""
     return f"{getattr(once.fault, '__name__', once.fault)} at {once.hit}, after {[str(call) for call in once.trace]}"

@@ -1,8 +1,8 @@
-"""Names that no other test has, in this run or in one beside it."""
+"""Unique names, even across concurrent test runs."""
 
 from secrets import token_hex
 
 
 def fresh(beginning: str = "test") -> str:
-    """Return `beginning` and a random end; a valid DNS label if the beginning is one."""
+    """Return `beginning` with a random suffix. The result is a valid DNS label if `beginning` is one."""
     return f"{beginning}-{token_hex(4)}"

@@ -1,4 +1,4 @@
-"""A Cluster in memory: resourceVersions and preconditions as a server has them, and failures on demand."""
+"""An in-memory Cluster with resourceVersions, preconditions and injectable failures."""
 
 from collections.abc import AsyncIterator, Callable
 from copy import deepcopy
@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 
 Fault = Callable[[int], str]
-"""What happens to the write of this number: "" nothing, "refused" it never arrives, "lost" it is done and its answer is lost."""
+"""The fate of a numbered write: "" for success, "refused" if it never arrives, or "lost" if its response is lost."""
 
 
 def no_fault(write: int) -> str:
@@ -19,7 +19,7 @@ def no_fault(write: int) -> str:
 
 
 class Objects:
-    """Implements `Cluster` as far as whole objects go; no apply, no watch. `log` has one line per write."""
+    """Implements `Cluster` for whole objects, without apply or watch. `log` has one line per write."""
 
     def __init__(self, *resources: Resource) -> None:
         self.stored: dict[tuple[str, str, str], Manifest] = {}
@@ -30,7 +30,7 @@ class Objects:
         self._writes = 0
 
     def put(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """Store an object as somebody else does, without a precondition."""
+        """Store an object as another client, without a precondition."""
         metadata = manifest["metadata"]
         return self._store(resource, metadata.get("namespace", ""), metadata["name"], deepcopy(manifest))
 
@@ -83,7 +83,7 @@ class Objects:
     # Cluster
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """Stale when it exists."""
+        """Raises Stale if the object exists."""
         name = manifest["metadata"]["name"]
 
         def act() -> Manifest:
@@ -94,7 +94,7 @@ class Objects:
         return self._write(f"create {resource.plural} {name}", act)
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """Stale unless the resourceVersion is the live one; the status stays."""
+        """Raises Stale unless the resourceVersion is current. The status is not replaced."""
         metadata = manifest["metadata"]
         namespace, name = metadata.get("namespace", ""), metadata["name"]
 
@@ -115,7 +115,7 @@ class Objects:
         subresource: str = "",
         proof: str = "",
     ) -> Manifest:
-        """RFC 7386; of a status patch only the status counts."""
+        """RFC 7386. A status patch changes only the status."""
 
         def act() -> Manifest:
             live = self._expect(resource, namespace, name, (patch.get("metadata") or {}).get("resourceVersion"))
@@ -136,7 +136,7 @@ class Objects:
         proof: str = "",
         late: bool = False,
     ) -> bool:
-        """Gone at once without finalizers, terminating with them."""
+        """Delete the object, or mark it as terminating if it has finalizers."""
 
         def act() -> Manifest:
             live = self._expect(resource, namespace, name, resource_version)
@@ -148,15 +148,15 @@ class Objects:
         return not self._write(f"delete {resource.plural} {name}", act)["metadata"].get("deletionTimestamp")
 
     async def apply(self, *args: Any, **options: Any) -> Applied:
-        """Not what this is for."""
+        """Not supported."""
         raise AssertionError("nothing that uses these objects sends this")
 
     async def json_patch(self, *args: Any, **options: Any) -> Manifest:
-        """Not what this is for."""
+        """Not supported."""
         raise AssertionError("nothing that uses these objects sends this")
 
     def watch(self, *args: Any, **options: Any) -> AsyncIterator[Event]:
-        """Not what this is for."""
+        """Not supported."""
         raise AssertionError("nothing that uses these objects sends this")
 
     # One write

@@ -1,4 +1,4 @@
-"""An output of v2 as a server has it, for tests of what may be done to one."""
+"""A stored output of a v2 instance, for tests of the drift webhook."""
 
 from typing import Any
 
@@ -11,7 +11,7 @@ UID = "uid-1"
 
 
 def output(**changes: Any) -> Manifest:
-    """An output as the server has it; `changes` by dotted path with `__` for the dot, None takes a field away."""
+    """A stored output. The keys of `changes` are paths with `__` for each dot, and None removes a field."""
     mark = f"{PARENT_PREFIX}{UID}"
     made: Manifest = {
         "apiVersion": "v1",

@@ -1,4 +1,4 @@
-"""What a target says about its parents: our marks and managedFields, spelled out apart from the code under test."""
+"""Reads the ownership of a target from its labels and managedFields, independently of the code under test."""
 
 from tests.support.api import Manifest
 
@@ -11,13 +11,13 @@ def manager_of(parent: Manifest) -> str:
 
 
 def hold_of(target: Manifest, parent: Manifest) -> str | None:
-    """How this parent holds the target: `created`, `adopted`, or None when it does not."""
+    """The parent's ownership of the target: `created`, `adopted` or None."""
     hold: str | None = (target["metadata"].get("labels") or {}).get(f"parent.{GROUP}/{parent['metadata']['uid']}")
     return hold
 
 
 def marks(target: Manifest) -> set[str]:
-    """The keys of all labels and annotations of ours."""
+    """The keys of Copyhold's labels and annotations."""
     metadata = target["metadata"]
     keys = [*(metadata.get("labels") or {}), *(metadata.get("annotations") or {})]
     return {key for key in keys if key.partition("/")[0].endswith(GROUP)}

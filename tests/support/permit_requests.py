@@ -1,4 +1,4 @@
-"""Permits for tests with `copyhold run` processes: a namespace with a template that approves itself, and requests for it."""
+"""Permits for tests with `copyhold run` processes: a template with automatic approval, and requests for it."""
 
 from apis.copyhold.resourcepermit import KIND
 from tests.support.api import Manifest, Reply, eventually, ref

@@ -1,9 +1,9 @@
-"""The lives of a permit: what the people do, what there must be after each step, and what the trail must say then.
+"""Life cycles of a permit: the actions of users, and the expected state and audit trail after each step.
 
 | Life | What happens |
 | --- | --- |
-| KEPT | asked for, approved, given, disturbed and repaired, over by its own clock, forgotten when its record has been kept |
-| RETRIED | asked for, approved, cannot be given and is rolled back, retried and given, ended by its reviewer, forgotten |
+| KEPT | requested, approved, activated, changed and repaired, expired, deleted after its retention |
+| RETRIED | requested, approved, failed and rolled back, retried and activated, ended by its reviewer, deleted |
 """
 
 import asyncio
@@ -29,35 +29,35 @@ Step = tuple[str, str]
 """Type and reason of a transition."""
 
 TARGETS = frozenset({"roles", "rolebindings", "configmaps", "secrets", "targetrecords"})
-"""What the lives are about, and what remembers it."""
+"""The resources of the targets and of the inventory."""
 
 QUIET = frozenset({"resourcepermittemplates"})
-"""What a manager may write beside permits: another one judges the template, whenever it gets to that."""
+"""Writes that are ignored, because a new controller may update the template's status at any time."""
 
 FORGOTTEN = ""
-"""The phase of a permit that is not there any more."""
+"""The phase of a deleted permit."""
 
 
 @dataclass(frozen=True, slots=True)
 class ScenarioStep:
-    """What someone does, and what there must be afterwards: the phase, the access, and the whole trail."""
+    """An action, and the expected phase, access and audit trail after it."""
 
     title: str
     act: "Callable[[PermitScenario], object]"
     phase: str
     given: bool = False
     trail: tuple[Step, ...] = ()
-    quiet: bool = False  # here it is tried that another manager finds nothing to do
+    quiet: bool = False  # check here that a new controller writes nothing
 
     def then(
         self, title: str, act: "Callable[[PermitScenario], object]", phase: str, *steps: Step, **more: bool
     ) -> "ScenarioStep":
-        """The next chapter: its trail goes on from this one."""
+        """The next step, whose audit trail extends this one."""
         return ScenarioStep(title, act, phase, trail=self.trail + steps, **more)
 
 
 class PermitScenario:
-    """One namespace in which the lives are told again and again, each with a permit of its own."""
+    """One namespace for repeated runs, each with a new permit."""
 
     def __init__(self, permits: Permits) -> None:
         self.permits = permits
@@ -69,7 +69,7 @@ class PermitScenario:
         self.permit: Manifest = {}
 
     def _offer(self) -> Manifest:
-        """A template, which a manager still has to judge: see `prepare`."""
+        """Create the template. A controller must still validate it: see `prepare`."""
         policy = {"protect": False, "force": True}
         spec = {
             "impersonation": {"name": self.permits.account},
@@ -80,7 +80,7 @@ class PermitScenario:
         return self.stage.create(ref(VERSION, LOCAL, self.stage.name("story"), self.permits.home) | {"spec": spec})
 
     def _closing(self) -> None:
-        """A policy that refuses ConfigMaps while the namespace is labelled `closed`; a trial it lets pass."""
+        """A policy that refuses ConfigMaps, except dry runs, while the namespace is labelled `closed`."""
         name, home = self.stage.name("closed"), self.permits.home
         rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
         open_ = "(has(request.dryRun) && request.dryRun) || !('closed' in namespaceObject.metadata.labels)"
@@ -95,29 +95,29 @@ class PermitScenario:
         self.shut(closed=True)
         self.shut(closed=False)
 
-    # What people do.
+    # The actions of users.
 
     def begin(self) -> None:
-        """Back to the present, for another permit, in an open namespace."""
+        """Reset the clock and open the namespace for a new permit."""
         self.clock.passed = timedelta(0)
         self.permit = {}
 
     def ask(self) -> None:
-        """Alice asks."""
+        """Request a permit as alice."""
         self.permit = self.permits.ask(self._template, reason="a story").expect(201).body
 
     def approve(self) -> None:
-        """Bob approves what he has seen."""
+        """Approve the current digest as bob."""
         digest = self._live().expect(200).body["status"]["request"]["digest"]
         self.permits.approve(self.permit, review={"digest": digest, "message": "fine"})
 
     def approve_in_vain(self) -> None:
-        """Bob approves, and what is to be made is refused."""
+        """Approve as bob while the policy refuses the ConfigMap."""
         self.shut(closed=True)
         self.approve()
 
     def retry(self) -> None:
-        """The obstacle goes, and bob lets it be tried again."""
+        """Open the namespace, and retry as bob."""
         self.shut(closed=False)
         self.permits.patch(self.permit, phase="Retrying").expect(200)
 
@@ -127,19 +127,19 @@ class PermitScenario:
         self.stage.api.delete(self._targets["Role"]).expect(200)
 
     def end(self) -> None:
-        """Bob ends it."""
+        """End the permit as bob."""
         self.permits.patch(self.permit, phase="Expired").expect(200)
 
     def pass_the_end(self) -> None:
-        """The time of the access is over."""
+        """Advance the clock beyond the end of the access."""
         self.clock.forward(hours=2)
 
     def pass_the_keeping(self) -> None:
-        """The time of the record is over."""
+        """Advance the clock beyond the retention."""
         self.clock.forward(days=1)
 
     def shut(self, *, closed: bool) -> None:
-        """Close the namespace for ConfigMaps, or open it; in force when this returns."""
+        """Close or open the namespace for ConfigMaps, and wait until that takes effect."""
         change = {"metadata": {"labels": {"closed": "yes" if closed else None}}}
         self.stage.api.merge_patch(ref("v1", "Namespace", self.permits.home), change).expect(200)
         eventually(partial(self._tried, 403 if closed else 201))
@@ -151,16 +151,16 @@ class PermitScenario:
             self.stage.api.delete(probe).expect(200)
         return status == wanted
 
-    # What is there.
+    # The live state.
 
     def unready(self) -> str:
-        """Why the template cannot be used yet; empty when it can."""
+        """The reason why the template is not usable yet, or an empty string."""
         status = self.stage.read(self._template).get("status") or {}
         ready = [each for each in status.get("conditions") or () if each["type"] == "Ready"]
         return "" if ready and ready[0]["status"] == "True" else f"the template says {ready}"
 
     def difference(self, chapter: ScenarioStep) -> str:
-        """What is not yet as it must be; empty when all is."""
+        """The difference from the expected state, or an empty string."""
         reply = self._live()
         status = reply.body.get("status") or {} if reply.status == 200 else {}
         if reply.status not in (200, 404) or (reply.status == 404) != (chapter.phase == FORGOTTEN):
@@ -178,7 +178,7 @@ class PermitScenario:
         return "" if ready == wanted else f"Ready is {ready}: {status['conditions']}"
 
     def _stands(self, target: Manifest) -> bool:
-        """Is a target there as it was given?"""
+        """Whether the target exists with its approved content."""
         reply = self.stage.api.get(target)
         if reply.status == 404:
             return False
@@ -189,7 +189,7 @@ class PermitScenario:
         return {field: found.get(field) for field in wanted} == wanted
 
     def check(self, chapter: ScenarioStep) -> None:
-        """What must hold beside: each step was recorded once, all is proved, and nothing is left behind."""
+        """Assert that each step was recorded once, that the permit verifies, and that nothing is leaked."""
         secret = ref("v1", "Secret", secrets.name_of(self.permit), NAMESPACE)
         if chapter.phase == FORGOTTEN:
             self.stage.api.get(secret).expect(404)
@@ -203,10 +203,10 @@ class PermitScenario:
     def _live(self) -> Reply:
         return self.stage.api.get(ref(VERSION, KIND.kind, self.permit["metadata"]["name"], self.permits.home))
 
-    # At the end.
+    # Cleanup.
 
     def close(self) -> None:
-        """Clear the place, also when a telling ended in the middle."""
+        """Delete everything, even if a run was interrupted."""
         if self.permit:
             self.stage.api.delete(self.permit).expect(200, 404)
             eventually(self._let_go)
@@ -220,7 +220,7 @@ class PermitScenario:
 
 
 def _targets(home: str) -> list[Manifest]:
-    """What the permit gives: rights, a setting and a password."""
+    """The targets of the permit: RBAC objects, a ConfigMap and a Secret."""
     role = ref(f"{RBAC}/v1", "Role", "story", home)
     role["rules"] = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]}]
     binding = ref(f"{RBAC}/v1", "RoleBinding", "story", home)
@@ -235,7 +235,7 @@ def _content(target: Manifest) -> Manifest:
     return {field: value for field, value in target.items() if field not in ("apiVersion", "kind", "metadata")}
 
 
-# The lives.
+# The life cycles.
 
 _ASKED = ScenarioStep(
     "asked for", PermitScenario.ask, "Requested", trail=(("Created", "CreatedByUser"), ("Requested", "PendingReview"))
@@ -262,20 +262,20 @@ def _retried() -> tuple[ScenarioStep, ...]:
 KEPT, RETRIED = _kept(), _retried()
 
 
-# Telling them.
+# Running them.
 
 
 async def prepare(story: PermitScenario, player: Restarter) -> None:
-    """Let a manager that meets no fault judge the template."""
+    """Run a controller without faults until it has validated the template."""
     await player.begin()
     await player.until(story.unready)
     await player.end()
 
 
 async def tell(story: PermitScenario, life: Sequence[ScenarioStep], player: Restarter, hit: Callable[[], object]) -> None:
-    """A whole life under one fault: after each chapter the world is as it must be, and then there is nothing left to write.
+    """Run a life cycle with one fault. Check the state after each step, and that another controller writes nothing.
 
-    `hit` says where the fault has struck, if it has by now.
+    `hit` returns the request at which the fault was injected, if it has been.
     """
     story.begin()
     await player.begin()

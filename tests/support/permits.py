@@ -1,4 +1,4 @@
-"""Permits on a stage: admission in force for the namespace of one test, and the people involved."""
+"""A stage for permits, with active admission in one namespace, and test users."""
 
 import asyncio
 import threading
@@ -43,7 +43,7 @@ REVIEWS = [
 
 @dataclass
 class PermitWebhook:
-    """The product's admission server in a thread of its own, as the manager's account, with the manager's keys."""
+    """Copyhold's admission server in its own thread, with the controller's ServiceAccount and keys."""
 
     access: Access
     requests: list[Manifest] = field(default_factory=list)
@@ -57,25 +57,25 @@ class PermitWebhook:
         self._certificates: LocalCertificates | None = None
 
     def start(self) -> "PermitWebhook":
-        """Listen, on the port of before if there was one."""
+        """Listen, on the previous port if there was one."""
         if not self._thread.is_alive():
             self._thread.start()
         self.run(self._start())
         return self
 
     def stop(self) -> None:
-        """Listen no longer: whoever asks gets no answer."""
+        """Stop listening."""
         self.run(self._stop())
 
     def close(self) -> None:
-        """End for good."""
+        """Stop the server and its thread."""
         self.stop()
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
         self._loop.close()
 
     def run(self, work: Any) -> Any:
-        """Run something in the server's own loop."""
+        """Run a coroutine in the server's event loop."""
         return asyncio.run_coroutine_threadsafe(work, self._loop).result(scaled(30))
 
     async def _start(self) -> None:
@@ -85,7 +85,7 @@ class PermitWebhook:
         now = lambda: datetime.now(UTC)  # noqa: E731
         self.keyring = Keyring(cluster, NAMESPACE, now)
         await self.keyring.refresh()
-        if self._certificates is None:  # whoever was told whom to trust still does after a restart
+        if self._certificates is None:  # keep the certificates, so that the API server trusts a restarted webhook
             self._certificates = LocalCertificates([HOST], now)
             await self._certificates.refresh()
             self.bundle = self._certificates.bundle
@@ -111,7 +111,7 @@ def serve_webhook(access: Access) -> Iterator[PermitWebhook]:
 
 @dataclass
 class Permits:
-    """A stage with admission in force in its namespace `home`, two people, and an account that acts."""
+    """A stage with active admission in its namespace `home`, two users, and a ServiceAccount for templates."""
 
     stage: Stage
     webhook: PermitWebhook
@@ -120,20 +120,20 @@ class Permits:
     alice: str = ""
     bob: str = ""
 
-    # People.
+    # Users.
 
     def as_(self, user: str, *groups: str) -> Api:
-        """The server as a person sees it, by real impersonation and RBAC."""
+        """A client that impersonates a user."""
         return self.stage.api.as_user(user, groups=list(groups))
 
     def reviewer(self, word: str, namespace: str = "") -> str:
-        """Somebody who may write the status of permits; answers the user name."""
+        """Create a user who may write the status of permits, and return the name."""
         name = f"{word}-{self.stage.mark}"
         self.stage.grant_user(name, REVIEWS, namespace or self.home)
         return name
 
     def requester(self, word: str, namespace: str = "") -> str:
-        """Somebody who may make permits; answers the user name."""
+        """Create a user who may create permits, and return the name."""
         name = f"{word}-{self.stage.mark}"
         self.stage.grant_user(name, RULES, namespace or self.home)
         return name
@@ -148,12 +148,12 @@ class Permits:
     # Templates and permits.
 
     def template(self, word: str = "reader", *groups: Manifest, ready: str = "True", **spec: Any) -> Manifest:
-        """A template in `home` that acts as the account, once its Ready condition has the status `ready`."""
+        """Create a template in `home` with the stage's ServiceAccount, and wait until Ready has the status `ready`."""
         body = {"impersonation": {"name": self.account}, "resources": list(groups) or [config_map()], **spec}
         return self._offered(ref(VERSION, LOCAL, self.stage.name(word), self.home) | {"spec": body}, ready)
 
     def global_template(self, word: str = "everywhere", *groups: Manifest, ready: str = "True", **spec: Any) -> Manifest:
-        """A global template that acts as the account, once its Ready condition has the status `ready`."""
+        """Create a global template with the stage's ServiceAccount, and wait until Ready has the status `ready`."""
         account = {"name": self.account, "namespace": self.home}
         body = {"impersonation": account, "resources": list(groups) or [config_map()], **spec}
         return self._offered(ref(VERSION, GLOBAL, self.stage.name(word)) | {"spec": body}, ready)
@@ -164,7 +164,7 @@ class Permits:
         return made
 
     def ask(self, template: Manifest, *, by: str = "", groups: tuple[str, ...] = (), namespace: str = "", **spec: Any) -> Reply:
-        """Make a permit from a template, as somebody (alice unless said); the answer of the server, whatever it is."""
+        """Request a permit, by default as alice. Returns the response without checking it."""
         body = {"template": {"kind": template["kind"], "name": template["metadata"]["name"]}, **spec}
         permit = ref(VERSION, KIND.kind, fresh(self.stage.name("permit")), namespace or self.home) | {"spec": body}
         reply = self.as_(by or self.alice, *groups).create(permit)
@@ -173,21 +173,21 @@ class Permits:
         return reply
 
     def asked(self, template: Manifest, phase: str = "Requested", **how: Any) -> Manifest:
-        """A permit that was made and is in a phase by now."""
+        """Request a permit, and return it once it has reached the phase."""
         permit: Manifest = self.ask(template, **how).expect(201).body
         return self.reaches(permit, phase)
 
     def patch(self, permit: Manifest, *, by: str = "", groups: tuple[str, ...] = (), **status: Any) -> Reply:
-        """Write into the status of a permit, as somebody (bob unless said)."""
+        """Patch the status of a permit, by default as bob."""
         return self.as_(by or self.bob, *groups).merge_patch(permit, {"status": status}, subresource="status")
 
     def approve(self, permit: Manifest, *, by: str = "", **status: Any) -> Manifest:
-        """Approve what is there now; answers the permit."""
+        """Approve the current digest, and return the permit."""
         body: Manifest = self.patch(permit, by=by, phase="Approved", **status).expect(200).body
         return body
 
     def reaches(self, permit: Manifest, phase: str, timeout: float = 20) -> Manifest:
-        """Wait until a permit is in a phase; answers it."""
+        """Wait until a permit is in a phase, and return it."""
 
         def look() -> Manifest:
             live: Manifest = self.stage.api.get(permit).expect(200).body
@@ -199,7 +199,7 @@ class Permits:
         return eventually(look, timeout=timeout)
 
     def over(self, permit: Manifest) -> None:
-        """Wait until a permit is gone, or its record says until when it is kept: then it is for time alone to remove it."""
+        """Wait until a permit is deleted, or only waits for the end of its retention."""
 
         def look() -> bool:
             reply = self.stage.api.get(permit)
@@ -208,12 +208,12 @@ class Permits:
         eventually(look)
 
     def ended(self, permit: Manifest, timeout: float = 20) -> None:
-        """Wait until the permit is gone."""
+        """Wait until the permit is deleted."""
         eventually(lambda: self.stage.api.get(permit).expect(404), timeout=timeout)
 
 
 def config_map(name: str = "temporary", namespace: str = "", **policy: Any) -> Manifest:
-    """A group with one ConfigMap, whose data say who asked."""
+    """A group with one ConfigMap that contains the name of the requester."""
     metadata = {"name": name} | ({"namespace": namespace} if namespace else {})
     target = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"for": "{{ request.name }}"}}
     return {"policy": policy, "targets": [target]}
@@ -229,7 +229,7 @@ def role_binding(name: str, namespace: str, cluster_role: str, user: str) -> Man
 
 @contextmanager
 def permits(stage: Stage, webhook: PermitWebhook) -> Iterator[Permits]:
-    """Admission in force for the namespace `home` of a stage, until the end of the block."""
+    """Activate admission in the stage's namespace `home` within the block."""
     made = ours(webhook.place, webhook.bundle, stage.name("permits"), stage.home)
     for manifest in made:
         stage.api.create(manifest).expect(201)
@@ -245,7 +245,7 @@ def permits(stage: Stage, webhook: PermitWebhook) -> Iterator[Permits]:
 
 
 def _in_force(found: Permits) -> Reply:
-    """A server asks a moment after it was told whom: until then a permit of an unknown template is made, as a dry run."""
+    """Probe the webhook with a dry run of a permit for an unknown template, which passes until the webhook is active."""
     nobody = {"template": {"kind": LOCAL, "name": "nobody"}}
     permit = ref(VERSION, KIND.kind, "trial", found.home) | {"spec": nobody}
     return found.as_(found.alice).create(permit, dryRun="All").expect(422)

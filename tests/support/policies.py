@@ -1,4 +1,4 @@
-"""The fixture that makes a real server refuse what our policies refuse."""
+"""Fixtures that install Copyhold's admission policies."""
 
 from collections.abc import Callable
 from functools import partial
@@ -18,9 +18,9 @@ CANARY = "copyhold-tests-canary"
 
 @pytest.fixture(scope="session")
 def policies(admin: Api, crds: tuple[Kind, ...]) -> tuple[Manifest, ...]:
-    """All our policies, in force on the run's real server. They are installed once and left, and no test may change them.
+    """Copyhold's policies on the run's server. They are installed once, and no test may change them.
 
-    A policy takes about a second to be obeyed, so each is tried with a dry run until it refuses.
+    A policy takes effect after about a second, so each is probed with a dry run until it refuses.
     """
     installed = manifests(manager_namespace=MANAGER_NAMESPACE, allowed=[ALLOWED])
     for manifest in [*canary(), *installed]:
@@ -31,20 +31,20 @@ def policies(admin: Api, crds: tuple[Kind, ...]) -> tuple[Manifest, ...]:
 
 @pytest.fixture(scope="session")
 def family_policies(admin: Api, policies: tuple[Manifest, ...], family_crds: tuple[Kind, ...]) -> None:
-    """Those of all families beside them; a test that needs to be refused waits until it is."""
+    """The policies of all API groups. A test that expects a refusal must wait for it."""
     for manifest in manifests(manager_namespace=MANAGER_NAMESPACE, allowed=[ALLOWED], families=EVERY):
         if manifest not in policies:
             eventually(partial(_installed, admin, manifest))
 
 
 def obeyed(admin: Api) -> None:
-    """Wait until each of our policies refuses."""
+    """Wait until each of Copyhold's policies is active."""
     for name, attempt in _attempts(admin).items():
         eventually(partial(_obeyed, attempt, name), timeout=30)
 
 
 def refused(reply: Reply, *policies: str) -> str:
-    """Assert that one of these policies refused the request; return what the user reads."""
+    """Assert that one of these policies refused the request, and return the message."""
     __tracebackhide__ = True
     assert any(_said(policy, reply.expect(403).message) for policy in policies), reply.message
     assert reply.body["reason"] == "Forbidden"
@@ -62,13 +62,13 @@ def _obeyed(attempt: Callable[[], Reply], policy: str) -> bool:
 
 
 def _said(policy: str, message: str) -> bool:
-    """Did this policy refuse, or the webhook that stands for it? No server of a test has both."""
+    """Whether the message is from this policy or from its fallback webhook. No test server has both."""
     webhook = f'admission webhook "{policy}.policies.{GROUP}" denied the request: '
     return f"ValidatingAdmissionPolicy '{policy}'" in message or message.startswith(webhook)
 
 
 def canary() -> list[Manifest]:
-    """A user without our rights who may otherwise write what the guards look at, and a Tenant to be kept out of."""
+    """The objects for probing the policies: a Tenant, and a user with RBAC access but without Copyhold's special verbs."""
     rules = [
         {"apiGroups": [""], "resources": ["namespaces"], "verbs": ["create"]},
         {"apiGroups": [GROUP], "resources": ["targetrecords"], "verbs": ["create"]},

@@ -35,7 +35,7 @@ class PolicyScenario:
         stage.create(self._robot("hers"))
 
     def act(self, chapter: str) -> None:
-        """Do what leads to a chapter."""
+        """Perform the action that leads to a chapter."""
         api = self.stage.api
         if chapter == "create":
             self._told, self._uids = self._told + 1, {}
@@ -99,7 +99,7 @@ class PolicyScenario:
         return {reply.body["metadata"]["name"]: reply.body for reply in replies if reply.status == 200}
 
     def difference(self, chapter: str) -> str:
-        """What is not yet as it must be; empty when all is."""
+        """The difference from the expected state, or an empty string."""
         parents = {word: self.stage.api.get(parent) for word, parent in self._parents.items()}
         found = {name: (_content(live), self._holds(live)) for name, live in self._objects().items()}
         text, made = "second" if chapter == "change" else "first", {"one": "created"}

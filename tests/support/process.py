@@ -1,4 +1,4 @@
-"""The manager as processes: replicas of `copyhold run` on a control plane of their own, each behind a proxy that sees all."""
+"""Replicas of `copyhold run` as processes on their own control plane, each behind a recording proxy."""
 
 import asyncio
 import json
@@ -42,7 +42,7 @@ SHORT_LEASES = ("--leader-election-lease-duration=6s", "--leader-election-renew-
 
 @dataclass
 class Sent:
-    """One request of a replica as it went by; `status` is 0 while there is no answer."""
+    """One recorded request of a replica. `status` is 0 until the response arrives."""
 
     method: str
     path: str
@@ -53,18 +53,18 @@ class Sent:
 
     @property
     def writes(self) -> bool:
-        """True for anything but a read; a review is a question that is posted, and stores nothing."""
+        """True for anything but a read or a review, which stores nothing."""
         return self.method != "GET" and not self.path.endswith("reviews")
 
     @property
     def lease(self) -> bool:
-        """True for what is about the Leases of replicas."""
+        """True for a request for the Leases of replicas."""
         return self.path.startswith(LEASES)
 
 
 @dataclass
 class Held:
-    """A request that the proxy keeps back: it has left the replica and has not reached the server."""
+    """A request that the proxy delays: it has left the replica and has not reached the server."""
 
     matches: Callable[[Sent], bool]
     loop: asyncio.AbstractEventLoop
@@ -73,13 +73,13 @@ class Held:
     sent: Sent | None = None
 
     def wait(self, timeout: float = 30) -> Sent:
-        """Wait until there is one."""
+        """Wait until a matching request has arrived."""
         assert self.caught.wait(scaled(timeout)), "no such request came"
         assert self.sent is not None
         return self.sent
 
     def release(self, timeout: float = 10) -> Sent:
-        """Let it go on, and wait for the server's answer, whoever may still read that."""
+        """Forward the request, and wait for the server's response."""
         self.loop.call_soon_threadsafe(self.open.set)
         sent = self.wait()
         eventually(lambda: sent.status, timeout=timeout)
@@ -87,11 +87,11 @@ class Held:
 
 
 TURNS = 100
-"""Turns of the proxy's loop in which it reads what a stopped process has written: a few for each request of a connection."""
+"""The number of loop iterations in which the proxy reads everything that a stopped process has sent."""
 
 
 class Proxy:
-    """Plain HTTP in front of the server's TLS. It counts on one request at a time per connection, as our client sends them."""
+    """A plain HTTP proxy for the server's TLS port. It assumes one request at a time on each connection."""
 
     def __init__(self, access: Access) -> None:
         url = urlsplit(access.url)
@@ -118,9 +118,9 @@ class Proxy:
         self._loop.close()
 
     def caught_up(self) -> None:
-        """Wait until everything is counted that was written to it by now.
+        """Wait until all requests that were sent to the proxy are recorded.
 
-        Each turn of the loop reads what is there, but of a new connection only once there is one to the server, too.
+        A new connection is read only after the proxy has connected to the server.
         """
 
         async def turns() -> None:
@@ -132,7 +132,7 @@ class Proxy:
         self._run(turns())
 
     def hold(self, matches: Callable[[Sent], bool]) -> Held:
-        """Keep the next such request back."""
+        """Delay the next matching request."""
         held = Held(matches, self._loop)
         self._holds.append(held)
         return held
@@ -148,7 +148,7 @@ class Proxy:
         self._run(cut())
 
     def writes(self, since: int = 0) -> list[Sent]:
-        """The writes after the first `since` requests, without the Leases and what only reports (Events)."""
+        """The writes after the first `since` requests, without Leases and Events."""
         quiet = ("/apis/events.k8s.io/", LEASES)
         return [sent for sent in self.sent[since:] if sent.writes and not sent.path.startswith(quiet)]
 
@@ -174,9 +174,9 @@ class Proxy:
         try:
             await self._between(reader, writer)
         except (OSError, asyncio.IncompleteReadError, ssl.SSLError):
-            pass  # either side went away: the other is cut too
+            pass  # one side has disconnected, so close the other too
         except asyncio.CancelledError:
-            pass  # we are closing, and nobody but `_close` cancels
+            pass  # only `_close` cancels this task
         finally:
             _hang_up(writer)
             self._busy.discard(task)
@@ -191,7 +191,7 @@ class Proxy:
         answers = asyncio.ensure_future(_answers(there, writer, under_way))
         asks = asyncio.ensure_future(self._asks(reader, to_there, under_way))
         try:
-            # Whoever is cut off while its request is held back is still answered for: the request is already on its way.
+            # A delayed request is still forwarded after its client has disconnected.
             await asyncio.wait((answers, asks), return_when=asyncio.FIRST_COMPLETED)
             if under_way and not under_way[0].status and not answers.done():
                 await asyncio.wait((answers,), timeout=5)
@@ -238,13 +238,13 @@ async def _answers(there: asyncio.StreamReader, writer: asyncio.StreamWriter, un
                 writer.write(data)
                 await writer.drain()
             except OSError:
-                gone = True  # nobody reads it; the server's status is still of interest
+                gone = True  # the client has disconnected, but the status is still recorded
         if gone:
             return
 
 
 def _hang_up(writer: asyncio.StreamWriter) -> None:
-    """Waits for nothing: whoever is being cancelled for the second time would leave the rest undone."""
+    """Close without awaiting, because a second cancellation would skip the rest."""
     writer.close()  # an aborted TLS transport alone does not count as closed
     writer.transport.abort()
 
@@ -264,7 +264,7 @@ class Replica:
     # Signals.
 
     def pause(self) -> None:
-        """SIGSTOP: nothing in it runs any more, its clock goes on. What it had sent is counted when this returns."""
+        """Send SIGSTOP, and wait until the requests that the process has sent are recorded."""
         self.process.send_signal(signal.SIGSTOP)
         eventually(lambda: _state(self.process.pid) == "T")
         self.proxy.caught_up()
@@ -274,12 +274,12 @@ class Replica:
         self.process.send_signal(signal.SIGCONT)
 
     def kill(self) -> None:
-        """SIGKILL, as the kernel does it when memory is short."""
+        """Send SIGKILL."""
         self.process.kill()
         self.process.wait(scaled(10))
 
     def terminate(self, timeout: float = 20) -> int:
-        """SIGTERM, as the kubelet does it; answers the exit code."""
+        """Send SIGTERM, and return the exit code."""
         self.process.terminate()
         return self.process.wait(scaled(timeout))
 
@@ -288,20 +288,20 @@ class Replica:
         """True while the process has not ended."""
         return self.process.poll() is None
 
-    # What it says.
+    # Output.
 
     def text(self) -> str:
         """All that it has written to stderr and stdout."""
         return self.log.read_text(errors="replace")
 
     def lines(self, event: str = "") -> list[Mapping[str, Any]]:
-        """Its log, one mapping a line; those with this event only, if given."""
+        """The parsed log lines, optionally only those with this event."""
         whole = self.text().rpartition("\n")[0].splitlines()
         lines: list[Mapping[str, Any]] = [json.loads(line) for line in whole if line]
         return [line for line in lines if not event or line["event"] == event]
 
     def told(self, event: str, timeout: float = 40) -> Mapping[str, Any]:
-        """Wait until it has logged this event; answers the first of them."""
+        """Wait until the replica has logged this event, and return the first such line."""
 
         def look() -> Mapping[str, Any] | None:
             found = self.lines(event)
@@ -314,7 +314,7 @@ class Replica:
 
     @property
     def address(self) -> str:
-        """Where its probes are, as soon as it listens."""
+        """The address of its probes, once it listens."""
         return str(self.told("listening")["address"])
 
     def probe(self, path: str) -> tuple[int, str]:
@@ -323,7 +323,7 @@ class Replica:
         return answer.status_code, answer.text
 
     def ready(self, timeout: float = 40) -> None:
-        """Wait until it has seen everything once."""
+        """Wait until the replica is ready."""
         self.told("running", timeout)
 
     def metric(self, series: str, /, **labels: str) -> float:
@@ -333,17 +333,17 @@ class Replica:
         return sum(sample.value for sample in samples if labels.items() <= sample.labels.items())
 
     def leases(self) -> int:
-        """How many shards it says that it holds."""
+        """The number of shards that the replica reports as its own."""
         return int(self.metric("copyhold_leases_held"))
 
 
 def _state(pid: int) -> str:
-    """The state of a process as /proc tells it: R, S, T (stopped), Z ..."""
+    """The state of a process in /proc: R, S, T (stopped), Z and so on."""
     return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
 
 
 def runs(pid: int) -> bool:
-    """True while there is a process with this number that is no zombie."""
+    """Whether a process with this ID exists and is not a zombie."""
     try:
         return _state(pid) != "Z"
     except (FileNotFoundError, ProcessLookupError):  # the second, if the process is reaped between open and read
@@ -351,7 +351,7 @@ def runs(pid: int) -> bool:
 
 
 def children(pid: int) -> list[int]:
-    """The processes that this one started and that live."""
+    """The running child processes."""
     return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
 
 
@@ -361,27 +361,27 @@ def command(kubeconfig: Path, *options: str) -> list[str]:
 
 
 def environment() -> dict[str, str]:
-    """The environment without what would lead a manager elsewhere."""
+    """The environment without the variables that would point a controller to another cluster."""
     return {name: value for name, value in os.environ.items() if name != "KUBECONFIG" and not name.startswith("KUBERNETES_")}
 
 
-# The place.
+# The control plane.
 
 
 @dataclass
 class Place:
-    """A control plane that belongs to the tests of one process, with our kinds, the manager's account and an almighty runner."""
+    """A control plane for the tests of one process, with the CRDs, the controller's ServiceAccount and an all-powerful runner."""
 
     server: ControlPlane
     api: Api
     folder: Path
-    manager: str  # the token of the manager's account
+    manager: str  # the token of the controller's ServiceAccount
     replicas: list[Replica] = field(default_factory=list)
 
     # Replicas.
 
     def kubeconfig(self, *, server: str = "", token: str = "") -> Path:
-        """A file by which the manager reaches the server, or what is given instead."""
+        """Write a kubeconfig for the controller. `server` and `token` override its values."""
         access = self.server.access
         path = access.kubeconfig(self.folder / fresh("kubeconfig"), token=token or self.manager)
         if server:
@@ -391,7 +391,7 @@ class Place:
         return path
 
     def replica(self, *options: str, proxy: Proxy | None = None, source: Path = ROOT, **variables: str) -> Replica:
-        """Start one, behind a proxy that may already hold something back. It lives until it is ended or nobody asks for it.
+        """Start a replica, optionally behind a prepared proxy. It runs until it is stopped or no test needs it.
 
         `source` is the folder of the code to run, and `variables` are added to its environment.
         """
@@ -416,7 +416,7 @@ class Place:
         return self.replicas[-1]
 
     def alive(self, number: int) -> list[Replica]:
-        """So many replicas between which all shards are shared: those that the test before left, and new ones."""
+        """Return `number` replicas that share all shards. Replicas of the previous test are reused."""
         for replica in self.replicas:
             if not replica.alive:
                 self._bury(replica)
@@ -432,13 +432,13 @@ class Place:
         return found
 
     def _bury(self, replica: Replica) -> None:
-        """Forget one that has ended; its member Lease too, which a new replica would trust until it expires."""
+        """Forget a replica that has ended, and delete its member Lease, which a new replica would trust until it expires."""
         replica.proxy.close()
         for name in self.members(replica):
             self.api.request("DELETE", f"{LEASES}/{name}").expect(200, 404)
 
     def end(self) -> None:
-        """Kill all replicas, and forget their Leases: the next ones need not wait for those to run out."""
+        """Kill all replicas and delete their Leases, so that new replicas need not wait."""
         for replica in self.replicas:
             if replica.alive:
                 replica.kill()
@@ -446,7 +446,7 @@ class Place:
         self.replicas.clear()
         self.api.request("DELETE", LEASES).expect(200)
 
-    # Things.
+    # Objects.
 
     @property
     def home(self) -> str:
@@ -454,15 +454,15 @@ class Place:
         return "copyhold-tests"
 
     def namespace(self, tenant: str) -> str:
-        """A namespace of a tenant; answers its name."""
+        """Create a namespace of a Tenant, and return its name."""
         manifest = ref("v1", "Namespace", fresh("space"))
         manifest["metadata"]["labels"] = {f"{GROUP}/tenant": tenant}
-        # An API server that just started refuses until it knows the kind of a policy's parameters: half a minute at most.
+        # A new API server refuses this until it has discovered the kind of a policy's parameters, for up to 30 seconds.
         name: str = eventually(lambda: self.api.create(manifest).expect(201), timeout=90).body["metadata"]["name"]
         return name
 
     def tenant(self) -> str:
-        """A Tenant whose plan is its own name, so that one parent can select it alone; answers the name."""
+        """Create a Tenant whose `plan` label is its own name, so that a parent can select only it. Returns the name."""
         name = fresh("tenant")
         manifest = ref(VERSION, "Tenant", name) | {"spec": {"owners": [{"kind": "User", "name": "alice"}]}}
         manifest["metadata"]["labels"] = {"plan": name}
@@ -470,34 +470,34 @@ class Place:
         return name
 
     def parent(self, tenant: str, *groups: Manifest, word: str = "parent", **spec: Any) -> Manifest:
-        """A GlobalTenantResource over one tenant; answers it as stored."""
+        """Create a GlobalTenantResource for one Tenant, and return it."""
         spec = {"tenantSelector": {"matchLabels": {"plan": tenant}}, "resources": list(groups), **spec}
         body: Manifest = self.api.create(ref(VERSION, "GlobalTenantResource", fresh(word)) | {"spec": spec}).expect(201).body
         return body
 
     def edit(self, parent: Manifest, *groups: Manifest) -> None:
-        """Other groups for a parent."""
+        """Replace the groups of a parent."""
         self.change(parent, resources=list(groups))
 
     def change(self, parent: Manifest, **spec: Any) -> None:
-        """Other fields in the spec of a parent."""
+        """Change fields in the spec of a parent."""
         self.api.merge_patch(parent, {"spec": spec}).expect(200)
 
     def drop(self, *parents: Manifest) -> None:
-        """Delete parents and do not wait: after a takeover, what is taken back is looked at again when a lease is over."""
+        """Delete parents without waiting. After a takeover, their cleanup waits for one Lease duration."""
         for parent in parents:
             self.api.delete(parent).expect(200)
 
     def remove(self, *parents: Manifest) -> None:
-        """Delete parents and wait until they and their targets are gone."""
+        """Delete parents, and wait until they and their targets are deleted."""
         self.drop(*parents)
         self.gone(*parents)
         assert [name for parent in parents for name in self.targets(parent)] == []
 
-    # What is there.
+    # The live state.
 
     def ready(self, *parents: Manifest, timeout: float = 30) -> None:
-        """Wait until these parents are Ready as they are now."""
+        """Wait until these parents are Ready for their current generation."""
         for parent in parents:
             eventually(partial(self._is_ready, parent), timeout=timeout)
 
@@ -510,7 +510,7 @@ class Place:
         return True
 
     def targets(self, parent: Manifest) -> dict[str, Manifest]:
-        """The ConfigMaps that bear the mark of this parent: `namespace/name` -> object."""
+        """The ConfigMaps with this parent's label, by `namespace/name`."""
         label = f"parent.{GROUP}/{parent['metadata']['uid']}"
         items = self.api.list("v1", "ConfigMap", labelSelector=label).expect(200).body["items"]
         return {f"{item['metadata']['namespace']}/{item['metadata']['name']}": item for item in items}
@@ -525,7 +525,7 @@ class Place:
         return True
 
     def versions(self) -> dict[str, str]:
-        """The resourceVersion of everything that the manager could have written, Leases and Events apart."""
+        """The resourceVersion of everything that the controller could write, except Leases and Events."""
         kinds = [
             ("v1", "ConfigMap"),
             ("v1", "Secret"),
@@ -540,12 +540,12 @@ class Place:
         }
 
     def holders(self) -> dict[str, str]:
-        """Which replica holds which shard: the name of the Lease -> its holder, `` for nobody."""
+        """The holder of each shard's Lease, or an empty string, by the name of the Lease."""
         items = self.api.list("coordination.k8s.io/v1", "Lease", NAMESPACE).expect(200).body["items"]
         return {item["metadata"]["name"]: (item.get("spec") or {}).get("holderIdentity") or "" for item in items}
 
     def shards(self, replica: Replica) -> set[str]:
-        """The shards whose Lease says that this replica holds them."""
+        """The shards whose Lease names this replica as its holder."""
         shards = {name: holder for name, holder in self.holders().items() if name.startswith("copyhold-shard-")}
         return {name for name, holder in shards.items() if holder.startswith(f"{replica.name}-")}
 
@@ -554,7 +554,7 @@ class Place:
         return {name for name in self.holders() if name.startswith(f"copyhold-member-{replica.name}-")}
 
     def settled(self, *replicas: Replica, timeout: float = 30) -> None:
-        """Wait until these replicas share all shards evenly, as the Leases and they themselves say."""
+        """Wait until the Leases and the metrics show that these replicas share all shards evenly."""
 
         def look() -> bool:
             held = {replica.name: len(self.shards(replica)) for replica in replicas}
@@ -582,7 +582,7 @@ def place(server: ControlPlane, folder: Path) -> Iterator[Place]:
 
 
 def install(api: Api) -> None:
-    """What `kubectl apply -f deploy/crds -k deploy/manager` does, and wait until our kinds are served."""
+    """Apply `deploy/crds` and `deploy/manager`, and wait until the CRDs are served."""
     names = yaml.safe_load((ROOT / "deploy/manager/kustomization.yaml").read_text())["resources"]
     files = [*sorted((ROOT / "deploy/crds").glob("*.yaml")), *(ROOT / "deploy/manager" / name for name in names)]
     manifests = [manifest for file in files for manifest in yaml.load_all(file.read_text(), yaml.CSafeLoader) if manifest]
@@ -607,7 +607,7 @@ def _almighty(prepared: Place) -> None:
 
 
 def lasts(seconds: float, true: Callable[[], object]) -> None:
-    """Assert that something stays true for this long: bounded polling, for what must not happen."""
+    """Assert by polling that a condition stays true for `seconds`."""
     deadline = monotonic() + seconds
     tick = threading.Event()
     while monotonic() < deadline:
@@ -616,7 +616,7 @@ def lasts(seconds: float, true: Callable[[], object]) -> None:
 
 
 def failed_start(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[int, Sequence[str]]:
-    """Run a replica that cannot start; its exit code and the lines that it wrote."""
+    """Run a replica that cannot start. Returns its exit code and its output lines."""
     ended = subprocess.run(
         command(kubeconfig, *(options or ("--listen", ""))),
         cwd=ROOT,
@@ -631,7 +631,7 @@ def failed_start(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[
 
 
 def uninstalled(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[int, str]:
-    """Run `copyhold uninstall`; its exit code and what it said."""
+    """Run `copyhold uninstall`. Returns its exit code and its output."""
     ended = subprocess.run(
         tethered(sys.executable, "-m", "manager.cli", "uninstall", "--kubeconfig", str(kubeconfig), *options),
         cwd=ROOT,

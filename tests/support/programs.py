@@ -20,16 +20,16 @@ BUILD_TIMEOUT = 30 * 60.0
 
 
 class Unavailable(Exception):
-    """The programs cannot be had here; the text is one line that says what to install."""
+    """The programs are not available. The message is one line that says what to install."""
 
 
 @dataclass(frozen=True, slots=True)
 class Programs:
-    """The programs of one Go module: what its `tool` lines name.
+    """The programs in the `tool` lines of one Go module.
 
-    `package` is the module of which `go.mod` pins the version; `stamps` are variables that the linker sets; `built_as` maps
-    the name that Go gives a program to the one it has; `sources` are our own files in it, whose change is another version;
-    `remedy` ends the line that says how to do without Go.
+    `package` is the module whose version `go.mod` pins. `stamps` are variables that the linker sets. `built_as` maps Go's name of
+    a program to its final name. `sources` are this project's files in the module, whose digest is part of the version. `remedy`
+    ends the message that explains how to work without Go.
     """
 
     title: str
@@ -44,7 +44,7 @@ class Programs:
 
     @property
     def version(self) -> str:
-        """The version that `go.mod` pins, without the `v`, and the digest of our own sources where there are any."""
+        """The version that `go.mod` pins, without the `v`, plus the digest of `sources` if there are any."""
         version = pinned(self.module, self.package)
         if not self.sources:
             return version
@@ -52,7 +52,7 @@ class Programs:
         return f"{version}-{digest.hexdigest()[:12]}"
 
     def find(self) -> Path:
-        """The folder that holds the programs, built if need be. Raises `Unavailable`."""
+        """The folder with the programs, which are built if necessary. Raises `Unavailable`."""
         folder = cache() / self.module.name / self.version
         if not self.missing(folder):
             return folder

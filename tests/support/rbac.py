@@ -1,4 +1,4 @@
-"""Rights as the authorizer sees them: it learns of roles and bindings by watch, a moment after they were stored."""
+"""Waits for RBAC changes. The authorizer sees roles and bindings shortly after they are stored."""
 
 from collections.abc import Iterable
 from functools import partial
@@ -11,7 +11,7 @@ BINDINGS = ("RoleBinding", "ClusterRoleBinding")
 
 
 def allowed(admin: Api, user: str, /, *groups: str, **attributes: str) -> bool:
-    """What a SubjectAccessReview with these `resourceAttributes` says now."""
+    """The result of a SubjectAccessReview with these `resourceAttributes`."""
     spec = {"user": user, "groups": groups, "resourceAttributes": attributes}
     review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview", "spec": spec}
     answer = admin.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review).expect(201)
@@ -19,7 +19,7 @@ def allowed(admin: Api, user: str, /, *groups: str, **attributes: str) -> bool:
 
 
 def in_force(admin: Api, *stored: Manifest) -> None:
-    """Wait until each binding among these objects gives the rules of its role to its first subject."""
+    """Wait until each binding among these objects grants the rules of its role to its first subject."""
     for binding in (each for each in stored if each["kind"] in BINDINGS):
         namespace, subject, named = binding["metadata"].get("namespace", ""), binding["subjects"][0], binding["roleRef"]
         role = ref(binding["apiVersion"], named["kind"], named["name"], namespace)
@@ -27,7 +27,7 @@ def in_force(admin: Api, *stored: Manifest) -> None:
 
 
 def bind(admin: Api, binding: Manifest) -> None:
-    """Create a binding; it is in force when this returns."""
+    """Create a binding, and wait until it takes effect."""
     in_force(admin, admin.create(binding).expect(201).body)
 
 
@@ -38,14 +38,14 @@ def _given(admin: Api, role: Manifest, subject: Manifest, namespace: str) -> boo
 
 
 def _asker(subject: Manifest) -> tuple[str, ...]:
-    """A user whom a subject means, and their groups."""
+    """A user that matches the subject, and the user's groups."""
     if subject["kind"] == "ServiceAccount":
         return (Identity(subject["namespace"], subject["name"]).user,)
     return ("member", subject["name"]) if subject["kind"] == "Group" else (subject["name"],)
 
 
 def _requests(rules: Iterable[Manifest]) -> Iterable[dict[str, str]]:
-    """Every verb on every resource of these rules: some may have been allowed before."""
+    """Every verb on every resource of these rules. All are checked, because some may have been allowed before."""
     for rule in rules:
         name = (rule.get("resourceNames") or [""])[0]
         for verb, group, resource in product(rule["verbs"], rule.get("apiGroups", ()), rule.get("resources", ())):

@@ -1,4 +1,4 @@
-"""The code under test's own way to a real server."""
+"""Connects Copyhold's own client to a test server."""
 
 from manager.app.connect import endpoint
 from manager.kube.client import ApiCluster
@@ -7,5 +7,5 @@ from tests.realserver.access import Access
 
 
 def connect(server: Access, *, timeout: float = 30.0) -> ApiCluster:
-    """A cluster over connections of its own, as the administrator; whoever opens it closes its `client`."""
+    """An administrator's cluster client with its own connections. The caller must close its `client`."""
     return ApiCluster(Client(endpoint(server.url, server.ca.read_text(), server.token)), timeout=timeout)

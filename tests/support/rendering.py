@@ -1,4 +1,4 @@
-"""Rendering for all tests of a process: the processes that it takes start once, and not for each manager anew."""
+"""Render workers that all tests of a process share, so that they start only once."""
 
 import asyncio
 import atexit
@@ -16,14 +16,14 @@ from tests.support.timeouts import scaled
 
 WORKERS = 2
 LIMITS = WorkerLimits(wall=scaled(15), template_steps=1_000_000)
-"""What is tested is what comes out, and no hurry of the machine; the bound on time has tests of its own.
+"""A generous time limit, so that a busy machine fails no test. The time limit has its own tests.
 
 The low step limit ends a runaway template within a second.
 """
 
 
 class Shared(Renderer):
-    """A renderer whose work is done by processes that outlive it, and that others have as well."""
+    """A renderer that uses the shared workers, which outlive it."""
 
     def __init__(self) -> None:
         super().__init__(limits=LIMITS)
@@ -41,7 +41,7 @@ class Shared(Renderer):
 
 @dataclass(frozen=True)
 class _Home:
-    """Where the processes are kept: an event loop of its own, since those of managers end."""
+    """The event loop of the shared workers, which outlives the loops of the controllers."""
 
     renderer: Renderer
     loop: asyncio.AbstractEventLoop

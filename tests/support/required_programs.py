@@ -1,4 +1,4 @@
-"""Programs that tests need: found or built, and what happens when they cannot be had."""
+"""Finds or builds the programs that tests need, and skips a test if one is unavailable."""
 
 import os
 from collections.abc import Callable
@@ -10,12 +10,12 @@ from tests.support.programs import Unavailable
 
 
 def found(pytestconfig: pytest.Config, find: Callable[[], Path]) -> Path:
-    """The folder or program that `find` answers. Where it is unavailable the test is skipped, and with CI set it fails."""
+    """The path that `find` returns. If the program is unavailable, the test is skipped, or fails if CI is set."""
     if pytestconfig.getoption("tier") == "test":
         pytest.fail("`make test` needs only Python: give this test the marker `e2e`", pytrace=False)
     capture = pytestconfig.pluginmanager.getplugin("capturemanager")
     try:
-        # A build takes minutes: let its progress be seen.
+        # A build takes minutes, so show its progress.
         with capture.global_and_fixture_disabled():
             return find()
     except Unavailable as error:

@@ -1,4 +1,4 @@
-"""Managers in the test's own event loop, one life after the other: what dies is thrown away whole, and a new one starts."""
+"""Runs controllers in the test's event loop, and replaces each killed controller with a new one."""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Container
@@ -26,7 +26,7 @@ from tests.support.faults import Faulty, Judge
 from tests.support.timeouts import scaled
 
 PATIENCE = 60.0
-"""Seconds that one step may take on a machine that does other things too."""
+"""The timeout of one step on a busy machine, in seconds."""
 
 
 def no_fault(_call: object) -> None:
@@ -36,14 +36,14 @@ def no_fault(_call: object) -> None:
 
 @dataclass
 class Replica:
-    """One manager, from its start to its end."""
+    """One controller, from its start to its end."""
 
     faulty: Faulty
     controller: WiredController
     client: Client
 
     async def start(self) -> bool:
-        """As the product starts; False when it ended meanwhile: it was killed, or could not read its keys and gave up."""
+        """Start as the product does. Returns False if the controller was killed or could not read its keys."""
         try:
             return await _unless_killed(self.faulty, self._start())
         except Problem:
@@ -55,7 +55,7 @@ class Replica:
         await self.controller.start()
 
     async def end(self) -> None:
-        """Throw it away."""
+        """Stop and discard the controller."""
         self.faulty.kill()
         await self.controller.stop()
         await self.client.close(0)
@@ -63,9 +63,9 @@ class Replica:
 
 @dataclass
 class Restarter:
-    """The managers of one mark. `judge` is asked by all of them, so that it can count across lives.
+    """The successive controllers of one test. They share `judge`, so it counts requests across restarts.
 
-    `now` is their clock. With `permits` they serve permits, too, and `charts` is what renders charts for all of them.
+    `now` is their clock, and `charts` their chart renderer. With `permits`, they serve permits too.
     """
 
     access: Access
@@ -81,11 +81,11 @@ class Restarter:
 
     @property
     def life(self) -> Replica:
-        """The present manager."""
+        """The current controller."""
         return self.lives[-1]
 
     async def begin(self) -> None:
-        """Start a manager with an empty memory; when it is killed before it runs, the next one."""
+        """Start a new controller, and another one if it is killed during its start."""
         while True:
             self.lives.append(self._born())
             if await self.life.start():
@@ -111,21 +111,21 @@ class Restarter:
         return Replica(faulty, controller, client)
 
     async def end(self) -> None:
-        """End the present manager."""
+        """Stop the current controller."""
         if self.lives:
             await self.life.end()
 
     async def again(self) -> None:
-        """Another manager in its place."""
+        """Replace the current controller."""
         await self.life.end()
         await self.begin()
 
     def wake(self) -> None:
-        """The clock of the managers was moved: what waits for a time looks again."""
+        """Trigger the scheduled reconciles after the clock was advanced."""
         self.life.controller.gained()
 
     async def until(self, difference: Callable[[], str]) -> None:
-        """Wait until nothing differs. Whenever the manager was killed, the next one takes over."""
+        """Wait until `difference` returns nothing, and replace each controller that is killed."""
         deadline = monotonic() + scaled(PATIENCE)
         while True:
             await self.settle()
@@ -144,16 +144,16 @@ class Restarter:
         targets: Container[str] = (),
         overlooked: Container[str] = (),
     ) -> None:
-        """A further manager writes nothing; one that meets a fault may say so in a status, and then there is another.
+        """Assert that a new controller writes nothing. If a fault hits it, it may report that, and another one is started.
 
-        No manager is followed before what a fault did to it is mended, also when the world looked right and the fault came then.
-        `hit` says where the fault has struck, if it has by now. The run before may have left what a server refused until later,
-        and the world look right without it: the first of `spare` runs may write that. Of the resources in `targets` no run writes
-        any, and writes of those in `overlooked` have another cause.
+        A controller is replaced only after it has recovered from the fault, even if the state already looked right. `hit` returns
+        the request at which the fault was injected, if it has been. The previous run may have postponed a refused write that does
+        not show in the state, so the first of the `spare` runs may write it. No run may write the resources in `targets`. Writes
+        to the resources in `overlooked` are ignored.
         """
         await self._mended(difference, hit)
         if hit():
-            self.wake()  # a record that was refused waits for its next attempt, and nothing in the world shows that
+            self.wake()  # a refused record waits for its retry, which does not show in the state
             await self.until(difference)
         while True:
             before, struck = len(self.lives), hit()
@@ -170,7 +170,7 @@ class Restarter:
                 spare -= 1
 
     async def _mended(self, difference: Callable[[], str], hit: Callable[[], object]) -> None:
-        """Wait until nothing differs, and once more when a fault struck meanwhile: it may have come after the look."""
+        """Wait until `difference` returns nothing. Wait again if the fault was injected meanwhile, possibly after the check."""
         while True:
             struck = hit()
             await self.until(difference)
@@ -178,7 +178,7 @@ class Restarter:
                 return
 
     async def settle(self) -> None:
-        """Wait until a manager has nothing to do, and has had time to hear of what it did."""
+        """Wait until the controller is idle and has had time to receive the events of its own writes."""
         while True:
             for _ in range(2):
                 await asyncio.sleep(0.02)
@@ -190,7 +190,7 @@ class Restarter:
 
 
 async def _unless_killed(faulty: Faulty, work: Awaitable[None]) -> bool:
-    """Wait for something; False when the manager was killed meanwhile."""
+    """Await `work`. Returns False if the controller was killed meanwhile."""
     working, killed = asyncio.ensure_future(work), asyncio.ensure_future(faulty.killed.wait())
     await asyncio.wait((working, killed), return_when=asyncio.FIRST_COMPLETED)
     if killed.done():
@@ -206,7 +206,7 @@ async def _unless_killed(faulty: Faulty, work: Awaitable[None]) -> bool:
 async def player(
     access: Access, mark: str, options: Options, renderer: Renderer, within: str = "", **other: Any
 ) -> AsyncIterator[Restarter]:
-    """A player whose last manager ends with the block. Keywords are those of Player."""
+    """A Restarter whose last controller stops with the block. The keywords are those of Restarter."""
     made = Restarter(access, mark, options, renderer, within=within, **other)
     try:
         yield made

@@ -39,7 +39,7 @@ class Clock:
 
 @dataclass
 class Gateway:
-    """Stands for the OIDC authenticator, which the embedded cluster lacks. It accepts the provider's tokens of one kind."""
+    """Replaces the OIDC authenticator, which the embedded cluster lacks. It accepts the provider's tokens of one kind."""
 
     access: Access
     provider: FakeProvider

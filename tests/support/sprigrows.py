@@ -1,4 +1,4 @@
-"""Templates that call sprig's functions: those written down, and those that follow from the functions' parameters."""
+"""Templates that call Sprig functions: fixed rows, and calls generated from the functions' parameters."""
 
 import random
 from collections.abc import Callable, Iterator, Mapping
@@ -87,7 +87,7 @@ DRAWN = frozenset(
         *("genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey", "genSignedCert", "genSignedCertWithKey"),
     }
 )
-"""What answers something else each time, in another order, or after long: nothing to call at random."""
+"""The functions that are random, unordered or slow, and therefore get no generated calls."""
 
 _OF_DATES = frozenset({"date", "dateInZone", "date_in_zone", "htmlDate", "htmlDateInZone"})
 _OF_LISTS = frozenset(
@@ -114,7 +114,7 @@ _OF_LISTS = frozenset(
 
 @cache
 def written() -> Mapping[str, tuple[str, ...]]:
-    """The templates of the folder by the function that they are about."""
+    """The templates in the data folder, by the function that they test."""
     found: dict[str, list[str]] = {}
     for path in sorted(FOLDER.glob("*.txt")):
         name = ""
@@ -129,12 +129,12 @@ def written() -> Mapping[str, tuple[str, ...]]:
 
 
 def template(row: str) -> str:
-    """The template of a row: most are one pipeline without its braces."""
+    """The template of a row. Most rows are one pipeline without its braces."""
     return row if row.startswith("{{") else f"{{{{ {row} }}}}"
 
 
 def calls(function: TemplateFunction, count: int) -> Iterator[str]:
-    """Calls with arguments of the right types, and sometimes of wrong ones; the same ones every time."""
+    """Reproducible calls with arguments that usually have the right types."""
     drawn = random.Random(function.name)
     for _ in range(count):
         arguments = [_argument(drawn, function.name, type_) for type_ in function.takes]
@@ -170,10 +170,10 @@ def _argument(drawn: random.Random, name: str, type_: str) -> str:
 
 
 def executed(case: Case, *, now: datetime | None = None, drawn: Callable[[int], bytes] | None = None) -> Outcome:
-    """What we make of it with sprig's functions, at the present time unless another is given."""
+    """Copyhold's outcome with the Sprig functions, by default at the current time."""
     return ours(case, {**BUILTIN, **FUNCTIONS}, now=now or datetime.now(UTC), random=drawn or random.Random(1).randbytes)
 
 
 def case(text: str) -> Case:
-    """The template over the data of all rows."""
+    """A case with this template and the data that all rows share."""
     return Case(text, DATA, plain=False)

@@ -1,4 +1,4 @@
-"""A stage for one test: tenants, namespaces, accounts and a manager of its own, on a server that all tests share."""
+"""A stage has the Tenants, namespaces, ServiceAccounts and controller of one test, on a server that all tests share."""
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, suppress
@@ -25,14 +25,14 @@ RBAC = "rbac.authorization.k8s.io"
 PARENTS = frozenset(kind.kind for kind in parents(EVERY))
 
 _NUDGES = count(700)
-"""Periods for `nudge`: each is new, so that each is an edit."""
+"""Unique periods for `nudge`, so that each call changes the spec."""
 
 
 @dataclass
 class Stage:
-    """Everything is named after `mark`, so that the manager of this test looks after its parents alone.
+    """Every name contains `mark`, so that this test's controller reconciles only its own parents.
 
-    `api` is the administrator. `account` is a ServiceAccount that may do everything, for parents that do not say otherwise.
+    `api` is the administrator's client. `account` is the parents' default ServiceAccount, which has all permissions.
     """
 
     api: Api
@@ -47,14 +47,14 @@ class Stage:
         self.home = self.namespace("home")
         self.account = self.service_account("runner", cluster_admin=True)
 
-    # Things.
+    # Objects.
 
     def name(self, word: str) -> str:
-        """A name that carries the mark."""
+        """A name that contains the mark."""
         return f"{word}-{self.mark}"
 
     def create(self, manifest: Manifest) -> Manifest:
-        """Create an object that is deleted after the test; answers it as the server stored it."""
+        """Create an object that is deleted after the test, and return it as stored."""
         if manifest["kind"] in PARENTS:
             self.catch_up()
         body: Manifest = self.api.create(manifest).expect(201).body
@@ -79,7 +79,7 @@ class Stage:
             eventually(partial(seen, self.unseen.pop()))
 
     def namespace(self, word: str, tenant: str = "", **labels: str) -> str:
-        """A namespace, of a tenant if given, with the account `default` that a controller may be late with; answers its name."""
+        """Create a namespace, optionally of a Tenant, with its `default` ServiceAccount. Returns the name."""
         manifest = ref("v1", "Namespace", self.name(word))
         manifest["metadata"]["labels"] = {**({f"{GROUP}/tenant": tenant} if tenant else {}), **labels}
         name: str = self.create(manifest)["metadata"]["name"]
@@ -87,14 +87,14 @@ class Stage:
         return name
 
     def tenant(self, word: str = "solar", **labels: str) -> str:
-        """A Tenant with the default selector; answers its name."""
+        """Create a Tenant with the default selector, and return its name."""
         manifest = ref(VERSION, "Tenant", self.name(word)) | {"spec": {"owners": [{"kind": "User", "name": "alice"}]}}
         manifest["metadata"]["labels"] = labels
         name: str = self.create(manifest)["metadata"]["name"]
         return name
 
     def service_account(self, word: str, namespace: str = "", *, cluster_admin: bool = False) -> Identity:
-        """A ServiceAccount, without rights unless asked for."""
+        """Create a ServiceAccount, by default without permissions."""
         namespace = namespace or self.home
         self.api.create(ref("v1", "ServiceAccount", word, namespace)).expect(201, 409)
         identity = Identity(namespace, word)
@@ -103,11 +103,11 @@ class Stage:
         return identity
 
     def grant(self, identity: Identity, rules: list[dict[str, Any]], namespace: str = "") -> None:
-        """Give an account rights: in one namespace, or everywhere. They are in force when this returns."""
+        """Grant permissions to a ServiceAccount in one namespace or cluster-wide, and wait until they take effect."""
         self._bind({"kind": "ServiceAccount", "name": identity.name, "namespace": identity.namespace}, rules, namespace)
 
     def grant_user(self, user: str, rules: list[dict[str, Any]], namespace: str = "") -> None:
-        """Give an ordinary user rights: in one namespace, or everywhere. They are in force when this returns."""
+        """Grant permissions to a user in one namespace or cluster-wide, and wait until they take effect."""
         self._bind({"apiGroup": RBAC, "kind": "User", "name": user}, rules, namespace)
 
     def _bind(self, subject: Manifest, rules: list[dict[str, Any]], namespace: str) -> None:
@@ -122,24 +122,24 @@ class Stage:
     # Parents.
 
     def global_resource(self, word: str, *groups: Manifest, **spec: Any) -> Manifest:
-        """A GlobalTenantResource as the all-powerful account, unless `serviceAccount` says otherwise; answers it as stored."""
+        """Create a GlobalTenantResource, by default with the stage's ServiceAccount, and return it as stored."""
         account = {"name": self.account.name, "namespace": self.account.namespace}
         body = {"serviceAccount": account, "resources": list(groups), **spec}
         return self.create(ref(VERSION, "GlobalTenantResource", self.name(word)) | {"spec": _given(body)})
 
     def tenant_resource(self, word: str, namespace: str, *groups: Manifest, **spec: Any) -> Manifest:
-        """A TenantResource in a namespace; it acts as `default` there unless `serviceAccount` says otherwise."""
+        """Create a TenantResource, by default with the `default` ServiceAccount of its namespace."""
         body = {"resources": list(groups), **spec}
         return self.create(ref(VERSION, "TenantResource", self.name(word), namespace) | {"spec": _given(body)})
 
     def edit(self, parent: Manifest, **spec: Any) -> Manifest:
-        """Change fields of a parent's spec (merge patch); answers it as stored."""
+        """Merge-patch the spec of a parent, and return it as stored."""
         self.catch_up()
         body: Manifest = self.api.merge_patch(parent, {"spec": spec}).expect(200).body
         return body
 
     def nudge(self, parent: Manifest, timeout: float = 20) -> Mapping[str, Any]:
-        """Make the manager look at a parent anew, by an edit that means nothing; answers Ready once it has done so."""
+        """Trigger a reconcile with a harmless edit, and return the Ready condition after it."""
         self.edit(parent, resyncPeriod=f"{next(_NUDGES)}s")
 
         def check() -> Mapping[str, Any]:
@@ -150,12 +150,12 @@ class Stage:
         return eventually(check, timeout=timeout)
 
     def read(self, manifest: Manifest) -> Manifest:
-        """The object as it is now; it must be there."""
+        """Read an object that must exist."""
         body: Manifest = self.api.get(manifest).expect(200).body
         return body
 
     def condition(self, parent: Manifest, type_: str = "Ready") -> Mapping[str, Any]:
-        """A condition of the present generation; an AssertionError (to be waited out) while there is none."""
+        """A condition of the current generation. Raises AssertionError if there is none yet."""
         live = self.read(parent)
         status = live.get("status") or {}
         assert status.get("observedGeneration") == live["metadata"]["generation"], f"not observed yet: {status}"
@@ -164,7 +164,7 @@ class Stage:
         return found[0]
 
     def ready(self, parent: Manifest, status: str = "True", timeout: float = 20) -> Mapping[str, Any]:
-        """Wait until the parent is Ready (or, with status False, failed); answers the condition."""
+        """Wait until the parent's Ready condition has this status, and return the condition."""
 
         def check() -> Mapping[str, Any]:
             condition = self.condition(parent)
@@ -181,7 +181,7 @@ class Stage:
     # Waiting.
 
     def there(self, manifest: Manifest, timeout: float = 20) -> Manifest:
-        """Wait until an object exists; answers it."""
+        """Wait until an object exists, and return it."""
         body: Manifest = eventually(lambda: self.api.get(manifest).expect(200), timeout=timeout).body
         return body
 
@@ -190,7 +190,7 @@ class Stage:
         eventually(lambda: self.api.get(manifest).expect(404), timeout=timeout)
 
     def becomes(self, manifest: Manifest, check: Callable[[Manifest], bool], timeout: float = 20) -> Manifest:
-        """Wait until an object exists and `check` is true of it; answers it."""
+        """Wait until an object exists and passes `check`, and return it."""
 
         def look() -> Manifest:
             body: Manifest = self.api.get(manifest).expect(200).body
@@ -200,23 +200,23 @@ class Stage:
         return eventually(look, timeout=timeout)
 
     def established(self, definition: Manifest) -> Manifest:
-        """Wait until the server has taken a CustomResourceDefinition; until then its conditions may be null."""
+        """Wait until a CRD is established. Until then, its conditions may be null."""
         return self.becomes(definition, established)
 
     def delete(self, manifest: Manifest) -> Reply:
-        """Delete an object and wait until it is gone."""
+        """Delete an object, and wait until it no longer exists."""
         reply = self.api.delete(manifest)
         self.gone(manifest, timeout=30)
         return reply
 
-    # The manager.
+    # The controller.
 
     def manager(self, **settings: Any) -> RunningController:
-        """A manager for the parents of this test, running until the end of the test. Keywords are those of Options."""
+        """Run a controller for this test's parents until the test ends. The keywords are those of Options."""
         return self.stack.enter_context(self.stopped_manager(**settings))
 
     def wrapped_manager(self, wrap: Callable[[Any], Any]) -> RunningController:
-        """The same, on its cluster as `wrap` shows it."""
+        """Like `manager`, with a cluster that `wrap` has wrapped."""
         manager = self.stopped_manager()
         manager.wrap = wrap
         return self.stack.enter_context(manager)
@@ -224,25 +224,25 @@ class Stage:
     def stopped_manager(
         self, *, permits: bool = False, charts: Callable[[], Charts | None] = lambda: None, **settings: Any
     ) -> RunningController:
-        """The same, not started. With `permits` it serves permits, too, and with `charts` it renders Helm charts."""
+        """A controller that is not started. With `permits` it serves permits, and with `charts` it renders Helm charts."""
         chosen: Options = options(self.account, **settings)
         self.managers.append(RunningController(self.access, self.mark, chosen, permits=permits, charts=charts))
         return self.managers[-1]
 
     def close(self) -> None:
-        """Delete the parents while the manager runs, and what they name, then stop it, then delete the rest."""
+        """Delete the parents and the objects that they refer to, stop the controller, and then delete the rest."""
         held = [manifest for manifest in self.made if manifest["kind"] in PARENTS]
         held += [manifest for manifest in self.made if manifest["kind"] == "Template"]
         for each in held:
             self.api.delete(each).expect(200, 202, 404)
         if any(manager.alive for manager in self.managers):
-            # What a test left in a state that cannot be taken back must not fail or delay its end.
+            # A parent that cannot be cleaned up must not fail or delay the end of the test.
             with suppress(AssertionError):
                 eventually(lambda: all(map(self._is_finished, held)), timeout=0.5)
         self.stack.close()
         for each in held:
             self._let_go(each)
-        # Namespaces first: what is still held passes in a terminating one.
+        # Namespaces come first, because protected objects can be deleted in a terminating namespace.
         for manifest in sorted(self.made, key=lambda each: each["kind"] != "Namespace"):
             self.api.delete(manifest).expect(200, 202, 404)
 
@@ -252,7 +252,7 @@ class Stage:
         return reply.status == 404 or "keepUntil" in (reply.body.get("status") or {})
 
     def _let_go(self, parent: Manifest) -> None:
-        """What the manager would have let go, had the test not stopped it, must not hang."""
+        """Remove the finalizers that the controller would have removed if the test had not stopped it."""
         reply = self.api.get(parent)
         if reply.status == 200:
             self.api.merge_patch(parent, {"metadata": {"finalizers": None}}).expect(200, 404)

@@ -1,4 +1,4 @@
-"""Our admission for the families of Template Operator, in a thread of its own, for one test's objects alone."""
+"""The admission server for Template Operator's API groups, in its own thread and only for one test's objects."""
 
 import asyncio
 import threading
@@ -32,7 +32,7 @@ HOST = "127.0.0.1"
 
 
 class TemplateWebhookServer:
-    """The product's handlers behind the product's server, as the manager's account. `down` is what an outage looks like."""
+    """Copyhold's handlers and server, running as the controller's ServiceAccount. `down` simulates an outage."""
 
     def __init__(self, access: Access, account: Identity) -> None:
         self._access = access
@@ -43,11 +43,11 @@ class TemplateWebhookServer:
         self._run(self._start())
 
     def down(self) -> None:
-        """Answer nobody any more."""
+        """Stop responding."""
         self._run(self._server.stop(0))
 
     def close(self) -> None:
-        """End for good."""
+        """Stop the server and its thread."""
         self._run(self._stop())
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
@@ -70,18 +70,18 @@ class TemplateWebhookServer:
         await self._client.close()
 
     def configurations(self, name: str, mark: str) -> list[Manifest]:
-        """What an API server is told, for the objects that bear the mark."""
+        """The webhook configurations, limited to the objects with the test's label."""
         made = [*configurations(EVERY - NATIVE, self.place, self.bundle, WebhookScope(name, labels=((LABEL, mark),)))]
         for manifest in made:
-            manifest["metadata"].pop("labels")  # who uninstalls leaves it alone
+            manifest["metadata"].pop("labels")  # so that an uninstall ignores it
         return made
 
 
 @contextmanager
 def template_webhook(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
-    """Admission within the block; `stage` marks what it makes, so that it is asked about."""
+    """Activate admission within the block. The stage labels its new objects, so that the webhooks select them."""
     made = TemplateWebhookServer(stage.access, stage.account)
-    # A server learns of configurations in the order of the writes: of all, when it has of the last.
+    # The server loads configurations in the order of their writes, so all are active once the last one is.
     told = made.configurations(stage.name("hooks"), stage.mark)
     told.sort(key=lambda manifest: manifest["metadata"]["name"].endswith(Family.V1))
     orphan = ref(f"{V1}/{VERSION}", "TemplateInstance", "trial", "default") | {"spec": {"template": stage.name("nothing")}}

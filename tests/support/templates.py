@@ -1,4 +1,4 @@
-"""A stage for Templates and their instances, of all three families."""
+"""A stage for the Templates and instances of all three API groups."""
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
@@ -19,37 +19,36 @@ OUTPUT_FINALIZER = f"{V2}/template-instance-resource"
 OUTPUT_LABEL = f"{V2}/instance-uid"
 
 OUTPUTS = (("v1", "ConfigMap"), ("v1", "Secret"), ("v1", "Service"), ("v1", "ServiceAccount"))
-"""Kinds of which a test may leave outputs of v2 with their finalizer when it stops the manager."""
+"""The kinds of v2 outputs that may keep their finalizer when a test stops the controller."""
 
 
 @dataclass
 class TemplateStage(Stage):
-    """As `Stage`, with Templates and instances. The account of every family is `account`, which may do everything.
+    """A `Stage` with Templates and instances. Every API group uses `account`, which has all permissions.
 
-    `marks` are labels of whatever is made from now on.
+    `marks` are labels that are added to every new object.
     """
 
     marks: Mapping[str, str] = field(default_factory=dict)
 
     def create(self, manifest: Manifest) -> Manifest:
-        """As of every stage."""
         return super().create(self.marked(manifest))
 
     def marked(self, manifest: Manifest) -> Manifest:
-        """A manifest with the labels that this stage gives."""
+        """The manifest with the stage's labels."""
         metadata = manifest["metadata"]
         labels = {**(metadata.get("labels") or {}), **self.marks}
         return manifest | {"metadata": metadata | ({"labels": labels} if labels else {})}
 
     def manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> RunningController:
-        """A manager of these families (and the native one) for what this test makes, running until the end of the test.
+        """Run a controller for these API groups and Copyhold's own until the test ends.
 
-        Keywords are those of Options, and `charts`: a function that makes the Charts.
+        The keywords are those of Options, and `charts`, a function that creates the Charts.
         """
         return super().manager(**self._settled(families, settings))
 
     def stopped_manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> RunningController:
-        """The same, not started."""
+        """Like `manager`, but not started."""
         return super().stopped_manager(**self._settled(families, settings))
 
     def _settled(self, families: frozenset[Family], settings: Mapping[str, Any]) -> dict[str, Any]:
@@ -82,15 +81,15 @@ class TemplateStage(Stage):
         return self.create(ref(f"{group}/{VERSION}", kind, self.name(word)) | {"spec": spec})
 
     def retext(self, template: Manifest, *manifests: Manifest) -> None:
-        """Give a Template of v1 or legacy other manifests; nulls stay, since the list is replaced as a whole."""
+        """Replace the manifests of a v1 or legacy Template. Nulls are kept, because the list is replaced as a whole."""
         self.api.json_patch(template, [{"op": "add", "path": "/resources/manifests", "value": list(manifests)}]).expect(200)
 
     def deployed(self, instance: Manifest, timeout: float = 20) -> Manifest:
-        """Wait until a TemplateInstance of v1 or legacy is Deployed in its present generation; answers it."""
+        """Wait until a v1 or legacy TemplateInstance is Deployed for its current generation, and return it."""
         return self._says(instance, lambda said: said["status"] == "Deployed", timeout)
 
     def failed(self, instance: Manifest, reason: str = "", timeout: float = 20) -> Manifest:
-        """Wait until one has Failed, for this reason if it is given; answers it."""
+        """Wait until the instance has Failed, optionally for this reason, and return it."""
         return self._says(instance, lambda said: said["status"] == "Failed" and reason in ("", said["reason"]), timeout)
 
     def _says(self, instance: Manifest, check: Callable[[Manifest], bool], timeout: float) -> Manifest:
@@ -119,7 +118,7 @@ class TemplateStage(Stage):
         return self.create(ref(f"{V2}/{V2_VERSION}", "TemplateInstance", self.name(word), namespace) | {"spec": spec})
 
     def phase(self, of: Manifest, phase: str = "Ready", timeout: float = 20) -> Manifest:
-        """Wait until something of v2 is in a phase in its present generation; answers it."""
+        """Wait until a v2 object is in a phase for its current generation, and return it."""
 
         def look() -> Manifest:
             live = self.read(of)
@@ -133,7 +132,7 @@ class TemplateStage(Stage):
         return eventually(look, timeout=timeout)
 
     def close(self) -> None:
-        """As of every stage, and outputs that nobody lets go any more."""
+        """Clean up the stage, and remove the remaining finalizers of outputs."""
         super().close()
         for namespace in [each["metadata"]["name"] for each in self.made if each["kind"] == "Namespace"]:
             for api_version, kind in OUTPUTS:

@@ -1,6 +1,6 @@
-"""Tales of Templates and instances, told again and again: each time one request of the manager meets a fault.
+"""Runs scenarios of Templates and instances repeatedly, with a fault at each request of the controller in turn.
 
-A run takes every `STRIDE`-th request, beginning elsewhere for each tale and fault; COPYHOLD_STRIDE=1 takes all of them.
+Each scenario and fault uses every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests.
 """
 
 import asyncio
@@ -30,15 +30,15 @@ from tests.support.templates import TemplateStage
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "13"))
 
 LANES = 5
-"""Tales side by side: enough that their waiting overlaps."""
+"""The number of scenarios that run in parallel, so that their waits overlap."""
 
 SPARE = 3
-"""Runs after a fault that may find something to do."""
+"""The number of controller runs after a fault that may still write."""
 
 
 @dataclass(frozen=True)
 class Step:
-    """What somebody does, and what is not yet as it must be after it. `quiet`: a further run then finds nothing to do."""
+    """An action, and a check of the state after it. With `quiet`, another controller must then write nothing."""
 
     act: Callable[[], object]
     difference: Callable[[], str]
@@ -46,39 +46,38 @@ class Step:
 
 
 class Scenario(Protocol):
-    """One telling of a tale."""
+    """One run of a scenario."""
 
     title: str
     charts: Charts | None
 
-    def steps(self) -> Sequence[Step]:
-        """What happens."""
+    def steps(self) -> Sequence[Step]: ...
 
     def close(self) -> None:
-        """Leave nothing behind, also when the tale broke off."""
+        """Delete everything, even if the run was interrupted."""
 
 
 @dataclass(frozen=True)
 class Place:
-    """Where tales are told one after the other."""
+    """A stage on which scenarios run one after the other."""
 
     stage: TemplateStage
 
     @cached_property
     def refusing(self) -> DenyingPolicy:
-        """Admission of somebody else, from the first time that a tale speaks of it."""
+        """A third-party admission policy, which is created on first use."""
         return DenyingPolicy(self.stage)
 
 
 Teller = Callable[[Place, int], Scenario]
-"""Begins a telling; the number is for names that no other telling has."""
+"""Creates a scenario. The number makes its names unique."""
 
 
 class Later(Once):
-    """Strikes at a request after the first lists, which are the same for every tale and change nothing."""
+    """Injects the fault after the initial lists, which are the same for every scenario and change nothing."""
 
     def __call__(self, call: Call) -> Fault | None:
-        """Count what is not a list."""
+        """Count every request except lists."""
         return None if call.verb == "list" else super().__call__(call)
 
 
@@ -86,7 +85,7 @@ NUMBERS = count(1)
 
 
 async def tell(teller: Teller, place: Place, access: Access, renderer: Renderer, once: Once) -> None:
-    """The whole tale under one fault."""
+    """Run the whole scenario with one fault."""
     told = await asyncio.to_thread(teller, place, next(NUMBERS))
     try:
         with noting(lambda: f"{told.title}: {blow(once)}"):
@@ -107,13 +106,13 @@ async def _told(told: Scenario, opened: AbstractAsyncContextManager[Restarter], 
 
 
 def options(stage: TemplateStage) -> Options:
-    """All families, each with the account that may do everything."""
+    """Options for all API groups, each with the stage's ServiceAccount."""
     accounts = Accounts(default=stage.account, families=dict.fromkeys(DROP_IN, stage.account))
     return Options(accounts=accounts, patience=0.0, families=EVERY)
 
 
 async def sweep(tellers: Sequence[Teller], places: Sequence[Place], access: Access, fault: Fault, *, writes_only: bool) -> int:
-    """Tell each tale with the fault at one request after the other, until it has fewer. Answers how often the fault struck."""
+    """Run each scenario with the fault at each request in turn. Returns the number of injected faults."""
     shift = 5 * [param.values[0] for param in FAULTS].index(fault)
     waiting = deque((teller, count(1 + (shift + 7 * place) % STRIDE, STRIDE)) for place, teller in enumerate(tellers))
 
@@ -121,7 +120,7 @@ async def sweep(tellers: Sequence[Teller], places: Sequence[Place], access: Acce
         struck = 0
         while waiting:
             task = waiting[0]
-            waiting.rotate(-1)  # the other lanes take other tales
+            waiting.rotate(-1)  # the other lanes take other scenarios
             teller, numbers = task
             once = Later(next(numbers), fault, writes_only)
             await tell(teller, place, access, renderer, once)
@@ -135,7 +134,7 @@ async def sweep(tellers: Sequence[Teller], places: Sequence[Place], access: Acce
 
 @contextmanager
 def places(api: Api, access: Access) -> Iterator[list[Place]]:
-    """A few places in which tales can be told side by side."""
+    """Stages on which scenarios can run in parallel."""
     with ExitStack() as stack:
         made = []
         for _ in range(LANES):

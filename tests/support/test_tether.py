@@ -32,7 +32,6 @@ VICTIM = "tests/scenario/test_process.py"
     ],
 )
 def test_a_tethered_program_dies_with_its_starter(stop: int, command: tuple[str, ...]) -> None:
-    """Even a starter that is killed, and so can stop nothing, leaves nothing running."""
     given = tethered(sys.executable, "-c", STARTER, str(int(stop)), *command)
     with subprocess.Popen(given, cwd=ROOT, stdout=subprocess.PIPE, text=True) as starter:
         assert starter.stdout
@@ -42,8 +41,7 @@ def test_a_tethered_program_dies_with_its_starter(stop: int, command: tuple[str,
     eventually(lambda: not runs(child), timeout=10)
 
 
-def test_a_program_whose_starter_is_gone_does_not_start() -> None:
-    """A starter that died before the tether was tied is noticed."""
+def test_program_does_not_start_if_its_starter_has_ended() -> None:
     command = [sys.executable, "-I", "-S", tether.__file__, "0", str(int(signal.SIGKILL)), "true"]
     assert subprocess.run(command, check=False).returncode == 1
 

@@ -1,12 +1,12 @@
-"""How long a test waits for what has to come: what a quiet machine needs, and as many times that as a busy one may take."""
+"""Test timeouts: the time that an idle machine needs, multiplied by a factor for busy machines."""
 
 FACTOR = 4
 
 
 def scaled(seconds: float) -> float:
-    """Seconds to wait at most for what a quiet machine does in `seconds`."""
+    """The timeout for work that takes `seconds` on an idle machine."""
     return seconds * FACTOR
 
 
 BRIEF = scaled(0.5)
-"""Seconds of a time limit that a test lets run out: what has to happen before it still does on a busy machine."""
+"""A short time limit that a test lets expire. It is still long enough for the preceding work on a busy machine."""

@@ -1,4 +1,4 @@
-"""A world with Templates in it, for tests of what instances of v1 render."""
+"""A World with Templates, for tests of v1 rendering."""
 
 import base64
 from collections.abc import Callable
@@ -36,14 +36,14 @@ ACTOR = Actor(Identity("platform", "templates"), "parent-uid")
 
 @dataclass
 class Helm:
-    """Stands in for helm: remembers what it is asked for, and prints one ConfigMap."""
+    """A fake helm that records its releases and prints one ConfigMap."""
 
     asked: list[Release] = field(default_factory=list)
     text: str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: chart}\n"
     problem: Problem | None = None
 
     async def render(self, release: Release) -> str:
-        """What helm would print, or the problem."""
+        """Return the manifests, or raise the configured problem."""
         self.asked.append(release)
         if self.problem is not None:
             raise self.problem
@@ -59,7 +59,7 @@ class Faulty(Objects):
         self.reads: list[str] = []
 
     async def get(self, resource: Resource, namespace: str, name: str, **rest: Any) -> Manifest | None:
-        """The object, as the account."""
+        """Read the object as the ServiceAccount."""
         assert rest["actor"] == ACTOR
         self.reads.append(f"{resource.plural} {namespace}/{name}")
         if name in self.problems:
@@ -69,7 +69,7 @@ class Faulty(Objects):
 
 @dataclass
 class Bench:
-    """A world with two tenants' namespaces and one of nobody, Templates in it, and what helm would say."""
+    """A World with the namespaces of two tenants, one namespace without a tenant, Templates and a fake helm."""
 
     plan_ctx: PlanContext
     world: Faulty
@@ -88,7 +88,7 @@ class Bench:
         }
 
     def secret(self, place: str, **data: str) -> None:
-        """Store a Secret of a type of its own, at namespace/name."""
+        """Store a Secret with a custom type. `place` is `namespace/name`."""
         namespace, name = place.split("/")
         encoded = {key: base64.b64encode(value.encode()).decode() for key, value in data.items()}
         metadata = {"name": name, "namespace": namespace, "uid": "x", "labels": {"app": "x"}}
@@ -111,20 +111,20 @@ class Bench:
         return await render_instances(plan_ctx, self.inputs, intent, [(unit, intent.groups[0]) for unit in units], NOW)
 
     async def one(self, space: str = "dev", **rest: Any) -> RenderedInstance:
-        """The same for one namespace, where it works out."""
+        """The result for one namespace, which must render."""
         (answer,) = await self.made(space, **rest)
         assert isinstance(answer, RenderedInstance), answer
         return answer
 
     async def problem(self, space: str = "dev", **rest: Any) -> Problem:
-        """The same for one namespace, where it does not."""
+        """The problem for one namespace, which must fail."""
         (answer,) = await self.made(space, **rest)
         assert isinstance(answer, Problem), answer
         return answer
 
 
 def bench(renderer: Renderer) -> Bench:
-    """Nothing is there but namespaces."""
+    """A Bench that has only namespaces."""
     world, helm = Faulty(SECRETS, CONFIG_MAPS, ROLES), Helm()
     labels = {"dev": "", "other": "", "build": "alpha", "prod": "alpha", "beta": "beta"}
     spaces = [
@@ -160,5 +160,5 @@ def config(name: str = "x", **data: Any) -> Manifest:
 
 
 def manifests(found: RenderedInstance) -> list[Manifest]:
-    """What was rendered."""
+    """The rendered manifests."""
     return [document.manifest for document in found.documents]

@@ -1,6 +1,6 @@
-"""The tale of one instance over two namespaces: given, edited, relabelled out of one of them, deleted.
+"""The scenario of one instance in two namespaces: it is created, edited, removed from one namespace, and deleted.
 
-One of its objects was in the second namespace before, with something in it, and is given back.
+One of its objects already exists in the second namespace, and is adopted and released.
 """
 
 from collections.abc import Mapping
@@ -16,12 +16,12 @@ from tests.support.templates import labelled
 from tests.support.templatesweep import Place, Step
 
 THEIRS = {"theirs": "1"}
-"""What was there before."""
+"""The data of the object that already exists."""
 
 
 @dataclass(frozen=True)
 class World:
-    """What each object says (those that are not named are not there), and where the instance is deployed (None: it is gone)."""
+    """The data of each existing object, and the namespaces in which the instance is deployed (None once it is deleted)."""
 
     there: Mapping[str, Mapping[str, str]]
     deployed: frozenset[str] | None
@@ -46,7 +46,7 @@ DELETED = World({"two south": THEIRS}, None)
 
 @dataclass
 class Distribution:
-    """One telling, in two namespaces of its own."""
+    """One run, in two new namespaces."""
 
     place: Place
     number: int
@@ -74,7 +74,6 @@ class Distribution:
     # Steps.
 
     def steps(self) -> list[Step]:
-        """What is done to it."""
         return [
             Step(self._give, partial(self.difference, GIVEN)),
             Step(self._edit, partial(self.difference, EDITED), quiet=True),
@@ -99,10 +98,10 @@ class Distribution:
         labels = {"metadata": {"labels": {self._label: value}}}
         self.stage.api.merge_patch(ref("v1", "Namespace", self.spaces[word]), labels).expect(200)
 
-    # The world.
+    # The live state.
 
     def difference(self, world: World) -> str:
-        """What is not as it must be; empty when all is."""
+        """The difference from the expected state, or an empty string."""
         for place in _both(""):
             reply = self.stage.api.get(self._object(place))
             wanted = world.there.get(place)
@@ -128,7 +127,7 @@ class Distribution:
         return ref("v1", "ConfigMap", f"copy{self.number}" if name == "copy" else name, self.spaces[word])
 
     def close(self) -> None:
-        """Leave nothing behind, also when the tale broke off."""
+        """Delete everything, even if the run was interrupted."""
         namespaces = [ref("v1", "Namespace", space) for space in self.spaces.values()]
         with suppress(AssertionError):
             for each in (self.many, self.template):

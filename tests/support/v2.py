@@ -1,4 +1,4 @@
-"""Words for telling stories of v2: Templates of ConfigMaps, and what an instance says of itself."""
+"""Helpers for v2 scenarios: Templates of ConfigMaps, and the status of an instance."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -7,11 +7,11 @@ from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.templates import OUTPUT_FINALIZER, TemplateStage
 
 HOLD = "example.com/hold"
-"""A finalizer of somebody else."""
+"""The finalizer of another controller."""
 
 
 def settings(name: str, data: str = "{a: '1'}", namespace: str = "") -> str:
-    """A ConfigMap as a Go template writes it."""
+    """The text of a ConfigMap in a Go template."""
     place = f", namespace: {namespace}" if namespace else ""
     return f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}{place}}}\ndata: {data}\n"
 
@@ -37,18 +37,18 @@ def conditions(live: Manifest) -> dict[str, tuple[str, str]]:
 
 
 def message(live: Manifest, type_: str = "Ready") -> str:
-    """What a condition says."""
+    """The message of a condition."""
     said: str = next(each["message"] for each in live["status"]["conditions"] if each["type"] == type_)
     return said
 
 
 def entries(live: Manifest) -> dict[str, str]:
-    """The names of what is rendered, and their status."""
+    """The status of each rendered resource, by name."""
     return {each["name"]: each.get("status", "") for each in (live.get("status") or {}).get("renderedResources") or ()}
 
 
 def becomes(stage: TemplateStage, of: Manifest, wanted: Mapping[str, tuple[str, str]], timeout: float = 20) -> Manifest:
-    """Wait until these conditions are as wanted in the present generation; answers the object."""
+    """Wait until the object has these conditions for its current generation, and return it."""
 
     def look() -> Manifest:
         live = stage.read(of)
@@ -63,36 +63,36 @@ def becomes(stage: TemplateStage, of: Manifest, wanted: Mapping[str, tuple[str, 
 
 
 def edit(stage: TemplateStage, of: Manifest, **spec: Any) -> Manifest:
-    """Change fields of a spec (merge patch); answers the object as stored."""
+    """Merge-patch the spec, and return the object as stored."""
     body: Manifest = stage.api.merge_patch(of, {"spec": spec}).expect(200).body
     return body
 
 
 def hold(stage: TemplateStage, target: Manifest) -> Reply:
-    """Put a finalizer of somebody else on an object."""
+    """Add another controller's finalizer to an object."""
     return stage.api.merge_patch(target, {"metadata": {"finalizers": [OUTPUT_FINALIZER, HOLD]}}).expect(200)
 
 
 def let_go(stage: TemplateStage, target: Manifest) -> None:
-    """Take that finalizer off again."""
+    """Remove that finalizer."""
     finalizers = stage.read(target)["metadata"].get("finalizers") or []
     rest = [name for name in finalizers if name != HOLD]
     stage.api.merge_patch(target, {"metadata": {"finalizers": rest}}).expect(200)
 
 
 def nudge(stage: TemplateStage, instance: Manifest, word: str) -> None:
-    """Force a pass, by the published annotation."""
+    """Trigger a reconcile with the documented annotation."""
     patch = {"metadata": {"annotations": {"reconcile.stakater.com/timestamp": word}}}
     stage.api.merge_patch(instance, patch).expect(200)
 
 
 def strip(stage: TemplateStage, of: Manifest) -> None:
-    """Take all finalizers off."""
+    """Remove all finalizers."""
     stage.api.merge_patch(of, {"metadata": {"finalizers": None}}).expect(200, 404)
 
 
 def force_away(stage: TemplateStage, of: Manifest) -> None:
-    """Delete an object and strip its finalizers until it is gone, or another one: somebody may put his own back meanwhile."""
+    """Delete an object, and keep removing its finalizers until it is deleted or replaced. A controller may add one again."""
     uid = stage.read(of)["metadata"]["uid"]
     stage.api.delete(of).expect(200)
 

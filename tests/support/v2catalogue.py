@@ -1,4 +1,4 @@
-"""The failure modes of v2's documents as rows: what happens, and how the world must be after it."""
+"""The documented failure modes of v2 as rows of actions and expected states."""
 
 from tests.support.denying_policy import REFUSED
 from tests.support.v2 import documents, let_go, settings
@@ -26,11 +26,11 @@ BROKEN = "apiVersion: v1\nkind: ["
 WRONG_TYPE = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: two@}\ndata: {a: {b: c}}\n"
 UNKNOWN_KIND = "apiVersion: example.com/v1\nkind: Nothing\nmetadata: {name: nothing@}\n"
 MANY = documents(*(settings(f"many{number}@") for number in range(501)))
-"""One more than the status has room for."""
+"""One more object than the status can list."""
 
 
 def _begin(_: V2Scenario) -> None:
-    """The instance is made."""
+    """The first step does nothing, because the instance is already created."""
 
 
 RENDERS = (
@@ -208,4 +208,4 @@ TEMPLATES = (
 )
 
 CATALOGUE = RENDERS + REMOVALS + MEMORY + TEMPLATES
-"""The failure modes of specification 4.13, each with what it must come to."""
+"""The failure modes of specification 4.13, each with its expected result."""

@@ -1,4 +1,4 @@
-"""Tales of v2's failure modes: an instance, what happens to it chapter by chapter, and the world after each."""
+"""Scenarios for the failure modes of v2: an instance, a sequence of actions, and the expected state after each."""
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -13,14 +13,14 @@ from tests.support.templatesweep import Place, Step
 from tests.support.v2 import conditions, config, entries, force_away, hold, nudge, strip
 
 UNTOLD = ("one", "two", "three")
-"""The objects that a tale may speak of."""
+"""The names of the objects that a scenario can use."""
 
 READY = ("True", "Reconciled")
 
 
 @dataclass(frozen=True)
 class World:
-    """How the world must be: the objects with the value of each, what the instance says, and what it lists (None: it is gone)."""
+    """The expected state: the value of each object, the status of the instance (None once it is deleted), and its entries."""
 
     there: Mapping[str, str] = field(default_factory=dict)
     ready: tuple[str, str] | None = READY
@@ -28,13 +28,13 @@ class World:
 
     @property
     def entries(self) -> Mapping[str, str]:
-        """What `renderedResources` shows; all that is there, unless it is said otherwise."""
+        """The expected `renderedResources`, by default all existing objects."""
         return dict.fromkeys(self.there, "") if self.listed is None else self.listed
 
 
 @dataclass(frozen=True)
 class ScenarioStep:
-    """Something happens, and then the world is so. `retry`: the seconds after which the documents have it tried again."""
+    """An action and the expected state after it. `retry` is the documented retry delay in seconds."""
 
     act: "Callable[[V2Scenario], object]"
     world: World
@@ -43,9 +43,9 @@ class ScenarioStep:
 
 @dataclass(frozen=True)
 class Row:
-    """One failure mode: how it begins, its chapters, and what is left when the instance is deleted at the end.
+    """One failure mode: its initial state, its steps, and the objects that remain after the instance is deleted.
 
-    `late`: the Template is not there at first. `chart`: its text comes out of a chart.
+    With `late`, the Template does not exist at first. With `chart`, its text comes from a chart.
     """
 
     title: str
@@ -58,7 +58,7 @@ class Row:
 
 
 class Repository(Charts):
-    """Charts that are a text each, by version. While it is `down`, only what was pulled before can be had."""
+    """A fake repository with one text for each chart version. While it is `down`, only cached versions are available."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -72,7 +72,7 @@ class Repository(Charts):
         return self.texts[release.chart.version]
 
     async def check(self, chart: ChartRef) -> None:
-        """Can the version be had?"""
+        """Fail unless the version is available."""
         if self.down and chart.version not in self._pulled:
             raise RepositoryUnreachable(f"failed to pull {chart}: it does not answer")
         self._pulled.add(chart.version)
@@ -80,7 +80,7 @@ class Repository(Charts):
 
 @dataclass
 class V2Scenario:
-    """One telling of a row. Each has names of its own, so that one stage serves many."""
+    """One run of a row. Its names are unique, so that many runs can share a stage."""
 
     row: Row
     place: Place
@@ -101,22 +101,22 @@ class V2Scenario:
     # Names.
 
     def text(self, text: str) -> str:
-        """A Template's text with the names of this telling."""
+        """A Template's text with the names of this run."""
         return text.replace("@", self.suffix)
 
     def target(self, name: str) -> Manifest:
         """One of its objects."""
         return config(f"{name}{self.suffix}", self.stage.home)
 
-    # Acts.
+    # Actions.
 
     def offer(self) -> None:
-        """The Template is made."""
+        """Create the Template."""
         sync = {"mode": self.row.mode}
         self.stage.v2_template(self.word, self.stage.home, **self._body(self.row.text), sync=sync)
 
     def render(self, text: str, mode: str = "") -> None:
-        """Change what the Template says, and its mode."""
+        """Change the text and the mode of the Template."""
         sync = {"sync": {"mode": mode}} if mode else {}
         self.stage.api.merge_patch(self.template, {"spec": {**self._body(text), **sync}}).expect(200)
 
@@ -129,15 +129,15 @@ class V2Scenario:
         return {"helm": {"chart": {"repository": repository}}}
 
     def nudge(self) -> None:
-        """Have a reconcile, by the published annotation."""
+        """Trigger a reconcile with the documented annotation."""
         nudge(self.stage, self.instance, "now")
 
     def close_charts(self) -> None:
-        """The repository of charts does not answer any more."""
+        """Make the chart repository unreachable."""
         self.repository.down = True
 
     def open_charts(self) -> None:
-        """It answers again."""
+        """Make the chart repository reachable again."""
         self.repository.down = False
 
     def delete(self) -> None:
@@ -145,37 +145,37 @@ class V2Scenario:
         self.stage.api.delete(self.instance).expect(200, 404)
 
     def keep(self, name: str) -> None:
-        """Admission of somebody else refuses that one of its objects is deleted."""
+        """Make an admission policy block the deletion of an object."""
         self.place.refusing.keep(self.target(name))
 
     def give(self, name: str) -> None:
-        """It does not any more."""
+        """Allow the deletion again."""
         self.place.refusing.give(self.target(name))
 
     def render_refused(self, text: str) -> None:
-        """The Template says what somebody else refuses, and lets pass a dry run."""
+        """Change the Template to a text that passes the dry run and is then refused by an admission policy."""
         assert self.place.refusing
         self.render(text)
 
     def hold(self, name: str) -> None:
-        """Somebody else puts a finalizer on one of its objects."""
+        """Add another controller's finalizer to an object."""
         hold(self.stage, self.target(name))
 
     def orphan(self) -> None:
-        """Strip the finalizer of the instance, then delete it: nobody takes its objects back."""
+        """Remove the finalizer of the instance and delete it, so that its objects are not cleaned up."""
         strip(self.stage, self.instance)
         self.delete()
 
     def wipe(self) -> None:
-        """Empty the status of the instance, whoever writes it meanwhile."""
+        """Empty the status of the instance, despite concurrent writes."""
         self._overwrite({})
 
     def keep_status(self) -> None:
-        """Somebody makes a copy of the status."""
+        """Save a copy of the status."""
         self.before = self.stage.read(self.instance)["status"]
 
     def put_status_back(self) -> None:
-        """It is as it was when the copy was made, whoever writes it meanwhile."""
+        """Restore the saved status, despite concurrent writes."""
         self._overwrite(self.before)
 
     def _overwrite(self, status: Manifest) -> None:
@@ -187,10 +187,10 @@ class V2Scenario:
         eventually(written)
 
     def force_away(self, of: Manifest) -> None:
-        """Somebody deletes an object, whatever its finalizers say."""
+        """Delete an object despite its finalizers."""
         force_away(self.stage, of)
 
-    # The world.
+    # The live state.
 
     def steps(self) -> list[Step]:
         """The chapters, and the end of the instance."""
@@ -200,7 +200,7 @@ class V2Scenario:
         return [*told, Step(self.delete, partial(self.difference, World(self.row.left, None)))]
 
     def difference(self, world: World) -> str:
-        """What is not as it must be; empty when all is."""
+        """The difference from the expected state, or an empty string."""
         for name in UNTOLD:
             reply = self.stage.api.get(self.target(name))
             wanted = world.there.get(name)
@@ -224,7 +224,7 @@ class V2Scenario:
         return "" if entries(live) == listed else f"listed is {entries(live)}, must be {listed}"
 
     def close(self) -> None:
-        """Leave nothing behind, also when the tale broke off."""
+        """Delete everything, even if the run was interrupted."""
         for each in (self.instance, self.template, *map(self.target, UNTOLD)):
             with suppress(AssertionError):
                 self.stage.api.delete(each).expect(200, 404)
