@@ -1,4 +1,4 @@
-"""One manifest, without a name, of every kind whose shape is of interest: structs in structs, lists of every type, unions."""
+"""One nameless manifest of each kind with an interesting shape: nested structs, every list type, and unions."""
 
 from collections.abc import Iterator
 
@@ -249,7 +249,7 @@ def kind_of(body: Manifest) -> Kind:
 
 
 def rounds(body: Manifest) -> Iterator[tuple[Step, ...]]:
-    """Made by a create and by an apply; then applied by another, patched, taken by force, and applied with less."""
+    """Step sequences: a create or an apply, then an apply by another manager, a patch, a forced apply and a smaller apply."""
     content = {key: value for key, value in body.items() if key not in ("apiVersion", "kind")}
     labelled = content | {"metadata": {"labels": {"a": "1"}, "annotations": {"b": "1"}}}
     for first in (CREATE, APPLY):

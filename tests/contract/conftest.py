@@ -10,9 +10,9 @@ from tests.support.embedded import EmbeddedServer
 
 @pytest.fixture(scope="module")
 def ticking() -> Iterator[Access]:
-    """An embedded cluster on which no two writes fall into one second, as on a real one most do.
+    """An embedded cluster on which each write has its own second, unlike on a real one.
 
-    A comparison that depends on where a second ends fails with it at once, not in one run of a hundred.
+    A comparison that depends on the boundary of a second then fails every time, and not once in a hundred runs.
     """
     with EmbeddedServer(ticking=True) as running:
         yield running.access

@@ -1,4 +1,4 @@
-"""Requests that wish a server no good: what is sent, byte by byte, and what the real server answers with."""
+"""Hostile requests, byte by byte, with the status that the real server returns."""
 
 import json
 from collections.abc import Iterator
@@ -28,7 +28,7 @@ STRICT, WARNED = "dryRun=All&fieldValidation=Strict", "dryRun=All&fieldValidatio
 
 @dataclass(frozen=True, slots=True)
 class Attack:
-    """One request. `{namespace}` in the path stands for a namespace that is there; nothing of it is stored."""
+    """One request. `{namespace}` in the path stands for an existing namespace. The request stores nothing."""
 
     path: str
     body: bytes
@@ -70,13 +70,13 @@ def packed(value: Any) -> bytes:
 
 
 def cut(body: bytes, before: bytes, after: bytes) -> bytes:
-    """The body with one part replaced by what no JSON writer writes."""
+    """Replace a part of the body, to produce text that no JSON encoder would write."""
     assert before in body
     return body.replace(before, after, 1)
 
 
 def deep(levels: int, opening: bytes = b'{"a":', closing: bytes = b"}") -> bytes:
-    """Something nested."""
+    """A value that is nested `levels` deep."""
     return opening * levels + b"1" + closing * levels
 
 
@@ -100,11 +100,11 @@ def attacks() -> Iterator[tuple[str, Attack]]:
 
 
 HARMLESS = ("managed fields that are none", "a version to begin with")
-"""The real server lets these pass: it resets what is malformed, and a new object's version is not looked at."""
+"""The real server accepts these: it resets malformed managedFields, and ignores the version of a new object."""
 
 
 def texts() -> Iterator[tuple[str, Attack]]:
-    """What is no object at all, or not the one that was asked for."""
+    """Bodies that are not objects, or not the expected object."""
     yield "an empty body", Attack(CONFIG, b"", 400)
     yield "no JSON", Attack(CONFIG, b"{", 400)
     yield "words after the object", Attack(CONFIG, config() + b" more", 400)
@@ -135,7 +135,7 @@ def texts() -> Iterator[tuple[str, Attack]]:
 
 
 def names() -> Iterator[tuple[str, Attack]]:
-    """Names, labels, annotations, owners and what else metadata holds."""
+    """Invalid names, labels, annotations, owners and other metadata."""
     for name, given in {"in capitals": "Hostile", "with a slash": "a/b", "of 254 characters": "a" * 254, "of dots": ".."}.items():
         yield f"a name {name}", Attack(CONFIG, config(name=given), 422)
         yield f"a name {name} of a custom kind", Attack(TENANT, tenant(given, owners=[]), 422)
@@ -230,7 +230,7 @@ def built_in() -> Iterator[tuple[str, Attack]]:
 
 
 def custom() -> Iterator[tuple[str, Attack]]:
-    """Contents of our own kinds, against each of their rules."""
+    """Contents of Copyhold's kinds that violate each of their rules."""
     cases: dict[str, tuple[bytes, int]] = {
         "no resources": (packed(text("TenantResource", "copyhold.dev/v1alpha1", spec={})), 422),
         "no spec": (packed(text("TenantResource", "copyhold.dev/v1alpha1")), 422),
@@ -287,7 +287,7 @@ def custom() -> Iterator[tuple[str, Attack]]:
 
 
 def sizes() -> Iterator[tuple[str, Attack]]:
-    """Too much, too deep, too many."""
+    """Bodies that exceed the limits on size, depth and count."""
     yield "a body of 4 MB", Attack(CONFIG, config(data={"a": "x" * 4_000_000}), 413)
     yield "data of 2 MB", Attack(CONFIG, config(data={"a": "x" * 2_000_000}), 422)
     yield "a secret of 2 MB", Attack(SECRET, packed(text("Secret", stringData={"a": "x" * 2_000_000})), 422)
@@ -303,7 +303,7 @@ def sizes() -> Iterator[tuple[str, Attack]]:
 
 
 def patches() -> Iterator[tuple[str, Attack]]:
-    """Patches of what is there: TARGET is created before."""
+    """Patches of the existing object TARGET."""
     path = f"{CONFIG}/{TARGET}"
     cases: dict[str, tuple[str, bytes, int]] = {
         "a merge patch that is a list": (MERGE, b"[]", 400),

@@ -1,4 +1,4 @@
-"""Random sequences of writes to one object by several managers, as data: what the differential tests send to servers."""
+"""Random sequences of writes to one object by several field managers, which the differential tests send to servers."""
 
 import json
 import re
@@ -14,7 +14,7 @@ from tests.support.api import Api, Manifest, Reply, eventually, ref
 Strategy = st.SearchStrategy[Any]
 
 PHASES = (Phase.explicit, Phase.reuse, Phase.generate)
-"""No shrinking: an example is a dozen requests, and a failure names its step and shows what was there before."""
+"""No shrinking, because an example has only a dozen requests and a failure shows its step and the previous state."""
 
 MANAGERS = ("one", "two", "three", "kubectl")
 GROUP = "differential.example.com"
@@ -26,14 +26,14 @@ APPLY, CREATE, REPLACE, MERGE, STRATEGIC, JSON, DELETE = "apply", "create", "rep
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A kind that sequences write to, and what they write: a strategy of manifests without identity."""
+    """A kind, and a strategy for its manifests without identity."""
 
     api_version: str
     name: str
     content: Strategy
-    pointers: tuple[str, ...]  # places that JSON patches touch
-    values: Strategy  # what they put there
-    base: Manifest = field(default_factory=dict)  # content that is valid by itself, to begin with
+    pointers: tuple[str, ...]  # the paths that JSON patches change
+    values: Strategy  # the values for those paths
+    base: Manifest = field(default_factory=dict)  # valid initial content
     status: Strategy | None = None
     namespaced: bool = True
 
@@ -56,12 +56,12 @@ class Step:
     subresource: str | None = None
 
     def query(self) -> dict[str, Any]:
-        """The query parameters, but for those of apply."""
+        """The query parameters, except those of an apply."""
         return {"fieldManager": self.manager} if self.manager else {}
 
 
 class Side:
-    """One of the servers: a namespace with the owners that sequences name, whose real UIDs stay inside."""
+    """One of the servers, with a namespace that has the owners of the sequences. It hides their real UIDs."""
 
     def __init__(self, api: Api, namespace: str) -> None:
         self.api = api
@@ -76,12 +76,12 @@ class Side:
         return self._ours(reply).body if reply.status == 200 else None
 
     def send(self, target: Manifest, step: Step) -> Reply:
-        """Send a step; what comes back names owners as the step does."""
+        """Send a step. The response has the same owner UIDs as the step."""
         body = json.loads(_replaced(json.dumps(step.body), self.uids))
         return self._ours(_send(self.api, target, replace(step, body=body)))
 
     def forget(self, target: Manifest) -> None:
-        """Take the object away: addresses of Services are few."""
+        """Delete the object, because the number of Service addresses is small."""
         if self.api.delete(target).status != 404:
             self.api.merge_patch(target, {"metadata": {"finalizers": None}})
 
@@ -121,20 +121,20 @@ def filled(target: Manifest, body: Manifest) -> Manifest:
 
 
 def over(live: Manifest, body: Manifest) -> Manifest:
-    """The live object with whole parts of the body in their place: what an editor sends back."""
+    """The live object with whole parts replaced by those of the body, as an editor would send it."""
     return {**live, **body, "metadata": {**live["metadata"], **(body.get("metadata") or {})}}
 
 
-# What is written
+# Content
 
 
 def some(**optional: Strategy) -> Strategy:
-    """Any part of these fields."""
+    """Any subset of these fields."""
     return st.fixed_dictionaries({}, optional=optional)
 
 
 def always(required: Mapping[str, Strategy], **optional: Strategy) -> Strategy:
-    """These fields, and any part of those."""
+    """The required fields, and any subset of the optional ones."""
     return st.fixed_dictionaries(dict(required), optional=optional)
 
 
@@ -147,7 +147,7 @@ OWNER_NAMES = ("p", "q")
 
 
 def uid_of(name: str) -> str:
-    """The UID of an owner as steps and answers write it."""
+    """The placeholder UID of an owner in steps and responses."""
     return f"uid-of-owner-{name}"
 
 
@@ -341,7 +341,7 @@ KINDS = (
 # Steps
 
 NO_ENTRIES: tuple[Any, ...] = ([{}], [], None)
-"""What a client may send as managedFields to be rid of them, or believe so."""
+"""The values that a client may send to clear managedFields. Not all of them do."""
 
 
 def steps(kind: Kind) -> Strategy:
@@ -373,7 +373,7 @@ def steps(kind: Kind) -> Strategy:
 
 
 def sequences(kind: Kind, least: int = 2, most: int = 8) -> Strategy:
-    """A few steps on one object, the first of which usually makes it."""
+    """A few steps on one object. The first usually creates it."""
     manager, content = st.sampled_from(MANAGERS), kind.content.map(lambda body: _laid(kind.base, body))
     made = st.one_of(st.builds(Step, st.just(CREATE), manager, content), st.builds(Step, st.just(APPLY), manager, content))
     first = st.one_of(made, made, made, steps(kind))
@@ -381,7 +381,7 @@ def sequences(kind: Kind, least: int = 2, most: int = 8) -> Strategy:
 
 
 def _laid(base: Manifest, body: Manifest) -> Manifest:
-    """The body with what it needs to be valid."""
+    """The body, completed so that it is valid."""
     out = dict(body)
     for name, value in base.items():
         given = out.get(name)
@@ -415,9 +415,9 @@ def _of_managers() -> Strategy:
 
 
 def _odd(content: Strategy) -> Strategy:
-    """Configurations that do not fit: unknown fields, wrong types.
+    """Configurations with an unknown field or a wrong type.
 
-    `content` has to fit: of two mistakes the real server names one or both, in the random order of Go's maps.
+    `content` must be valid: with two errors, the real server reports one or both in random order.
     """
     wrong = st.sampled_from(
         [("unknown", "x"), ("data", {"a": 1}), ("spec", "text"), ("spec", {"unknown": 1}), ("metadata", {"labels": 3})]
@@ -427,7 +427,7 @@ def _odd(content: Strategy) -> Strategy:
 
 @st.composite
 def _with_nulls(draw: st.DrawFn, content: Strategy) -> Any:
-    """A body some of whose top parts, or parts of these, are null: what a merge patch removes."""
+    """A body with nulls in its first two levels, which a merge patch removes."""
     body = draw(content)
     places = list(_places(body))
     for holder, name in draw(st.lists(st.sampled_from(places), max_size=1)) if places else ():
@@ -442,7 +442,7 @@ def _places(body: Manifest) -> Iterator[tuple[dict[str, Any], str]]:
             yield from ((part, inner) for inner in part)
 
 
-# Answers
+# Responses
 
 
 ALLOTTED = ("clusterIP", "clusterIPs")
@@ -451,7 +451,7 @@ SET_ASIDE = ("uid", "resourceVersion", "creationTimestamp", "deletionTimestamp",
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """An answer without what differs between any two servers."""
+    """A response without the values that differ between any two servers."""
 
     status: int
     content: Any
@@ -459,7 +459,7 @@ class Seen:
 
 
 def seen(reply: Reply) -> Seen:
-    """What of an answer has to be the same on both servers."""
+    """The part of a response that must be equal on both servers."""
     body = reply.body
     if not isinstance(body, dict):
         return Seen(reply.status, body)
@@ -479,17 +479,17 @@ def seen(reply: Reply) -> Seen:
 
 
 def timeless(text: str) -> str:
-    """A text with one word for every time in it."""
+    """The text with a placeholder for each timestamp."""
     return re.sub(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}Z", "<time>", text)
 
 
 def managers(body: Manifest) -> list[Any]:
-    """The managedFields without their times, in an order that times do not decide."""
+    """The managedFields without their times, in an order that does not depend on time."""
     return [{key: value for key, value in entry.items() if key != "time"} | {"timed": "time" in entry} for entry in entries(body)]
 
 
 def entries(body: Manifest) -> list[Manifest]:
-    """The managedFields in an order that times do not decide."""
+    """The managedFields in an order that does not depend on time."""
     return sorted(
         body["metadata"].get("managedFields") or (),
         key=lambda entry: json.dumps([entry.get(key) for key in ("operation", "manager", "apiVersion", "subresource")]),
@@ -497,14 +497,14 @@ def entries(body: Manifest) -> list[Manifest]:
 
 
 def in_order(causes: list[Any]) -> list[Any]:
-    """Causes in an order of their own: that of the managers is random in Go."""
+    """The causes, sorted, because Go lists the field managers in random order."""
     return sorted(causes, key=lambda cause: (cause.get("message", ""), cause.get("field", ""), cause.get("reason", "")))
 
 
 def _failure(body: Manifest) -> Any:
     details = {key: value for key, value in (body.get("details") or {}).items() if key not in ("uid", "name")}
     said = {"reason": body.get("reason"), "code": body.get("code")}
-    # Of an apply that fails as an apply every word counts; validation has tests of its own.
+    # The message of a failed apply is compared in full. Validation has its own tests.
     if said["code"] == 500 or str(body.get("message", "")).startswith("Apply failed"):
         return said | {"message": body.get("message"), "details": details | {"causes": in_order(details.get("causes") or [])}}
     return said
@@ -514,7 +514,7 @@ def _failure(body: Manifest) -> Any:
 
 
 def serve_things(api: Api) -> None:
-    """Have the custom kind served. Other workers of the run may do so at the same moment."""
+    """Install the CRD of the custom kind. Other workers may do so at the same time."""
     eventually(lambda: api.apply(definition(), force=True).status in (200, 201))
     eventually(lambda: api.list(THING, "Thing", "default").status == 200)
 

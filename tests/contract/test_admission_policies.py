@@ -1,4 +1,4 @@
-"""What a ValidatingAdmissionPolicy says: the real server and our engine judge the same requests alike, word by word."""
+"""The real server and the embedded engine give identical responses for a ValidatingAdmissionPolicy."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -25,7 +25,7 @@ CONFIG_MAPS = VersionedResource("", "v1", "configmaps")
 SERVED = Served("", "v1", "ConfigMap", "configmaps", namespaced=True)
 PATIENCE = 4  # seconds: the real server looks for new policies once a second
 ADMIN = User("admin", "admin", (MASTERS, AUTHENTICATED))
-"""As the tests' own administrator is known to the real server, but for a group without a name."""
+"""The test administrator as the real server sees it, without one unnamed group."""
 
 
 def rules(resources: str = "configmaps", operations: str = "CREATE", **rest: Any) -> list[Manifest]:
@@ -277,7 +277,7 @@ def _written(manifest: Any, namespace: str) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class Ground:
-    """All rows' policies on a server, each bound to the objects that bear its label, and the same in our engine."""
+    """The policies of all rows, on a server and in the embedded engine. Each is bound to the objects with its label."""
 
     api: Api
     namespace: str
@@ -350,8 +350,7 @@ def _manifests(ground: Ground, name: str, row: Row) -> tuple[Manifest, Manifest]
 
 
 @pytest.mark.parametrize("name", ROWS)
-def test_a_policy_says_the_same_on_both(ground: Ground, name: str) -> None:
-    """Status, reason, message, causes and warnings of a dry run are those of our engine."""
+def test_policy_gives_the_same_response_on_both_servers(ground: Ground, name: str) -> None:
     row = ROWS[name]
     old = None
     subject = "subject"
@@ -369,7 +368,7 @@ def test_a_policy_says_the_same_on_both(ground: Ground, name: str) -> None:
 
 
 def _prepared(ground: Ground, name: str, row: Row, subject: str) -> Manifest:
-    """Store the row's object with its label, which the row's policy may not allow: while it is not bound."""
+    """Store the row's object with its label before the policy is bound, because the policy may refuse it."""
     ground.api.create(ref("v1", "ConfigMap", subject, ground.namespace) | {"data": {"a": "a"}}).expect(201)
     binding = ref(API, "ValidatingAdmissionPolicyBinding", ground.title(name))
     spec = ground.api.get(binding).expect(200).body["spec"]
@@ -427,19 +426,19 @@ def _ours(ground: Ground, row: Row, subject: str, old: Manifest | None, new: Man
     return {"passes": True, "warnings": warnings}
 
 
-# Policies and bindings that are wrong themselves
+# Invalid policies and bindings
 
 RULES = {"resourceRules": rules()}
 
 
 def policy(**spec: Any) -> Manifest:
-    """Build a policy that is right but for what is given."""
+    """Build a valid policy, with these fields overridden."""
     right = {"matchConstraints": RULES, "validations": [check("true")], "failurePolicy": "Fail"}
     return ref(API, "ValidatingAdmissionPolicy", "wrong.tests.example") | {"spec": {**right, **spec}}
 
 
 def binding(**spec: Any) -> Manifest:
-    """Build a binding that is right but for what is given."""
+    """Build a valid binding, with these fields overridden."""
     right = {"policyName": "wrong.tests.example", "validationActions": ["Deny"]}
     return ref(API, "ValidatingAdmissionPolicyBinding", "wrong.tests.example") | {"spec": {**right, **spec}}
 
@@ -517,8 +516,8 @@ WRONG: dict[str, Manifest] = {
 
 
 @pytest.mark.parametrize("manifest", [pytest.param(manifest, id=name) for name, manifest in WRONG.items()])
-def test_a_wrong_policy_is_refused_alike(api: Api, manifest: Manifest) -> None:
-    """The causes are the same on both, but for what the compiler of CEL says of a text."""
+def test_invalid_policy_is_refused_with_the_same_causes(api: Api, manifest: Manifest) -> None:
+    """The messages of the CEL compiler are not compared here."""
     answer = api.create(manifest, dryRun="All")
     judged = check_policy(manifest) if manifest["kind"] == "ValidatingAdmissionPolicy" else check_binding(manifest)
     ours = [_cause(cause.manifest()) for cause in judged]
@@ -555,15 +554,13 @@ OF_VARIABLES = (
 
 @pytest.mark.parametrize("text", OF_VARIABLES)
 def test_the_variables_of_a_policy_are_an_object_with_fields(api: Api, text: str) -> None:
-    """As are the request and its namespace; each may be null, as the types go."""
     manifest = policy(validations=[check(text)], variables=[named("y", "1")])
     answer = api.create(manifest, dryRun="All").expect(201, 422)
     assert [cause.manifest() for cause in check_policy(manifest)] == (answer.causes if answer.status == 422 else [])
 
 
 @pytest.mark.parametrize("text", TEXTS)
-def test_a_text_that_is_no_expression_is_refused_in_the_same_words(api: Api, text: str) -> None:
-    """The first error of the compiler, with its place, is told as the real server tells it."""
+def test_invalid_expression_is_refused_with_the_same_message(api: Api, text: str) -> None:
     manifest = policy(validations=[check(text)])
     answer = api.create(manifest, dryRun="All").expect(422)
     assert [cause.manifest() for cause in check_policy(manifest)] == answer.causes

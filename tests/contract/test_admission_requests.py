@@ -1,4 +1,4 @@
-"""How admission sees each kind of write: the variable `request` of a policy that denies everything and tells what it saw."""
+"""The `request` variable for each kind of write, as reported by a policy that denies everything."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -27,7 +27,7 @@ SEEN = (
 
 @dataclass(frozen=True, slots=True)
 class Scene:
-    """A namespace with one object of each kind, all labelled, and a policy that denies whatever bears the label."""
+    """A namespace with one labelled object of each kind, and a policy that denies every object with that label."""
 
     api: Api
     namespace: str
@@ -40,17 +40,17 @@ class Scene:
 
     @property
     def there(self) -> Manifest:
-        """A ConfigMap that is there."""
+        """An existing ConfigMap."""
         return self.thing("v1", "ConfigMap", "there")
 
     @property
     def new(self) -> Manifest:
-        """A ConfigMap that is not there."""
+        """A ConfigMap that does not exist."""
         return self.thing("v1", "ConfigMap", "new")
 
     @property
     def deployment(self) -> Manifest:
-        """A Deployment that is there."""
+        """An existing Deployment."""
         template = {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
         return self.thing("apps/v1", "Deployment", "d", spec={"selector": {"matchLabels": {"a": "b"}}, "template": template})
 
@@ -62,7 +62,7 @@ class Scene:
 
 @pytest.fixture(scope="module")
 def scene(admin: Api) -> Iterator[Scene]:
-    """The objects, and the policy in force."""
+    """The objects, and the active policy."""
     scene = Scene(admin, fresh("seen"), fresh("seen"))
     pod = {"containers": [{"name": "c", "image": "i"}]}
     for manifest in (
@@ -196,13 +196,12 @@ ROWS: dict[str, tuple[Callable[[Scene], Reply], str]] = {
 
 
 @pytest.mark.parametrize("name", ROWS)
-def test_a_write_is_seen_by_admission(scene: Scene, name: str) -> None:
-    """Operation, kind, names, objects and options are those of the table, on both servers."""
+def test_admission_request_of_each_write_matches_the_table(scene: Scene, name: str) -> None:
     send, seen = ROWS[name]
     answer = send(scene).expect(422)
     assert answer.message.partition("denied request: ")[2] == seen.replace("$", scene.namespace)
 
 
-def test_a_scale_is_not_the_object_that_it_scales(scene: Scene) -> None:
-    """Admission sees a Scale, which has no labels, so the policy is not about it."""
+def test_object_selector_does_not_match_a_scale_subresource(scene: Scene) -> None:
+    """Admission sees a Scale object, which has no labels."""
     scene.api.merge_patch(scene.deployment, {"spec": {"replicas": 2}}, subresource="scale").expect(200)

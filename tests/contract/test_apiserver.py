@@ -1,6 +1,6 @@
-"""What an API server does, line by line: the ground that the design stands on.
+"""The behaviour of an API server that Copyhold's design relies on, tested on both servers.
 
-The numbers are those of the list of observed behaviour that the design refers to. Nothing here knows which server it talks to.
+The line numbers refer to the design's list of observed behaviour.
 """
 
 from collections.abc import Callable
@@ -23,11 +23,11 @@ HELD = "tests.example/held"
 NO_UID = "5c9e4b6e-0000-4000-8000-000000000000"
 
 
-# What the tests are made of
+# Helpers
 
 
 def config_map(namespace: str, data: dict[str, Any] | None = None, *, name: str = "subject", **metadata: Any) -> Manifest:
-    """Build a ConfigMap: the kind in which every field is its own."""
+    """Build a ConfigMap, in which each key is a separate field."""
     manifest = ref("v1", "ConfigMap", name, namespace)
     manifest["metadata"] |= metadata
     return manifest if data is None else manifest | {"data": data}
@@ -56,7 +56,7 @@ def quota(namespace: str, **hard: Any) -> Manifest:
 
 
 def service(namespace: str, **metadata: Any) -> Manifest:
-    """Build a Service: the server allots some of its fields."""
+    """Build a Service, some of whose fields the server allocates."""
     manifest = ref("v1", "Service", "subject", namespace)
     manifest["metadata"] |= metadata
     return manifest | {"spec": {"selector": {"app": "subject"}, "ports": [{"port": 80}]}}
@@ -85,17 +85,17 @@ def version(object_: Manifest) -> str:
 
 
 def gone(api: Api, manifest: Manifest) -> bool:
-    """Say whether the object does not exist any more."""
+    """Return whether the object no longer exists."""
     return api.get(manifest).status == 404
 
 
 def holding(manifest: Manifest) -> Manifest:
-    """Return the manifest with a finalizer that nobody serves."""
+    """Return the manifest with a finalizer that no controller removes."""
     return manifest | {"metadata": manifest["metadata"] | {"finalizers": [HELD]}}
 
 
 def let_go(api: Api, manifest: Manifest) -> None:
-    """Take the finalizers off, so that a deletion can end."""
+    """Remove the finalizers, so that a deletion can finish."""
     api.merge_patch(manifest, {"metadata": {"finalizers": None}}).expect(200)
 
 
@@ -107,7 +107,7 @@ def owner(object_: Manifest, **more: Any) -> Manifest:
 
 @pytest.fixture
 def widgets(api: Api, temporary: Make, unique: Name) -> Callable[..., str]:
-    """Make a custom kind `Widget` with a schema of our choice, and return its apiVersion."""
+    """Create a CRD for `Widget` with the given schema, and return its apiVersion."""
 
     def make(**properties: Any) -> str:
         group = f"{unique('widgets')}.example.com"
@@ -142,9 +142,9 @@ def widget(api_version: str, namespace: str, **fields: Any) -> Manifest:
 
 @pytest.fixture
 def policy(api: Api, temporary: Make, unique: Name, namespace: str) -> Callable[..., str]:
-    """Make a ValidatingAdmissionPolicy for the test's namespace, wait until it is obeyed, and return its name.
+    """Create a ValidatingAdmissionPolicy for the test's namespace, wait until it is active, and return its name.
 
-    Every policy also refuses objects that have its own name: by that we see it work.
+    Every policy also refuses objects with its own name, which shows when it is active.
     """
 
     def make(
@@ -183,19 +183,19 @@ def policy(api: Api, temporary: Make, unique: Name, namespace: str) -> Callable[
 
 
 def named(policy: str, reply: Reply) -> bool:
-    """Say whether it was this policy that refused."""
+    """Return whether this policy refused the request."""
     return f"ValidatingAdmissionPolicy '{policy}'" in reply.message
 
 
 @pytest.fixture
 def account(api: Api, namespace: str) -> str:
-    """Make a ServiceAccount of the test's own and return the name under which it acts."""
+    """Create a ServiceAccount for the test, and return its user name."""
     api.create(ref("v1", "ServiceAccount", "actor", namespace)).expect(201)
     return f"system:serviceaccount:{namespace}:actor"
 
 
 def as_account(api: Api, namespace: str) -> Api:
-    """Return the client of the test's ServiceAccount itself, by a token of its own."""
+    """Return a client with a token of the test's ServiceAccount."""
     request: Manifest = ref("authentication.k8s.io/v1", "TokenRequest", "actor", namespace) | {"spec": {}}
     path = api.path("v1", "ServiceAccount", namespace=namespace, name="actor", subresource="token")
     return api.with_token(api.request("POST", path, request).expect(201).body["status"]["token"])
@@ -203,7 +203,7 @@ def as_account(api: Api, namespace: str) -> Api:
 
 @pytest.fixture
 def allow(api: Api, temporary: Make, unique: Name) -> Callable[..., None]:
-    """Give a user cluster-wide rights for the time of the test."""
+    """Grant a user cluster-wide permissions for the duration of the test."""
 
     def grant(user: str, *rules: Manifest) -> None:
         name = unique("allow")
@@ -217,7 +217,7 @@ def allow(api: Api, temporary: Make, unique: Name) -> Callable[..., None]:
 
 
 def who_am_i(api: Api, **query: Any) -> Reply:
-    """Ask the server whom it takes us for."""
+    """Send a SelfSubjectReview."""
     review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
     return api.request("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", review, **query)
 
@@ -225,8 +225,8 @@ def who_am_i(api: Api, **query: Any) -> Reply:
 # Server-side apply
 
 
-def test_apply_says_whether_it_created(api: Api, namespace: str) -> None:
-    """Line 1: an apply answers 201 when it created and 200 when the object was there."""
+def test_apply_returns_201_for_a_create_and_200_for_an_update(api: Api, namespace: str) -> None:
+    """Line 1."""
     api.apply(config_map(namespace, {"a": "1"})).expect(201)
     api.apply(config_map(namespace, {"a": "2"})).expect(200)
 
@@ -244,14 +244,14 @@ REPEATED = {
 
 @pytest.mark.parametrize("build", REPEATED.values(), ids=REPEATED)
 def test_a_repeated_apply_changes_nothing(api: Api, namespace: str, build: Callable[[str], Manifest]) -> None:
-    """Line 1: the same apply again leaves resourceVersion as it is, also where the server stores another spelling."""
+    """Line 1: the resourceVersion stays the same, even if the server normalizes a value."""
     first = api.apply(build(namespace)).expect(201).body
     again = api.apply(build(namespace)).expect(200).body
     assert again == first
 
 
 def test_a_repeated_apply_changes_nothing_in_another_second(api: Api, namespace: str) -> None:
-    """Line 1: not even the time in managedFields, which counts seconds, makes a repeated apply a write."""
+    """Line 1: the timestamp in managedFields does not turn a repeated apply into a write."""
     first = api.apply(config_map(namespace, {"a": "1"})).expect(201).body
     started = monotonic()
     eventually(lambda: monotonic() - started > 1.1)
@@ -264,15 +264,17 @@ def test_a_quantity_is_stored_in_its_canonical_form(api: Api, namespace: str) ->
     assert stored["spec"]["template"]["spec"]["containers"][0]["resources"]["limits"] == {"cpu": "1"}
 
 
-def test_resource_version_one_creates_only(api: Api, namespace: str) -> None:
+def test_apply_with_resource_version_one_only_creates(api: Api, namespace: str) -> None:
     """Line 2: with `metadata.resourceVersion: "1"` an apply is 201 on an absent object and 409 on an existing one."""
     manifest = config_map(namespace, {"a": "1"}, resourceVersion="1")
     api.apply(manifest).expect(201)
     assert "the object has been modified" in api.apply(manifest).expect(409).message
 
 
-def test_resource_version_one_creates_only_custom_resources(api: Api, namespace: str, widgets: Callable[..., str]) -> None:
-    """Line 2: the create-only apply works for custom resources as for built-in kinds."""
+def test_apply_with_resource_version_one_only_creates_custom_resources_too(
+    api: Api, namespace: str, widgets: Callable[..., str]
+) -> None:
+    """Line 2."""
     manifest = widget(widgets(), namespace, spec={"size": 1})
     manifest["metadata"]["resourceVersion"] = "1"
     api.apply(manifest).expect(201)
@@ -281,21 +283,21 @@ def test_resource_version_one_creates_only_custom_resources(api: Api, namespace:
 
 @pytest.mark.parametrize("value", ["0", ""])
 def test_other_resource_versions_do_not_create_only(api: Api, namespace: str, value: str) -> None:
-    """Line 2: `"0"` and `""` do not mean create-only: they apply to what is there."""
+    """Line 2: with `"0"` or `""`, an apply updates the existing object."""
     api.apply(config_map(namespace, {"a": "1"})).expect(201)
     assert api.apply(config_map(namespace, {"a": "2"}, resourceVersion=value)).expect(200).body["data"] == {"a": "2"}
 
 
-def test_a_uid_updates_only(api: Api, namespace: str) -> None:
-    """Line 3: with `metadata.uid` an apply on an absent object is 409, and says that there was none."""
+def test_apply_with_a_uid_only_updates(api: Api, namespace: str) -> None:
+    """Line 3: for an absent object, the response is 409."""
     message = api.apply(config_map(namespace, {"a": "1"}, uid=NO_UID)).expect(409).message
     assert f"uid mismatch: the provided object specified uid {NO_UID}" in message
     assert "no existing object was found" in message
     assert gone(api, config_map(namespace))
 
 
-def test_a_uid_names_one_object(api: Api, namespace: str) -> None:
-    """Line 3, corrected: with the UID of the existing object an apply is 200, with a wrong one 422 about `metadata.uid`."""
+def test_apply_with_a_wrong_uid_is_422(api: Api, namespace: str) -> None:
+    """Line 3, corrected."""
     made = api.apply(config_map(namespace, {"a": "1"})).expect(201).body
     api.apply(config_map(namespace, {"a": "2"}, uid=made["metadata"]["uid"])).expect(200)
     reply = api.apply(config_map(namespace, {"a": "3"}, uid=NO_UID)).expect(422)
@@ -304,7 +306,7 @@ def test_a_uid_names_one_object(api: Api, namespace: str) -> None:
 
 
 def test_a_conflict_comes_before_a_wrong_uid(api: Api, namespace: str) -> None:
-    """Line 3, corrected: a field conflict and a stale resourceVersion are 409 before the UID is looked at."""
+    """Line 3, corrected: a field conflict and a stale resourceVersion give 409 before the UID is checked."""
     made = api.apply(config_map(namespace, {"a": "1"}), manager="first").expect(201).body
     assert api.apply(config_map(namespace, {"a": "2"}, uid=NO_UID)).expect(409).causes[0]["reason"] == "FieldManagerConflict"
     api.apply(config_map(namespace, {"a": "2"}, uid=NO_UID), force=True).expect(422)
@@ -345,7 +347,7 @@ def test_a_conflict_names_the_subresource(api: Api, namespace: str) -> None:
 
 
 def test_equal_values_are_shared(api: Api, namespace: str) -> None:
-    """Line 4: equal values never conflict, they are co-owned."""
+    """Line 4."""
     api.apply(config_map(namespace, {"a": "1"}), manager="first").expect(201)
     both = api.apply(config_map(namespace, {"a": "1"}), manager="second").expect(200).body
     assert owned_data(both, "first") == owned_data(both, "second") == {"a"}
@@ -359,7 +361,7 @@ def test_an_equal_quantity_in_another_spelling_conflicts(api: Api, namespace: st
     assert cause["field"] == '.spec.template.spec.containers[name="main"].resources.limits.cpu'
 
 
-def test_a_foreign_change_takes_the_field_from_every_applier(api: Api, namespace: str) -> None:
+def test_update_takes_a_changed_field_from_every_applier(api: Api, namespace: str) -> None:
     """Line 5: an Update or Patch that changes a field removes it from every Apply entry and lists it under the writer."""
     manifest = config_map(namespace, {"a": "1", "b": "1"})
     api.apply(manifest, manager="first").expect(201)
@@ -372,8 +374,8 @@ def test_a_foreign_change_takes_the_field_from_every_applier(api: Api, namespace
     assert owned_data(updated, "updater", operation="Update") == {"b"}
 
 
-def test_a_field_that_was_taken_comes_back_by_force_only(api: Api, namespace: str) -> None:
-    """Line 5: the old value again is a conflict with the writer; with force the field is ours again, and only ours."""
+def test_field_taken_by_an_update_can_be_reclaimed_only_with_force(api: Api, namespace: str) -> None:
+    """Line 5."""
     manifest = config_map(namespace, {"a": "1", "b": "1"})
     api.apply(manifest, manager="first").expect(201)
     api.apply(manifest, manager="second").expect(200)
@@ -387,8 +389,8 @@ def test_a_field_that_was_taken_comes_back_by_force_only(api: Api, namespace: st
     assert owned_data(forced, "patcher", operation="Update") == set()
 
 
-def test_a_foreign_write_of_the_same_value_changes_no_entry(api: Api, namespace: str) -> None:
-    """Line 5: who writes the value that is there gets no entry and takes nothing."""
+def test_update_with_the_same_value_changes_no_entry(api: Api, namespace: str) -> None:
+    """Line 5."""
     before = api.apply(config_map(namespace, {"a": "1"})).expect(201).body
     after = api.merge_patch(before, {"data": {"a": "1"}}, fieldManager="patcher").expect(200).body
     assert after["metadata"]["managedFields"] == before["metadata"]["managedFields"]
@@ -396,8 +398,8 @@ def test_a_foreign_write_of_the_same_value_changes_no_entry(api: Api, namespace:
     assert after["metadata"]["managedFields"] == before["metadata"]["managedFields"]
 
 
-def test_a_foreign_removal_leaves_the_field_to_nobody(api: Api, namespace: str) -> None:
-    """Line 5: a removed field leaves our entry, nobody owns it, and the next apply brings it back without a conflict."""
+def test_field_removed_by_an_update_has_no_owner(api: Api, namespace: str) -> None:
+    """Line 5: the next apply restores the field without a conflict."""
     manifest = config_map(namespace, {"a": "1", "b": "1"})
     api.apply(manifest).expect(201)
     removed = api.json_patch(manifest, [{"op": "remove", "path": "/data/a"}], fieldManager="remover").expect(200).body
@@ -409,7 +411,7 @@ def test_a_foreign_removal_leaves_the_field_to_nobody(api: Api, namespace: str) 
 
 
 def test_an_atomic_list_is_lost_as_a_whole(api: Api, namespace: str) -> None:
-    """Line 6: an edit of one verb takes the whole list from us, and an entry that owned nothing else disappears."""
+    """Line 6: editing one verb takes the whole list from the applier. An entry without other fields is dropped."""
     manifest = role(namespace, "get", "list")
     api.apply(manifest).expect(201)
     path = "/rules/0/verbs/0"
@@ -418,16 +420,16 @@ def test_an_atomic_list_is_lost_as_a_whole(api: Api, namespace: str) -> None:
     assert entry(edited, "editor", operation="Update") == {"f:rules": {}}
 
 
-def test_a_mark_keeps_the_entry_alive(api: Api, namespace: str) -> None:
-    """Line 6: with a label in the payload our entry outlives the loss of its list."""
+def test_applied_label_keeps_the_entry_alive(api: Api, namespace: str) -> None:
+    """Line 6: with a label in the payload, the entry outlives the loss of its list."""
     manifest = role(namespace, "get", "list", labels=MANAGED_BY_US)
     api.apply(manifest).expect(201)
     edited = api.merge_patch(manifest, {"rules": role(namespace, "watch")["rules"]}, fieldManager="editor").expect(200).body
     assert entry(edited, "tests") == {"f:metadata": {"f:labels": {"f:tests.example/marked": {}}}}
 
 
-def test_an_identity_only_apply_gives_everything_back(api: Api, namespace: str) -> None:
-    """Line 7: values that nobody else owns vanish, co-owned ones stay, and our entry is gone."""
+def test_identity_only_apply_releases_all_fields(api: Api, namespace: str) -> None:
+    """Line 7: values without another owner are removed, shared values stay, and the entry is dropped."""
     api.apply(config_map(namespace, {"ours": "1", "shared": "1"}, labels=MANAGED_BY_US)).expect(201)
     api.apply(config_map(namespace, {"theirs": "1", "shared": "1"}), manager="other").expect(200)
     released = api.apply(config_map(namespace)).expect(200).body
@@ -445,7 +447,7 @@ def test_an_identity_only_apply_cannot_leave_an_invalid_object(api: Api, namespa
 
 
 def test_string_data_is_owned_as_string_data(api: Api, namespace: str) -> None:
-    """Line 8: our entry owns `f:stringData`, never `f:data`, and a foreign edit of `data` does not show in it."""
+    """Line 8: the entry owns `f:stringData` and never `f:data`, so another client's edit of `data` does not show in it."""
     made = api.apply(ref("v1", "Secret", "subject", namespace) | {"stringData": {"a": "1"}}).expect(201).body
     ours = entry(made, "tests")
     assert ours == {"f:stringData": {"f:a": {}}}
@@ -455,7 +457,7 @@ def test_string_data_is_owned_as_string_data(api: Api, namespace: str) -> None:
 
 
 def test_a_json_patch_removes_one_entry(api: Api, namespace: str) -> None:
-    """Line 9: with its manager tested first, one entry of managedFields goes; content and the other entries stay."""
+    """Line 9: the content and the other entries stay."""
     api.apply(config_map(namespace, {"a": "1"}), manager="first").expect(201)
     made = api.apply(config_map(namespace, {"b": "1"}), manager="second").expect(200).body
     index = [each["manager"] for each in made["metadata"]["managedFields"]].index("first")
@@ -467,8 +469,8 @@ def test_a_json_patch_removes_one_entry(api: Api, namespace: str) -> None:
     assert owned_data(left, "second") == {"b"}
 
 
-def test_a_label_removed_by_json_patch_leaves_all_entries(api: Api, namespace: str) -> None:
-    """Line 9: a label that is removed by a JSON patch leaves the entries of all managers."""
+def test_label_removed_by_a_json_patch_is_removed_from_all_entries(api: Api, namespace: str) -> None:
+    """Line 9."""
     manifest = config_map(namespace, {"a": "1"}, labels=MANAGED_BY_US)
     api.apply(manifest, manager="first").expect(201)
     api.apply(manifest, manager="second").expect(200)
@@ -519,8 +521,8 @@ def test_an_invalid_value_is_unprocessable(api: Api, namespace: str) -> None:
     api.apply(deployment(namespace, replicas=-1)).expect(422)
 
 
-def test_applying_to_a_dying_object_succeeds(api: Api, namespace: str) -> None:
-    """Line 11: an apply to an object with a deletionTimestamp is 200."""
+def test_apply_to_a_terminating_object_succeeds(api: Api, namespace: str) -> None:
+    """Line 11."""
     api.create(holding(config_map(namespace, {"a": "1"}))).expect(201)
     api.delete(config_map(namespace)).expect(200)
     applied = api.apply(config_map(namespace, {"b": "1"})).expect(200).body
@@ -529,7 +531,7 @@ def test_applying_to_a_dying_object_succeeds(api: Api, namespace: str) -> None:
     let_go(api, applied)
 
 
-def test_nothing_is_created_in_a_dying_namespace(api: Api, namespace: str) -> None:
+def test_nothing_is_created_in_a_terminating_namespace(api: Api, namespace: str) -> None:
     """Line 11: in a terminating namespace a create is 403 with cause `NamespaceTerminating`."""
     held = api.create(holding(config_map(namespace))).expect(201).body
     api.delete(ref("v1", "Namespace", namespace)).expect(200)
@@ -538,8 +540,10 @@ def test_nothing_is_created_in_a_dying_namespace(api: Api, namespace: str) -> No
     let_go(api, held)
 
 
-def test_nothing_is_created_of_a_kind_that_goes(api: Api, namespace: str, unique: Name, widgets: Callable[..., str]) -> None:
-    """While the definition of a kind is being deleted a create is 403, by an apply as well; what is there may be changed."""
+def test_nothing_is_created_while_the_crd_is_terminating(
+    api: Api, namespace: str, unique: Name, widgets: Callable[..., str]
+) -> None:
+    """A create is 403, also by apply. Existing objects can still be changed."""
     api_version = widgets()
     plural = f"widgets.{api_version.partition('/')[0]}"
     held = api.create(holding(widget(api_version, namespace, spec={"size": 1}))).expect(201).body
@@ -557,7 +561,7 @@ def test_nothing_is_created_of_a_kind_that_goes(api: Api, namespace: str, unique
 
 
 def _verbs(api: Api, api_version: str, *, but: str) -> list[str]:
-    """What discovery shows of Widgets, once it does not show one verb any more."""
+    """The verbs of Widgets in discovery, once the verb `but` has disappeared."""
     (resource,) = api.request("GET", f"/apis/{api_version}").expect(200).body["resources"]
     assert but not in resource["verbs"]
     verbs: list[str] = resource["verbs"]
@@ -573,7 +577,7 @@ def test_an_absent_namespace_is_named(api: Api, unique: Name) -> None:
 
 
 def test_a_creation_timestamp_is_ignored(api: Api, namespace: str) -> None:
-    """Line 12: `metadata.creationTimestamp` in the payload is ignored."""
+    """Line 12."""
     made = api.apply(config_map(namespace, {"a": "1"}, creationTimestamp="2001-01-01T00:00:00Z")).expect(201).body
     assert not made["metadata"]["creationTimestamp"].startswith("2001")
     assert entry(made, "tests") == {"f:data": {"f:a": {}}}
@@ -621,8 +625,8 @@ def test_an_object_has_one_controller(api: Api, namespace: str) -> None:
     api.apply(config_map(namespace, ownerReferences=[second]), manager="second").expect(422)
 
 
-def test_a_dropped_field_falls_to_its_default(api: Api, namespace: str) -> None:
-    """Line 14: a field that we owned and no longer send falls to its default, not to an older value."""
+def test_dropped_field_returns_to_its_default(api: Api, namespace: str) -> None:
+    """Line 14: it does not return to an older value."""
     api.create(deployment(namespace, replicas=3), fieldManager="creator").expect(201)
     assert api.apply(deployment(namespace, replicas=5), force=True).expect(200).body["spec"]["replicas"] == 5
     assert api.apply(deployment(namespace)).expect(200).body["spec"]["replicas"] == 1
@@ -661,13 +665,13 @@ def test_metadata_can_be_watched_without_content(api: Api, namespace: str) -> No
     assert event.object["metadata"] == made["metadata"]
 
 
-def test_a_list_needs_the_list_kind(api: Api, namespace: str) -> None:
+def test_metadata_list_needs_the_list_media_type(api: Api, namespace: str) -> None:
     """Line 15, corrected: a list that accepts PartialObjectMetadata, not its list, is 406."""
     api.list("v1", "ConfigMap", namespace, accept=METADATA).expect(406)
 
 
 def test_a_selector_watch_follows_the_label(api: Api, namespace: str) -> None:
-    """Line 16: a watch with a label selector sends DELETED when the label goes and ADDED when it comes."""
+    """Line 16: the watch sends DELETED when the label is removed, and ADDED when it is added."""
     made = api.create(config_map(namespace, {"a": "1"})).expect(201).body
     with api.watch(
         "v1", "ConfigMap", namespace, labelSelector="tests.example/marked=true", resourceVersion=version(made)
@@ -695,7 +699,7 @@ def test_a_delete_has_preconditions(api: Api, namespace: str, field: str) -> Non
     api.delete(made, preconditions={field: made["metadata"][field]}).expect(200)
 
 
-def test_match_conditions_see_no_namespace(api: Api, namespace: str, policy: Callable[..., str]) -> None:
+def test_match_conditions_have_no_namespace_object(api: Api, namespace: str, policy: Callable[..., str]) -> None:
     """Line 18: `namespaceObject` is null in `matchConditions`, and the namespace in `validations`."""
     blind = policy({"expression": "object.metadata.name != 'subject'"}, conditions=("namespaceObject == null",))
     assert named(blind, api.create(config_map(namespace)).expect(422))
@@ -706,8 +710,10 @@ def test_match_conditions_see_no_namespace(api: Api, namespace: str, policy: Cal
 TERMINATING = "namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)"
 
 
-def test_a_namespace_with_protected_objects_can_go(api: Api, namespace: str, policy: Callable[..., str]) -> None:
-    """Line 18: a policy that lets deletions in a terminating namespace pass in its `validations` holds no namespace."""
+def test_exemption_in_validations_lets_a_namespace_with_protected_objects_be_deleted(
+    api: Api, namespace: str, policy: Callable[..., str]
+) -> None:
+    """Line 18."""
     name = policy(
         {"expression": f"request.operation != 'DELETE' || ({TERMINATING})", "reason": "Forbidden"}, operations=("DELETE",)
     )
@@ -717,8 +723,10 @@ def test_a_namespace_with_protected_objects_can_go(api: Api, namespace: str, pol
     eventually(lambda: gone(api, ref("v1", "Namespace", namespace)), timeout=60)
 
 
-def test_a_policy_that_looks_at_the_namespace_too_early_holds_it(api: Api, namespace: str, policy: Callable[..., str]) -> None:
-    """Line 18: with the exemption in `matchConditions` the namespace hangs with `NamespaceDeletionContentFailure`."""
+def test_exemption_in_match_conditions_blocks_the_deletion_of_the_namespace(
+    api: Api, namespace: str, policy: Callable[..., str]
+) -> None:
+    """Line 18: the namespace hangs with `NamespaceDeletionContentFailure`."""
     name = policy({"expression": "request.operation != 'DELETE'"}, operations=("DELETE",), conditions=(f"!({TERMINATING})",))
     held = api.create(config_map(namespace)).expect(201).body
     api.delete(ref("v1", "Namespace", namespace)).expect(200)
@@ -735,7 +743,7 @@ def test_a_policy_that_looks_at_the_namespace_too_early_holds_it(api: Api, names
 
 @pytest.fixture
 def protection(policy: Callable[..., str]) -> str:
-    """Make a policy that refuses to change or delete what bears a label, by everybody, and return its name."""
+    """Create a policy that refuses every change and deletion of objects with a label, and return its name."""
     return policy(
         {"expression": "request.operation == 'CREATE'", "reason": "Forbidden"},
         operations=("UPDATE", "DELETE"),
@@ -745,20 +753,20 @@ def protection(policy: Callable[..., str]) -> str:
     )
 
 
-def test_taking_the_label_off_is_seen(api: Api, namespace: str, protection: str) -> None:
-    """Line 19: `objectSelector` matches the old or the new object, so a policy refuses its own label's removal."""
+def test_object_selector_matches_the_removal_of_its_label(api: Api, namespace: str, protection: str) -> None:
+    """Line 19: `objectSelector` matches the old or the new object."""
     made = api.create(config_map(namespace, {"a": "1"}, labels=MANAGED_BY_US)).expect(201).body
     assert named(protection, api.merge_patch(made, {"metadata": {"labels": None}}).expect(403))
 
 
-def test_putting_the_label_on_is_seen(api: Api, namespace: str, protection: str) -> None:
-    """Line 19: `objectSelector` matches an object that only becomes selected by the write."""
+def test_object_selector_matches_the_addition_of_its_label(api: Api, namespace: str, protection: str) -> None:
+    """Line 19."""
     made = api.create(config_map(namespace, {"a": "1"})).expect(201).body
     assert named(protection, api.merge_patch(made, {"metadata": {"labels": MANAGED_BY_US}}).expect(403))
 
 
-def test_all_resources_are_no_subresources(api: Api, namespace: str, protection: str) -> None:
-    """Line 19: `resources: ["*"]` does not cover subresources."""
+def test_resource_wildcard_does_not_cover_subresources(api: Api, namespace: str, protection: str) -> None:
+    """Line 19."""
     manifest = deployment(namespace)
     manifest["metadata"]["labels"] = MANAGED_BY_US
     made = api.create(manifest).expect(201).body
@@ -775,7 +783,7 @@ def test_a_policy_sees_each_object_of_a_collection(api: Api, namespace: str, pro
     api.get(made).expect(200)
 
 
-def test_a_deleted_collection_has_no_name(api: Api, namespace: str, policy: Callable[..., str]) -> None:
+def test_deletecollection_request_has_no_name(api: Api, namespace: str, policy: Callable[..., str]) -> None:
     """Line 19: in a policy for `deletecollection` `request.name` is absent, and `oldObject` is each object in turn."""
     unnamed = "has(request.name) || oldObject.metadata.name != 'subject'"
     name = policy({"expression": f"request.operation != 'DELETE' || ({unnamed})"}, operations=("DELETE",))
@@ -785,7 +793,7 @@ def test_a_deleted_collection_has_no_name(api: Api, namespace: str, policy: Call
 
 
 def test_a_policy_refuses_the_garbage_collector(api: Api, namespace: str, protection: str) -> None:
-    """Line 19: a policy on DELETE refuses the garbage collector, which goes on trying."""
+    """Line 19: the garbage collector keeps retrying."""
     parent = api.create(config_map(namespace, name="owner")).expect(201).body
     of = [owner(parent)]
     free = api.create(config_map(namespace, name="free", ownerReferences=of)).expect(201).body
@@ -798,14 +806,14 @@ def test_a_policy_refuses_the_garbage_collector(api: Api, namespace: str, protec
     eventually(lambda: gone(api, held), timeout=60)
 
 
-def test_a_policy_is_obeyed_soon(api: Api, namespace: str, policy: Callable[..., str]) -> None:
-    """Line 19: a new policy takes effect by itself, a moment after its creation."""
+def test_new_policy_takes_effect_after_a_short_delay(api: Api, namespace: str, policy: Callable[..., str]) -> None:
+    """Line 19."""
     name = policy({"expression": "false"})
     assert named(name, api.create(config_map(namespace)))
 
 
-def test_an_account_without_rights_is_told_what_it_lacks(api: Api, namespace: str, account: str) -> None:
-    """Line 20: an impersonated ServiceAccount without rights gets 403 that names user, verb, resource and namespace."""
+def test_denial_names_the_user_verb_resource_and_namespace(api: Api, namespace: str, account: str) -> None:
+    """Line 20."""
     reply = api.as_user(account).apply(config_map(namespace, {"a": "1"})).expect(403)
     assert f'User "{account}" cannot patch resource "configmaps" in API group "" in the namespace "{namespace}"' in reply.message
 
@@ -825,10 +833,10 @@ def test_the_extra_arrives_in_a_policy(api: Api, namespace: str, policy: Callabl
     proved.create(config_map(namespace)).expect(201)
 
 
-def test_sending_the_extra_is_a_right_of_its_own(
+def test_impersonating_the_extra_needs_its_own_permission(
     api: Api, namespace: str, account: str, allow: Callable[..., None], unique: Name
 ) -> None:
-    """Line 21: the extra needs `impersonate` on `userextras/copyhold.dev/parent`, else 403; impersonating alone is not enough."""
+    """Line 21: the permission is `impersonate` on `userextras/copyhold.dev/parent`."""
     victim = unique("victim")
     allow(account, {"apiGroups": [""], "resources": ["users"], "verbs": ["impersonate"], "resourceNames": [victim]})
     actor = as_account(api, namespace)
@@ -845,7 +853,7 @@ def test_sending_the_extra_is_a_right_of_its_own(
 
 
 @pytest.mark.parametrize(("reason", "status"), [(None, 422), ("Forbidden", 403)])
-def test_a_policy_chooses_its_status(
+def test_validation_reason_sets_the_status_code(
     api: Api, namespace: str, policy: Callable[..., str], reason: str | None, status: int
 ) -> None:
     """Line 22: a policy denies with 422 unless the validation says `reason: Forbidden`."""
@@ -871,8 +879,8 @@ def test_a_policy_can_read_managed_fields(api: Api, namespace: str, policy: Call
     api.apply(config_map(namespace, {"a": "1"}), manager="friend").expect(201)
 
 
-def test_marks_of_a_service_wander(api: Api, namespace: str) -> None:
-    """Line 23, corrected: the endpoint controller copies a Service's labels, and no annotations, to its EndpointSlices."""
+def test_labels_of_a_service_are_copied_to_its_endpoint_slices(api: Api, namespace: str) -> None:
+    """Line 23, corrected: annotations are not copied."""
     api.create(service(namespace, labels=MANAGED_BY_US, annotations={"tests.example/note": "x"})).expect(201)
 
     def slices() -> list[Manifest]:
@@ -885,7 +893,7 @@ def test_marks_of_a_service_wander(api: Api, namespace: str) -> None:
 
 
 def binding(namespace: str, name: str, user: str) -> Manifest:
-    """Build a RoleBinding that gives a user the Role of the tests."""
+    """Build a RoleBinding of the test Role to a user."""
     group = "rbac.authorization.k8s.io"
     return ref(f"{group}/v1", "RoleBinding", name, namespace) | {
         "subjects": [{"apiGroup": group, "kind": "User", "name": user}],
@@ -893,7 +901,7 @@ def binding(namespace: str, name: str, user: str) -> Manifest:
     }
 
 
-def test_a_dying_binding_still_grants(api: Api, namespace: str) -> None:
+def test_terminating_binding_still_grants_access(api: Api, namespace: str) -> None:
     """Line 24: a RoleBinding that is kept by a finalizer still grants; with `subjects: []` it no longer does."""
 
     def may(user: str) -> bool:
@@ -903,7 +911,7 @@ def test_a_dying_binding_still_grants(api: Api, namespace: str) -> None:
     dying = api.create(holding(binding(namespace, "dying", "first"))).expect(201).body
     eventually(lambda: may("first"))
     assert api.delete(dying).expect(200).body["metadata"]["deletionTimestamp"]
-    # The authorizer learns in order: when it knows the second binding, it knows of the first one's deletion.
+    # The authorizer gets events in order, so it has seen the deletion once it knows the second binding.
     api.create(binding(namespace, "later", "second")).expect(201)
     eventually(lambda: may("second"))
     assert may("first")
@@ -912,8 +920,8 @@ def test_a_dying_binding_still_grants(api: Api, namespace: str) -> None:
     let_go(api, dying)
 
 
-def test_foreground_deletion_takes_dependents_first(api: Api, namespace: str) -> None:
-    """Line 25: `propagationPolicy: Foreground` deletes dependents while the owner still stands with another finalizer."""
+def test_foreground_deletion_deletes_dependents_first(api: Api, namespace: str) -> None:
+    """Line 25: this happens even while another finalizer keeps the owner."""
     parent = api.create(holding(config_map(namespace, name="owner"))).expect(201).body
     child = api.create(config_map(namespace, ownerReferences=[owner(parent, blockOwnerDeletion=True)])).expect(201).body
     api.delete(parent, propagation="Foreground").expect(200)
@@ -929,8 +937,8 @@ def test_an_empty_metadata_list_has_null_items(api: Api, namespace: str) -> None
     assert api.list("v1", "Secret", namespace, accept=METADATA_LIST).expect(200).body["items"] is None
 
 
-def test_a_patch_may_answer_metadata_only(api: Api, namespace: str) -> None:
-    """Line 26: PATCH with the metadata Accept answers metadata and managedFields only, created or not."""
+def test_patch_can_return_only_metadata(api: Api, namespace: str) -> None:
+    """Line 26."""
     for status, value in ((201, "1"), (200, "2")):
         answer = api.apply(config_map(namespace, {"a": value}), accept=METADATA).expect(status).body
         assert answer["kind"] == "PartialObjectMetadata"
@@ -939,15 +947,17 @@ def test_a_patch_may_answer_metadata_only(api: Api, namespace: str) -> None:
         assert owned_data(answer, "tests") == {"a"}
 
 
-def test_a_delete_that_is_done_answers_status(api: Api, namespace: str) -> None:
-    """Line 26: DELETE with the metadata Accept answers `Status` when the object is gone at once."""
+def test_completed_delete_returns_a_status(api: Api, namespace: str) -> None:
+    """Line 26: with the metadata Accept header, an immediate deletion returns a `Status`."""
     api.create(config_map(namespace)).expect(201)
     answer = api.delete(config_map(namespace), accept=METADATA).expect(200).body
     assert (answer["kind"], answer["status"]) == ("Status", "Success")
 
 
-def test_items_at_the_top_make_a_list(api: Api, namespace: str, widgets: Callable[..., str]) -> None:
-    """Line 27: a custom resource with a top-level field `items` is taken for a list: writes fail with 500 `is not a list`."""
+def test_custom_resource_with_a_top_level_items_field_is_treated_as_a_list(
+    api: Api, namespace: str, widgets: Callable[..., str]
+) -> None:
+    """Line 27: writes fail with 500 `is not a list`."""
     kind = widgets(items={"type": "array", "items": {"type": "string"}})
     assert "is not a list" in api.create(widget(kind, namespace, items=["a"])).expect(500).message
 
@@ -961,26 +971,25 @@ def test_a_failed_test_of_a_json_patch_is_unprocessable(api: Api, namespace: str
     assert api.get(made).expect(200).body == made
 
 
-def test_an_account_brings_its_groups(api: Api, namespace: str, account: str) -> None:
-    """Line 29: `Impersonate-User` with an account's name is enough; the server adds the groups of accounts."""
+def test_impersonated_service_account_gets_its_groups(api: Api, namespace: str, account: str) -> None:
+    """Line 29."""
     user = who_am_i(api.as_user(account)).expect(201).body["status"]["userInfo"]
     assert user["username"] == account
     wanted = {"system:serviceaccounts", f"system:serviceaccounts:{namespace}", "system:authenticated"}
     assert set(user["groups"]) == wanted
 
 
-def test_editors_may_impersonate_accounts(api: Api) -> None:
-    """Line 29: the ClusterRole `edit` grants `impersonate` on ServiceAccounts."""
+def test_edit_role_may_impersonate_service_accounts(api: Api) -> None:
+    """Line 29."""
     edit = api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRole", "edit")).expect(200).body
     assert any("impersonate" in rule["verbs"] and "serviceaccounts" in rule["resources"] for rule in edit["rules"])
 
 
-# What kubectl asks
+# The requests of kubectl
 
 
 @pytest.mark.parametrize("root", ["/api", "/apis"])
-def test_discovery_is_one_answer(api: Api, root: str) -> None:
-    """kubectl, discovery: both roots answer an APIGroupDiscoveryList when asked for one."""
+def test_aggregated_discovery_is_served_on_request(api: Api, root: str) -> None:
     accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
     reply = api.request("GET", root, accept=accept).expect(200)
     assert "as=APIGroupDiscoveryList" in reply.headers["content-type"]
@@ -995,21 +1004,18 @@ def test_discovery_is_one_answer(api: Api, root: str) -> None:
     assert set(resource["verbs"]) >= {"create", "delete", "get", "list", "patch", "update", "watch"}
 
 
-def test_discovery_without_the_wish_is_the_old_one(api: Api) -> None:
-    """kubectl, discovery: who does not ask for the aggregated form gets versions and groups."""
+def test_legacy_discovery_is_the_default(api: Api) -> None:
     assert api.request("GET", "/api").expect(200).body["kind"] == "APIVersions"
     assert api.request("GET", "/apis").expect(200).body["kind"] == "APIGroupList"
 
 
-def test_a_strict_create_knows_its_fields(api: Api, namespace: str) -> None:
-    """kubectl apply: POST with `fieldValidation=Strict` is 400 for an unknown field and 201 without one."""
+def test_strict_create_refuses_an_unknown_field(api: Api, namespace: str) -> None:
     query = {"fieldManager": "kubectl-client-side-apply", "fieldValidation": "Strict"}
     assert 'unknown field "bogus"' in api.create(config_map(namespace) | {"bogus": 1}, **query).expect(400).message
     api.create(config_map(namespace, {"a": "1"}), **query).expect(201)
 
 
-def test_built_in_kinds_take_strategic_patches(api: Api, namespace: str) -> None:
-    """kubectl apply: a strategic merge patch of a built-in kind merges lists by their key."""
+def test_built_in_kinds_accept_strategic_merge_patches(api: Api, namespace: str) -> None:
     made = api.create(deployment(namespace)).expect(201).body
     patch = {"spec": {"template": {"spec": {"containers": [{"name": "side", "image": "image"}]}}}}
     query = {"fieldManager": "kubectl-client-side-apply", "fieldValidation": "Strict"}
@@ -1017,14 +1023,13 @@ def test_built_in_kinds_take_strategic_patches(api: Api, namespace: str) -> None
     assert [each["name"] for each in patched["spec"]["template"]["spec"]["containers"]] == ["side", "main"]
 
 
-def test_custom_kinds_take_merge_patches(api: Api, namespace: str, widgets: Callable[..., str]) -> None:
-    """kubectl apply: a custom resource takes a merge patch and answers 415 to a strategic one."""
+def test_custom_kinds_accept_merge_patches_but_not_strategic_ones(api: Api, namespace: str, widgets: Callable[..., str]) -> None:
     made = api.create(widget(widgets(), namespace, spec={"size": 1})).expect(201).body
     assert api.merge_patch(made, {"spec": {"size": 2}}, fieldValidation="Strict").expect(200).body["spec"] == {"size": 2}
     api.strategic_patch(made, {"spec": {"size": 3}}).expect(415)
 
 
-def test_a_server_side_apply_of_kubectl(api: Api, namespace: str) -> None:
+def test_server_side_apply_of_kubectl_is_accepted(api: Api, namespace: str) -> None:
     """kubectl apply --server-side: strict apply as manager `kubectl`, in YAML."""
     path = api.path("v1", "ConfigMap", namespace=namespace, name="subject")
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: subject\ndata:\n  a: '1'\n"
@@ -1037,7 +1042,6 @@ KUBECTL_TABLE = f"{TABLE},application/json;as=Table;v=v1beta1;g=meta.k8s.io,appl
 
 
 def test_a_list_may_be_a_table(api: Api, namespace: str) -> None:
-    """kubectl get: a Table has columns, and a row with cells and metadata for each object."""
     api.create(config_map(namespace, {"a": "1", "b": "2"})).expect(201)
     query = {"limit": 500, "fieldSelector": "metadata.name=subject"}
     table = api.list("v1", "ConfigMap", namespace, accept=KUBECTL_TABLE, **query).expect(200).body
@@ -1050,7 +1054,6 @@ def test_a_list_may_be_a_table(api: Api, namespace: str) -> None:
 
 
 def test_one_object_may_be_a_table(api: Api, namespace: str) -> None:
-    """kubectl get NAME: one object is a Table with one row."""
     api.create(config_map(namespace)).expect(201)
     table = api.get(config_map(namespace), accept=KUBECTL_TABLE).expect(200).body
     assert table["kind"] == "Table"
@@ -1058,7 +1061,6 @@ def test_one_object_may_be_a_table(api: Api, namespace: str) -> None:
 
 
 def test_a_custom_table_has_its_printer_columns(api: Api, namespace: str, widgets: Callable[..., str]) -> None:
-    """kubectl get: the Table of a custom kind has its name and the columns of its definition."""
     kind = widgets()
     api.create(widget(kind, namespace, spec={"size": 7})).expect(201)
     table = api.list(kind, "Widget", namespace, accept=KUBECTL_TABLE, limit=500).expect(200).body
@@ -1067,7 +1069,6 @@ def test_a_custom_table_has_its_printer_columns(api: Api, namespace: str, widget
 
 
 def test_a_list_comes_in_pages(api: Api, namespace: str) -> None:
-    """kubectl get: with a limit a list has a `continue` token and the number of remaining items, and the next page goes on."""
     for name in ("one", "three", "two"):
         api.create(config_map(namespace, name=name, labels=MANAGED_BY_US)).expect(201)
     first = api.list("v1", "Secret", namespace, limit=2).expect(200).body
@@ -1085,7 +1086,7 @@ def test_a_list_comes_in_pages(api: Api, namespace: str) -> None:
 
 
 def test_a_watch_may_send_the_initial_state(api: Api, namespace: str) -> None:
-    """kubectl wait: with `sendInitialEvents` a bookmark with `k8s.io/initial-events-end` closes the initial state."""
+    """`kubectl wait` needs the bookmark with `k8s.io/initial-events-end`."""
     made = api.create(config_map(namespace, {"a": "1"})).expect(201).body
     query: dict[str, Any] = {
         "fieldSelector": "metadata.name=subject",
@@ -1105,7 +1106,7 @@ def test_a_watch_may_send_the_initial_state(api: Api, namespace: str) -> None:
 
 
 def test_a_watch_sees_the_deletion(api: Api, namespace: str) -> None:
-    """kubectl delete: after the GET a watch from its resourceVersion sends DELETED when the object is gone."""
+    """`kubectl delete` waits for this event."""
     made = api.create(holding(config_map(namespace))).expect(201).body
     dying = api.delete(made, propagation="Background").expect(200).body
     query: dict[str, Any] = {"fieldSelector": "metadata.name=subject", "resourceVersion": version(dying)}
@@ -1128,8 +1129,7 @@ def test_open_api_is_found_by_hash(api: Api, path: str) -> None:
     assert "fieldValidation" in {each["name"] for each in patch["parameters"]}
 
 
-def test_open_api_tells_how_lists_merge(api: Api) -> None:
-    """kubectl apply: the schemas of built-in kinds carry list types, map keys and patch strategies."""
+def test_open_api_has_list_types_map_keys_and_patch_strategies(api: Api) -> None:
     schemas = api.request("GET", "/openapi/v3/apis/apps/v1").expect(200).body["components"]["schemas"]
     containers = schemas["io.k8s.api.core.v1.PodSpec"]["properties"]["containers"]
     assert containers["x-kubernetes-list-type"] == "map"
@@ -1138,8 +1138,7 @@ def test_open_api_tells_how_lists_merge(api: Api) -> None:
     assert containers["x-kubernetes-patch-merge-key"] == "name"
 
 
-def test_open_api_knows_custom_kinds(api: Api, widgets: Callable[..., str]) -> None:
-    """kubectl explain: a custom kind's schema is found under its group version, marked with its kind."""
+def test_open_api_includes_custom_kinds(api: Api, widgets: Callable[..., str]) -> None:
     kind = widgets()
     group = kind.removesuffix("/v1")
     assert f"apis/{kind}" in api.request("GET", "/openapi/v3").expect(200).body["paths"]

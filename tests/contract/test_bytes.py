@@ -1,4 +1,4 @@
-"""Bytes in an object are base64: both servers say alike of what is not."""
+"""Both servers give the same errors for invalid base64 in a bytes field."""
 
 import pytest
 
@@ -9,8 +9,8 @@ PLACES = [("Secret", "data"), ("ConfigMap", "binaryData")]
 
 @pytest.mark.parametrize("there", [False, True], ids=["create", "update"])
 @pytest.mark.parametrize(("kind", "field"), PLACES)
-def test_an_apply_of_what_is_no_base64_is_an_internal_error(api: Api, namespace: str, kind: str, field: str, there: bool) -> None:
-    """The schema says string, so that only the conversion fails; it is the author's mistake all the same."""
+def test_apply_of_invalid_base64_is_an_internal_error(api: Api, namespace: str, kind: str, field: str, there: bool) -> None:
+    """The schema says string, so only the conversion fails."""
     if there:
         api.create(ref("v1", kind, "bytes", namespace)).expect(201)
     reply = api.apply(ref("v1", kind, "bytes", namespace) | {field: {"key": "aGFs=bG8"}}, manager="someone").expect(500)
@@ -22,7 +22,6 @@ def test_an_apply_of_what_is_no_base64_is_an_internal_error(api: Api, namespace:
 
 
 @pytest.mark.parametrize(("kind", "field"), PLACES)
-def test_a_create_of_what_is_no_base64_is_a_bad_request(api: Api, namespace: str, kind: str, field: str) -> None:
-    """Here the body itself cannot be decoded."""
+def test_create_with_invalid_base64_is_a_bad_request(api: Api, namespace: str, kind: str, field: str) -> None:
     reply = api.create(ref("v1", kind, "bytes", namespace) | {field: {"key": "aGFs=bG8"}}).expect(400)
     assert reply.message == f'{kind} in version "v1" cannot be handled as a {kind}: illegal base64 data at input byte 4'

@@ -1,7 +1,7 @@
-"""The functions of Kubernetes in CEL: the real API server and ours come to the same verdict, expression by expression.
+"""Kubernetes' CEL functions give the same result in the real API server and in Copyhold.
 
-Three requests judge them all. Each expression is a validation rule of one definition of a kind: creating that names the
-rules that do not compile, and creating an object of that kind names those that are false or fail.
+Each expression is a validation rule of one CRD, so three requests test them all. Creating the CRD reports the rules that do not
+compile. Creating an object reports those that are false or fail.
 """
 
 import re
@@ -17,7 +17,7 @@ from tests.support.names import fresh
 
 
 class Verdict(StrEnum):
-    """What comes of an expression."""
+    """The outcome of an expression."""
 
     TRUE = "true"
     FALSE = "false"
@@ -365,7 +365,7 @@ DIFFERENCES = {
     'quantity("1") == dyn("1")': "for the server, a quantity is not even different from a string",
     'quantity("0").sub(-9223372036854775808).isInteger()': "the server forgets that the least int has no positive counterpart",
 }
-"""Where we differ from the API server on purpose, and why. When one of these becomes equal it belongs above."""
+"""The deliberate differences from the API server, with their reasons. Move an expression up when the results become equal."""
 
 
 def _table() -> Iterator[str]:
@@ -378,7 +378,7 @@ TABLE = tuple(_table())
 
 @pytest.fixture(scope="module")
 def theirs(realserver: Access) -> dict[str, Verdict]:
-    """What the API server makes of each expression."""
+    """The API server's outcome for each expression."""
     with Api(realserver.url, realserver.ca, realserver.token) as api:
         texts = (*TABLE, *DIFFERENCES)
         verdicts = {texts[place]: Verdict.REFUSED for place in _refused(api, texts)}
@@ -392,7 +392,7 @@ def theirs(realserver: Access) -> dict[str, Verdict]:
 
 
 def _definition(rules: Sequence[str]) -> Manifest:
-    """A kind whose objects must pass all the rules; the message of a rule is its place."""
+    """A CRD with these rules. The message of each rule is its index."""
     group = f"{fresh('rules')}.example.com"
     checked = [{"rule": rule, "message": f"rule {place}"} for place, rule in enumerate(rules)]
     definition = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"subjects.{group}")
@@ -417,15 +417,15 @@ def _definition(rules: Sequence[str]) -> Manifest:
 
 
 def _refused(api: Api, rules: Sequence[str]) -> set[int]:
-    """The places of the rules that the server does not compile."""
+    """The indexes of the rules that the server does not compile."""
     causes = api.create(_definition(rules), dryRun="All").expect(422).causes
-    # Here the server also refuses what it guesses to be expensive, which is no verdict on the expression.
+    # The server also refuses rules with a high estimated cost, which says nothing about their result.
     assert not [cause for cause in causes if "compilation failed" not in cause["message"]]
     return {int(place) for cause in causes for place in re.findall(r"validations\[(\d+)\]\.rule$", cause["field"])}
 
 
 def _evaluated(api: Api, definition: Manifest, rules: Sequence[str]) -> dict[str, Verdict]:
-    """The verdict on each rule, from the one answer to an object."""
+    """The outcome of each rule, from the response to one create."""
     subject = ref(f"{definition['spec']['group']}/v1", "Subject", "subject") | {"spec": {}}
 
     def answered() -> list[dict[str, str]]:
@@ -451,17 +451,14 @@ def _ours(text: str) -> Verdict:
 
 
 @pytest.mark.parametrize("text", TABLE)
-def test_an_expression_has_the_verdict_of_the_api_server(theirs: dict[str, Verdict], text: str) -> None:
-    """True, false, an error when it is evaluated, or an error when it is compiled."""
+def test_expression_has_the_same_outcome_as_in_the_api_server(theirs: dict[str, Verdict], text: str) -> None:
     assert _ours(text) == theirs[text]
 
 
 @pytest.mark.parametrize("text", DIFFERENCES)
-def test_a_difference_from_the_api_server_is_one_still(theirs: dict[str, Verdict], text: str) -> None:
-    """So that the list of differences says what is."""
+def test_known_difference_from_the_api_server_still_exists(theirs: dict[str, Verdict], text: str) -> None:
     assert _ours(text) != theirs[text]
 
 
-def test_each_expression_is_told_apart() -> None:
-    """At least 150 expressions, none of them twice."""
+def test_table_has_at_least_150_distinct_expressions() -> None:
     assert len(set(TABLE)) == len(TABLE) >= 150

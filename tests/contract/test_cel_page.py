@@ -1,4 +1,4 @@
-"""What docs/reference/cel.md shows is so in Kubernetes, too: its rows are validation rules of a kind on the real API server."""
+"""The examples in docs/reference/cel.md have the same results as validation rules on the real API server."""
 
 import re
 from collections.abc import Iterator
@@ -12,7 +12,7 @@ from tests.support.api import Api
 
 QUOTED = re.compile(r'"(?:\\.|[^"\\])*"')
 OURS = re.compile(r"\b(?:object|now|authorizer)\b")
-"""What a validation rule does not see."""
+"""The variables that a validation rule does not have."""
 
 DIFFERENT = {
     "math.": "not there",
@@ -23,11 +23,11 @@ DIFFERENT = {
     "%e": "an older form",
     "lists.range(200)": "costs less there",
 }
-"""What a row has to hold to be left out here; the page lists each of these as a difference."""
+"""Rows that contain one of these texts are skipped. The page lists each as a difference."""
 
 
 def _rules() -> Iterator[tuple[Row, str, Verdict]]:
-    """The rows as rules, with the verdict that the page promises. A row that is refused comes to nothing to evaluate."""
+    """The rows as rules, each with its documented outcome."""
     for row in ROWS:
         if OURS.search(QUOTED.sub("", row.expression)) or any(text in row.expression for text in DIFFERENT):
             continue
@@ -45,7 +45,7 @@ RULES = list(_rules())
 
 @pytest.fixture(scope="module")
 def verdicts(realserver: Access) -> dict[str, Verdict]:
-    """What the API server makes of each rule; those that it will not evaluate because they look expensive are not in it."""
+    """The API server's outcome for each rule, except those that it refuses for their estimated cost."""
     with Api(realserver.url, realserver.ca, realserver.token) as api:
         rules = [rule for _, rule, _ in RULES]
         causes = api.create(_definition(rules), dryRun="All").expect(422).causes
@@ -67,8 +67,9 @@ def verdicts(realserver: Access) -> dict[str, Verdict]:
 
 
 @pytest.mark.parametrize(("row", "rule", "verdict"), RULES, ids=[f"line {row.line}: {row.expression}" for row, _, _ in RULES])
-def test_a_row_of_the_page_is_so_in_kubernetes(verdicts: dict[str, Verdict], row: Row, rule: str, verdict: Verdict) -> None:
-    """Except for what the page lists as different."""
+def test_row_of_the_page_has_the_same_result_in_kubernetes(
+    verdicts: dict[str, Verdict], row: Row, rule: str, verdict: Verdict
+) -> None:
     if rule not in verdicts:
         pytest.skip("the API server guesses that this costs too much for a rule")
     assert verdicts[rule] is verdict

@@ -1,7 +1,7 @@
-"""Random sequences of writes by several managers: the embedded server answers as the real one.
+"""The embedded server responds like the real one to random sequences of writes by several field managers.
 
-Compared are status codes, contents and managedFields; of failed applies the words too. Set aside are times, UIDs, resource
-versions and allotted addresses. `COPYHOLD_DIFFERENTIAL=10000` says how many sequences are tried in all.
+The tests compare status codes, contents, managedFields, and the messages of failed applies. They ignore times, UIDs,
+resourceVersions and allocated addresses. `COPYHOLD_DIFFERENTIAL=10000` sets the total number of sequences.
 """
 
 import json
@@ -42,7 +42,7 @@ from tests.support.names import fresh
 pytestmark = [pytest.mark.soak]
 
 SEQUENCES = int(os.environ.get("COPYHOLD_DIFFERENTIAL", "504"))
-"""How many in all; every kind has the same share."""
+"""The total number, divided evenly between the kinds."""
 
 
 @pytest.fixture(scope="module")
@@ -66,7 +66,7 @@ def _served(api: Api, api_version: str) -> bool:
 
 
 def compare(real: Side, ours: Side, kind: Kind, steps: tuple[Step, ...]) -> None:
-    """Send the steps to both; every answer has to be the same."""
+    """Send the steps to both servers, and assert that all responses are equal."""
     target = kind.target(fresh("subject"), real.namespace)
     try:
         alike((real, ours), target, steps)
@@ -76,7 +76,7 @@ def compare(real: Side, ours: Side, kind: Kind, steps: tuple[Step, ...]) -> None
 
 
 def alike(sides: tuple[Side, Side], target: Manifest, steps: tuple[Step, ...]) -> None:
-    """Send the steps to both, to both at once; every answer has to be the same."""
+    """Send each step to both servers concurrently, and assert that all responses are equal."""
     before: object = "nothing"
     with ThreadPoolExecutor(max_workers=2) as both:
         for number, step in enumerate(steps):
@@ -87,7 +87,7 @@ def alike(sides: tuple[Side, Side], target: Manifest, steps: tuple[Step, ...]) -
 
 
 def _send(side: Side, target: Manifest, step: Step) -> Reply:
-    """A patch that names an entry of managedFields by its index sorts them first: each server orders them by its own seconds."""
+    """Send a step. A patch with an index into managedFields sorts them first, because their order depends on timestamps."""
     if step.verb == JSON and step.body[0]["path"].startswith(f"{ENTRIES}/") and (live := side.live(target)):
         step = replace(step, body=[{"op": "add", "path": ENTRIES, "value": entries(live)}, *step.body])
     return side.send(target, step)
@@ -101,8 +101,7 @@ def kind_named(name: str) -> Kind:
 @pytest.mark.parametrize("kind", [kind.name for kind in KINDS])
 @settings(max_examples=-(-SEQUENCES // len(KINDS)), deadline=None, phases=PHASES, suppress_health_check=list(HealthCheck))
 @given(data=st.data())
-def test_both_servers_answer_alike(kind: str, data: st.DataObject, sides: tuple[Side, Side]) -> None:
-    """After every step of every sequence."""
+def test_both_servers_respond_alike_to_random_sequences(kind: str, data: st.DataObject, sides: tuple[Side, Side]) -> None:
     chosen = kind_named(kind)
     compare(*sides, chosen, data.draw(sequences(chosen)))
 
@@ -112,7 +111,7 @@ TWICE = [{"containerPort": 80}, {"containerPort": 80, "protocol": "TCP"}]
 
 
 def _client_side(*, apply_by: str, wanted: Manifest) -> tuple[Step, ...]:
-    """An object that kubectl applied on the client's side, and then an apply on the server's."""
+    """A client-side apply by kubectl, followed by a server-side apply."""
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"labels": {"a": "1"}}, "data": {"a": "1", "b": "1"}}
     metadata = {"labels": {"a": "1"}, "annotations": {LAST_APPLIED: json.dumps(manifest)}}
     return (
@@ -251,20 +250,17 @@ CHOSEN = [
 
 
 @pytest.mark.parametrize(("kind", "steps"), CHOSEN)
-def test_chosen_sequences(kind: str, steps: tuple[Step, ...], sides: tuple[Side, Side]) -> None:
-    """What chance finds too seldom."""
+def test_both_servers_respond_alike_to_rare_sequences(kind: str, steps: tuple[Step, ...], sides: tuple[Side, Side]) -> None:
     compare(*sides, kind_named(kind), steps)
 
 
 @pytest.mark.parametrize("body", BODIES, ids=lambda body: body["kind"])
-def test_kinds_of_every_shape(body: Manifest, sides: tuple[Side, Side]) -> None:
-    """A create, applies by two, a patch, force, and an apply with less."""
+def test_both_servers_respond_alike_for_kinds_of_every_shape(body: Manifest, sides: tuple[Side, Side]) -> None:
     for steps in rounds(body):
         compare(*sides, kind_of(body), steps)
 
 
-def test_fields_whose_type_became_atomic(sides: tuple[Side, Side]) -> None:
-    """Whoever owned a key of the map, or an item of the list, owns it all from the next write on."""
+def test_owner_of_a_part_owns_the_whole_field_after_it_becomes_atomic(sides: tuple[Side, Side]) -> None:
     group = f"{fresh('atomic')}.example.com"
     kind = Kind(f"{group}/v1", "Thing", st.nothing(), (), st.nothing())
     target, probe = (kind.target(name, sides[0].namespace) for name in ("subject", "probe"))
@@ -291,6 +287,6 @@ def test_fields_whose_type_became_atomic(sides: tuple[Side, Side]) -> None:
 
 
 def _atomic_now(api: Api, probe: Manifest) -> bool:
-    """Would an apply own the list as a whole?"""
+    """Whether an apply would own the list as a whole."""
     tried = api.apply(probe | {"spec": {"tags": ["a"]}}, dryRun="All").expect(201).body
     return bool(tried["metadata"]["managedFields"][0]["fieldsV1"] == {"f:spec": {"f:tags": {}}})

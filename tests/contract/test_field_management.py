@@ -1,4 +1,4 @@
-"""What our field management makes of the real server's own answers is what the real server says."""
+"""The embedded field management computes the same managedFields as the real server from the same objects."""
 
 import copy
 from collections.abc import Callable, Iterator
@@ -44,7 +44,7 @@ pytestmark = [pytest.mark.soak]
 
 EXAMPLES = 20
 
-# What the server sets, when an object is created, after it has looked at the fields; of Jobs it is too much to be told here.
+# The fields that the server sets on create after field management. Jobs have too many to list here.
 ALLOTTED = {
     "metadata": ("finalizers",),
     "spec": (
@@ -84,7 +84,7 @@ def side(real: Api) -> Side:
 
 
 def schema_of(kind: Kind) -> Schema:
-    """The schema under which our functions look at a kind."""
+    """The schema that the embedded field management uses for a kind."""
     if kind.api_version == THING:
         return from_crd_version(definition()["spec"]["versions"][0])
     group, _, version = kind.api_version.rpartition("/")
@@ -94,14 +94,14 @@ def schema_of(kind: Kind) -> Schema:
 
 
 class Model:
-    """Our functions, fed with the live object that the server had and with the content that it answered."""
+    """The embedded field management, applied to the real server's previous object and response."""
 
     def __init__(self, kind: Kind) -> None:
         self.kind = kind
         self.schema = schema_of(kind)
 
     def expected(self, before: Manifest | None, target: Manifest, step: Step, reply: Reply) -> Manifest | StatusError:
-        """The object with the entries that we think are right, or the refusal."""
+        """The object with the expected entries, or the expected refusal."""
         arguments: dict[str, Any] = {
             "schema": self.schema,
             "api_version": self.kind.api_version,
@@ -119,7 +119,7 @@ class Model:
             return error
 
     def reset(self, subresource: str | None) -> FieldSet:
-        """What a write to a (sub)resource does not own."""
+        """The fields that a write to a resource or subresource does not own."""
         if subresource and self.kind.api_version == THING:
             return RESET["thing-status"]
         return (
@@ -129,20 +129,20 @@ class Model:
         )
 
     def decoded(self, before: Manifest | None, step: Step, reply: Reply) -> Manifest:
-        """The new object before the server's own touch: the answer, without what was allotted at creation."""
+        """The new object as field management saw it: the response without the values allocated at creation."""
         new = copy.deepcopy(reply.body)
         for field in SERVER_SET:
             new["metadata"].pop(field, None)
         if before is None:
             _forget_allotted(new, step.body)
         if new.get("rules", True) is None and isinstance(step.body, dict) and step.body.get("rules") == []:
-            new["rules"] = []  # so it was when the fields were looked at; what is stored is read as null
+            new["rules"] = []  # field management saw an empty list, which is stored as null
         given = _given(before, step)
         new["metadata"].pop("managedFields", None)
         return new if given is None else {**new, "metadata": {**new["metadata"], "managedFields": given}}
 
     def finish(self, before: Manifest | None, step: Step, reply: Reply) -> Callable[[Manifest], Manifest]:
-        """The last step of an apply: the content is what the server made of it."""
+        """The last step of an apply, which takes the content from the server's response."""
         content = self.decoded(before, step, reply) if reply.status in (200, 201) else None
         return lambda merged: merged if content is None else content
 
@@ -158,7 +158,7 @@ def _forget_allotted(new: Manifest, body: Manifest) -> None:
 
 
 def _given(before: Manifest | None, step: Step) -> Any:
-    """The managedFields that a client sent, as far as our steps do that."""
+    """The managedFields that the step sent, if any."""
     kept = copy.deepcopy((before or {}).get("metadata", {}).get("managedFields"))
     if isinstance(step.body, dict) and "managedFields" in (step.body.get("metadata") or {}):
         return step.body["metadata"]["managedFields"]
@@ -177,7 +177,7 @@ def _given(before: Manifest | None, step: Step) -> Any:
 
 
 def run(side: Side, kind: Kind, steps: tuple[Step, ...]) -> None:
-    """Send the steps; after each, our entries and the server's have to be the same."""
+    """Send the steps, and assert after each that the computed entries equal those of the server."""
     target = kind.target(fresh("subject"), side.namespace)
     try:
         _play(side, kind, target, steps)
@@ -201,13 +201,13 @@ def _play(side: Side, kind: Kind, target: Manifest, steps: tuple[Step, ...]) -> 
 def _judge(found: Manifest | StatusError, reply: Reply, why: str) -> None:
     if isinstance(found, StatusError):
         assert (found.code, found.message) == (reply.status, reply.message), why
-        # The server says them manager by manager, in the random order of Go's maps.
+        # The server lists them by field manager, in random order.
         assert in_order([cause.manifest() for cause in found.causes]) == in_order(reply.causes), why
         return
     if reply.status in (200, 201):
         assert managers(found) == managers(reply.body), why
     else:
-        # It went past field management, and failed at something else.
+        # The request passed field management and failed later.
         assert reply.status in (400, 404, 409, 422), why
         assert not reply.message.startswith("Apply failed"), why
 
@@ -215,22 +215,19 @@ def _judge(found: Manifest | StatusError, reply: Reply, why: str) -> None:
 @pytest.mark.parametrize("kind", [kind.name for kind in KINDS])
 @settings(max_examples=EXAMPLES, deadline=None, phases=PHASES, suppress_health_check=list(HealthCheck))
 @given(data=st.data())
-def test_entries_are_those_of_the_server(kind: str, data: st.DataObject, side: Side) -> None:
-    """After any write by any manager, managedFields and conflicts are what the real server says."""
+def test_entries_and_conflicts_match_the_real_server(kind: str, data: st.DataObject, side: Side) -> None:
     chosen = next(each for each in KINDS if each.name == kind)
     run(side, chosen, data.draw(sequences(chosen)))
 
 
 @pytest.mark.parametrize("body", [body for body in BODIES if body["kind"] != "Job"], ids=lambda body: body["kind"])
-def test_entries_of_all_kinds(body: Manifest, side: Side) -> None:
-    """A create, an apply by another, a merge patch and a change by force, of kinds of every shape."""
+def test_entries_match_the_real_server_for_kinds_of_every_shape(body: Manifest, side: Side) -> None:
     for steps in rounds(body):
         run(side, kind_of(body), steps)
 
 
 @pytest.mark.parametrize("verb", [APPLY, MERGE, REPLACE])
-def test_a_first_apply_to_what_is_being_deleted_gives_its_deletion_an_owner(verb: str, side: Side) -> None:
-    """`before-first-apply` owns `deletionTimestamp` then, and keeps it through the next write."""
+def test_first_apply_to_a_terminating_object_gives_the_deletion_timestamp_an_owner(verb: str, side: Side) -> None:
     steps = (
         Step(CREATE, "one", {"metadata": {"finalizers": ["tests.example/a"]}}),
         Step(DELETE),

@@ -1,4 +1,4 @@
-"""Our own kinds and built-in ones under attack: each request is judged by both servers, and they judge the same."""
+"""Both servers respond alike to hostile requests for built-in kinds and Copyhold's kinds."""
 
 import json
 import re
@@ -18,13 +18,13 @@ from tests.support.api import eventually
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 NAMESPACE = "hostile"
-LONGEST = 2000  # characters of a text that are compared: some answers repeat the whole request
+LONGEST = 2000  # characters to compare, because some responses repeat the whole request
 
 Verdict = dict[str, Any]
 
 
 class Target:
-    """A server that knows our kinds and has the namespace. Both are left there: nothing of an attack is stored in it."""
+    """A server with Copyhold's CRDs and the namespace. Neither is deleted afterwards, because no attack stores anything."""
 
     def __init__(self, access: Access) -> None:
         self._http = client(access.ca)
@@ -43,7 +43,7 @@ class Target:
         self._http.close()
 
     def judge(self, attack: Attack) -> Verdict:
-        """Send it, and tell what was said, without what differs from server to server."""
+        """Send the attack, and return the response without server-specific values."""
         answer = self._http.request(
             attack.method,
             f"{attack.path.format(namespace=NAMESPACE)}?{attack.query}",
@@ -56,7 +56,7 @@ class Target:
             return verdict
         causes = (said.get("details") or {}).get("causes") or []
         told = sorted({plain(json.dumps(cause | {"message": ordered(cause["message"])}, sort_keys=True)) for cause in causes})
-        # The real server walks through maps, which have no order: several causes stand in the message in any.
+        # The real server iterates over maps, so the causes in the message have a random order.
         message = said["message"] if len(told) < 2 else said["message"].partition(" is invalid: ")[0]
         return verdict | {"reason": said.get("reason"), "message": plain(ordered(message)), "causes": told}
 
@@ -70,13 +70,13 @@ class Target:
 
 
 def plain(text: str) -> str:
-    """A text without identifiers, revisions and times, not longer than is compared."""
+    """The text without identifiers, revisions and times, cut to the compared length."""
     text = re.sub(r"[0-9a-f]{8}-[0-9a-f-]{27}", "<uid>", timeless(text))
     return re.sub(r"(resourceVersion\W+)[0-9]+", r"\1<revision>", text)[:LONGEST]
 
 
 def ordered(text: str) -> str:
-    """A text in which a patched object is shown as JSON: the order of its keys tells which library wrote which part, no more."""
+    """Sort the keys of a patched object that the text shows as JSON. Their order only reflects the JSON libraries."""
     found = re.fullmatch(r'(.*?Invalid value: )("(?:[^"\\]|\\.)*")(.*)', text, re.DOTALL)
     if found is None:
         return text
@@ -105,13 +105,11 @@ def targets(ticking: Access, realserver: Access) -> Iterator[tuple[Target, Targe
 
 
 @pytest.mark.parametrize("name", ATTACKS)
-def test_a_server_is_not_harmed_and_says_so(target: Target, name: str) -> None:
-    """The status is that of the real server."""
+def test_hostile_request_gets_the_expected_status(target: Target, name: str) -> None:
     assert target.judge(ATTACKS[name])["status"] == ATTACKS[name].status
 
 
 @pytest.mark.parametrize("name", ATTACKS)
-def test_both_servers_judge_the_same(targets: tuple[Target, Target], name: str) -> None:
-    """Status, reason, message, causes and warnings."""
+def test_both_servers_give_the_same_response(targets: tuple[Target, Target], name: str) -> None:
     embedded, real = (target.judge(ATTACKS[name]) for target in targets)
     assert embedded == real

@@ -1,4 +1,4 @@
-"""What the server makes of manifests of the built-in kinds: the embedded one's strategies do the same as the real server."""
+"""The embedded strategies treat manifests of the built-in kinds as the real server does."""
 
 import json
 import re
@@ -24,7 +24,7 @@ CONTROLLED = ("FlowSchema", "APIService")
 
 
 class _Loader(yaml.SafeLoader):
-    """YAML as Kubernetes reads it: times stay texts."""
+    """Parses YAML as Kubernetes does, so timestamps stay strings."""
 
 
 _Loader.yaml_implicit_resolvers = {
@@ -34,7 +34,7 @@ _Loader.yaml_implicit_resolvers = {
 
 
 def documents(name: str) -> list[Manifest]:
-    """The documents of a file beside this one."""
+    """The documents of a file in this folder."""
     text = Path(__file__).with_name(name).read_text()
     return list(yaml.load_all(text, _Loader))
 
@@ -52,7 +52,7 @@ def _summary(manifest: Manifest) -> str:
 
 @pytest.fixture(scope="module")
 def place(admin: Api) -> Iterator[str]:
-    """A namespace for all manifests: each is gone before the next one comes."""
+    """One namespace for all manifests. Each object is deleted before the next is created."""
     manifest = ref("v1", "Namespace", fresh("kinds"))
     admin.create(manifest).expect(201)
     yield manifest["metadata"]["name"]
@@ -60,8 +60,7 @@ def place(admin: Api) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("manifest", documents("kinds.yaml"), ids=lambda each: f"{each['kind']}-{each['metadata']['name']}")
-def test_a_create_stores_what_the_strategy_makes(admin: Api, place: str, manifest: Manifest):
-    """Reading, defaults and preparation together give the object that the real server stores."""
+def test_created_object_matches_the_real_server(admin: Api, place: str, manifest: Manifest):
     own = strategies()[manifest["apiVersion"], manifest["kind"]]
     sent = _placed(manifest, place, namespaced=own.served.namespaced)
     created = admin.create(sent).expect(201)
@@ -78,8 +77,7 @@ def test_a_create_stores_what_the_strategy_makes(admin: Api, place: str, manifes
 
 
 @pytest.mark.parametrize("manifest", documents("kinds_refused.yaml"), ids=_summary)
-def test_a_manifest_is_refused_for_the_same_reasons(admin: Api, place: str, manifest: Manifest):
-    """Each cause has the field, the reason and the words of the real server."""
+def test_invalid_manifest_is_refused_with_the_same_causes(admin: Api, place: str, manifest: Manifest):
     own = strategies()[manifest["apiVersion"], manifest["kind"]]
     sent = _placed(manifest, place, namespaced=own.served.namespaced)
     refused = admin.create(sent, dryRun="All").expect(422).body
@@ -90,8 +88,7 @@ def test_a_manifest_is_refused_for_the_same_reasons(admin: Api, place: str, mani
 
 
 @pytest.mark.parametrize("change", documents("kinds_changed.yaml"), ids=_summary)
-def test_a_change_is_taken_or_refused_like_there(admin: Api, place: str, change: Manifest):
-    """Preparation and rules of an update give the object, or the causes, of the real server."""
+def test_update_is_accepted_or_refused_as_by_the_real_server(admin: Api, place: str, change: Manifest):
     own = strategies()[change["from"]["apiVersion"], change["from"]["kind"]]
     live = admin.create(_placed(change["from"], place, namespaced=own.served.namespaced)).expect(201).body
     try:
@@ -128,7 +125,7 @@ def _placed(manifest: Manifest, namespace: str, *, namespaced: bool) -> Manifest
 
 
 def _made(own: Strategy, sent: Manifest, stored: Manifest, told: list[str]) -> Manifest:
-    """The object as the strategy makes it, with the names and times that the real server gave."""
+    """The object that the strategy builds, with the names and times from the real server."""
     decoded, warnings = own.decode(sent, field_validation="Strict")
     assert warnings == []
     given = {key: stored["metadata"][key] for key in ("uid", "name", "creationTimestamp")}
@@ -143,7 +140,7 @@ def _made(own: Strategy, sent: Manifest, stored: Manifest, told: list[str]) -> M
 
 
 def _ageless(cells: list[Any]) -> list[Any]:
-    """Cells without ages of seconds, of which the two sides may count one more."""
+    """The cells without ages in seconds, which may differ by one."""
     return ["now" if isinstance(cell, str) and re.fullmatch(r"\d+s", cell) else cell for cell in cells]
 
 

@@ -275,11 +275,10 @@ AWAITED = {
     "explain globaltenantresource.spec": "FIELDS",
     "explain ten.spec.namespaceSelector --recursive": "FIELDS",
 }
-"""Commands that a server answers from what it learns by watch: each is repeated until its output matches."""
+"""Commands whose result depends on a watch in the server. Each is repeated until its output matches."""
 
 
 def test_at_least_sixty_commands_are_compared() -> None:
-    """The comparison is worth its name."""
     assert len({command for story in STORIES.values() for command in story}) >= 60
 
 
@@ -287,7 +286,7 @@ def test_at_least_sixty_commands_are_compared() -> None:
 def both(
     ticking: Access, realserver: Access, kubectl: Path, tmp_path: Path
 ) -> Callable[[list[str]], list[tuple[Output, Output]]]:
-    """Run a story on each server, in a namespace of its own; answers the pairs of what was said."""
+    """Run commands on each server in a new namespace, and return the pairs of outputs."""
 
     def run(commands: list[str]) -> list[tuple[Output, Output]]:
         return list(zip(*(_story(access, kubectl, tmp_path / place, commands) for place, access in servers), strict=True))
@@ -326,7 +325,6 @@ def _awaited(kubectl: Kubectl, command: str) -> Output:
 
 
 @pytest.mark.parametrize("story", STORIES)
-def test_kubectl_says_the_same_on_both_servers(story: str, both: Callable[[list[str]], list[tuple[Output, Output]]]) -> None:
-    """Each command of a story prints the same, to the same stream, with the same exit code."""
+def test_kubectl_prints_the_same_on_both_servers(story: str, both: Callable[[list[str]], list[tuple[Output, Output]]]) -> None:
     differing = [f"{ours}\n--- the real server:\n{theirs}" for ours, theirs in both(STORIES[story]) if ours != theirs]
     assert not differing, "\n\n".join(differing)

@@ -1,4 +1,4 @@
-"""Mutating webhooks: what a server makes of their patches, in which order, and what it tells its clients."""
+"""Mutating webhooks: their patches, their order, and the errors that clients get."""
 
 import json
 from base64 import b64encode
@@ -16,13 +16,13 @@ KIND = "MutatingWebhookConfiguration"
 
 @pytest.fixture(scope="module")
 def hooks() -> Iterator[ThreadedWebhook]:
-    """A server of webhooks; the path says which one is asked."""
+    """A webhook server. The path selects the webhook."""
     with outside() as server:
         yield server
 
 
 def patch(*operations: tuple[str, str, Any]) -> Answer:
-    """A webhook that changes the object so."""
+    """A webhook that responds with this JSON patch."""
     listed = [{"op": op, "path": path} | ({} if op == "remove" else {"value": value}) for op, path, value in operations]
     text = b64encode(json.dumps(listed).encode()).decode()
     return lambda request: {"allowed": True, "patch": text, "patchType": "JSONPatch"}
@@ -48,7 +48,7 @@ def webhook(hooks: ThreadedWebhook, namespace: str, path: str, **more: Any) -> M
 
 @pytest.fixture
 def register(api: Api, hooks: ThreadedWebhook, namespace: str, unique: Callable[[str], str]) -> Iterator[Callable[..., None]]:
-    """Register webhooks by their answers, in the order of the paths, and wait until they are asked."""
+    """Register a webhook for each response, ordered by path, and wait until the server calls them."""
     made: list[Manifest] = []
 
     def register(answers: dict[str, Answer], **more: Any) -> None:
@@ -67,14 +67,12 @@ def register(api: Api, hooks: ThreadedWebhook, namespace: str, unique: Callable[
 
 
 def thing(namespace: str, **data: str) -> Manifest:
-    """A ConfigMap."""
     return ref("v1", "ConfigMap", "thing", namespace) | {"data": data}
 
 
-def test_each_webhook_sees_what_the_one_before_it_made(
+def test_each_webhook_sees_the_result_of_the_previous_one(
     api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
-    """At a creation, an update, and an apply; the object that is stored is the last one."""
     add = patch(("add", "/metadata/labels", {"from": "first"}))
     register({"/a": add, "/b": patch(("add", "/data", {"seen": "yes"}))})
     made = api.create(thing(namespace, a="1")).expect(201).body
@@ -89,8 +87,7 @@ def test_each_webhook_sees_what_the_one_before_it_made(
     assert api.get(made).body["data"] == {"seen": "yes"}
 
 
-def test_what_a_webhook_adds_belongs_to_no_manager(api: Api, namespace: str, register: Callable[..., None]) -> None:
-    """managedFields tell what the client sent."""
+def test_field_added_by_a_webhook_has_no_field_manager(api: Api, namespace: str, register: Callable[..., None]) -> None:
     register({"/a": patch(("add", "/data/more", "x"))})
     made = api.apply(thing(namespace, a="1"), manager="me").expect(201).body
     assert made["data"] == {"a": "1", "more": "x"}
@@ -98,10 +95,9 @@ def test_what_a_webhook_adds_belongs_to_no_manager(api: Api, namespace: str, reg
     assert (entry["manager"], entry["fieldsV1"]) == ("me", {"f:data": {"f:a": {}}})
 
 
-def test_a_webhook_is_asked_before_the_object_has_an_identity(
+def test_webhook_is_called_before_the_object_has_a_uid_or_a_generated_name(
     api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
-    """No uid, and no name where the server makes one up."""
     register({"/a": patch()})
     nameless = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"generateName": "thing-", "namespace": namespace}}
     made = api.create(nameless).expect(201).body
@@ -128,7 +124,7 @@ SAYS = {
 
 
 @pytest.mark.parametrize("answer", ANSWERS)
-def test_a_client_is_told_what_came_of_it(
+def test_client_gets_the_same_error_from_both_servers(
     api: Api,
     hooks: ThreadedWebhook,
     namespace: str,
@@ -136,7 +132,6 @@ def test_a_client_is_told_what_came_of_it(
     answer: Manifest,
     request: pytest.FixtureRequest,
 ) -> None:
-    """In the same words by both servers."""
     register({"/a": patch()})
     hooks.handlers["/a"] = lambda _: answer
     reply = api.create(thing(namespace))
@@ -145,20 +140,18 @@ def test_a_client_is_told_what_came_of_it(
     assert ("careful" in reply.headers.get("warning", "")) == (answer.get("warnings") == ["careful"])
 
 
-def test_a_webhook_is_asked_again_about_what_others_changed(
+def test_webhook_is_reinvoked_once_after_changes_by_others(
     api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
-    """With reinvocationPolicy IfNeeded, once."""
     register({"/a": patch(), "/b": patch(("add", "/data", {"b": "1"}))}, reinvocationPolicy="IfNeeded")
     api.create(thing(namespace, a="1")).expect(201)
     assert [each["object"].get("data") for each in hooks.seen["/a"]] == [{"a": "1"}, {"b": "1"}]
     assert len(hooks.seen["/b"]) == 1
 
 
-def test_nobody_can_write_while_a_webhook_is_silent(
+def test_unreachable_webhook_blocks_writes_unless_its_failure_policy_is_ignore(
     api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
-    """With failurePolicy Fail; with Ignore the object passes as it was sent."""
     register({"/a": patch(("add", "/data", {"b": "1"}))}, failurePolicy="Ignore")
     hooks.stop()
     try:

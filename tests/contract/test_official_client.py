@@ -19,7 +19,6 @@ def test_the_version_has_the_fields_that_clients_require(server: Access, api: Ap
 
 
 def test_the_official_client_discovers_kinds(server: Access, namespace: str, tmp_path: Path) -> None:
-    """Both the dynamic client and the generated classes do."""
     with config.new_client_from_config(str(server.kubeconfig(tmp_path / "config"))) as official:
         resources = dynamic.DynamicClient(official, cache_file=str(tmp_path / "cache")).resources
         assert resources.get(api_version="v1", kind="Namespace").get(namespace).metadata.name == namespace

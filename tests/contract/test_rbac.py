@@ -1,4 +1,4 @@
-"""Who may, who may act as whom, and who may give rights away: the real server and our authorizer judge the same rows alike."""
+"""The real server and the embedded authorizer agree on authorization, impersonation and escalation."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -56,7 +56,7 @@ def subject(kind: str, name: str, namespace: str = "") -> Manifest:
 
 
 class Mirror:
-    """What the real server stores of RBAC, here as well, with our authorizer over it."""
+    """A copy of the real server's RBAC objects, with the embedded authorizer."""
 
     def __init__(self, api: Api) -> None:
         self.api = api
@@ -74,14 +74,14 @@ class Mirror:
         self._keep(self.api.create(manifest).expect(201).body)
 
     def clear(self) -> None:
-        """Delete what was made on the real server."""
+        """Delete the objects that were created on the real server."""
         for manifest in reversed(self.made):
             self.api.delete(manifest).expect(200, 404)
 
     def _keep(self, stored: Manifest) -> None:
         metadata = stored["metadata"]
         key = StoreKey(f"{KINDS[stored['kind']]}.{GROUP}", metadata.get("namespace", ""), metadata["name"])
-        self.stored[key] = stored  # the copy in our store has a revision of its own
+        self.stored[key] = stored  # the local copy has its own revision
         self.store.put(key, stored)
 
 
@@ -150,7 +150,6 @@ def _attributes(spec: Manifest) -> RequestAttributes:
 
 
 def test_random_roles_and_bindings_allow_the_same_on_both(mirror: Mirror, namespace: str, unique: Name) -> None:
-    """Two hundred questions about random roles, bindings and subjects have the same answers."""
     random = Random(1036)
     account = f"system:serviceaccount:{namespace}:robot"
     users = ["ann", "ben", account]
@@ -191,12 +190,12 @@ def test_random_roles_and_bindings_allow_the_same_on_both(mirror: Mirror, namesp
     assert 20 < allowed < 180, "the questions must have both answers"
 
 
-# Giving rights away
+# Escalation
 
 
 @dataclass(frozen=True, slots=True)
 class At:
-    """Where a row takes place: names of its own."""
+    """The unique names of one row."""
 
     namespace: str
     name: str
@@ -205,13 +204,13 @@ class At:
 
 @dataclass(frozen=True, slots=True)
 class Escalation:
-    """A user who holds `rules` in the namespace and `cluster` everywhere wants `new` where there is `old`."""
+    """A user with `rules` in the namespace and `cluster` cluster-wide writes `new` over `old`."""
 
     new: Callable[[At], Manifest]
     rules: Sequence[Manifest] = ()
     cluster: Sequence[Manifest] = ()
     old: Callable[[At], Manifest] | None = None
-    target: Callable[[At], Manifest] | None = None  # a role that is there, for bindings
+    target: Callable[[At], Manifest] | None = None  # an existing role, for bindings
 
 
 WRITES = rule("roles clusterroles rolebindings clusterrolebindings", "create update", GROUP)
@@ -237,7 +236,7 @@ def a_cluster_role(*rules: Manifest, **rest: Any) -> Callable[[At], Manifest]:
 
 
 def a_binding(to: str, *, cluster: bool = False, labels: Mapping[str, str] | None = None) -> Callable[[At], Manifest]:
-    """A binding of the user's friend to a role; `$` in its name is the name of the row's target."""
+    """A binding of another user to a role. `$` in the role's name stands for the name of the row's target."""
 
     def build(at: At) -> Manifest:
         made = binding(
@@ -249,7 +248,7 @@ def a_binding(to: str, *, cluster: bool = False, labels: Mapping[str, str] | Non
 
 
 def a_target(*rules: Manifest, cluster: bool = False) -> Callable[[At], Manifest]:
-    """The role that a binding of the row is about."""
+    """The role that a binding of the row refers to."""
     return lambda at: role(f"{at.name}-target", rules, None if cluster else at.namespace)
 
 
@@ -324,8 +323,7 @@ ESCALATIONS = {
 
 
 @pytest.mark.parametrize("row", [pytest.param(row, id=name) for name, row in ESCALATIONS.items()])
-def test_giving_rights_away_is_judged_alike(row: Escalation, mirror: Mirror, namespace: str, unique: Name) -> None:
-    """Whoever writes a role or a binding hears the same from both, word by word."""
+def test_escalation_check_is_the_same_on_both(row: Escalation, mirror: Mirror, namespace: str, unique: Name) -> None:
     at = At(namespace, unique("row"), unique("user"))
     user = User(at.user, groups=(AUTHENTICATED,))
     for build in filter(None, (row.target, row.old)):
@@ -351,8 +349,8 @@ def test_giving_rights_away_is_judged_alike(row: Escalation, mirror: Mirror, nam
     eventually(same, 5)
 
 
-def test_an_apply_that_creates_a_role_has_its_name(mirror: Mirror, namespace: str, unique: Name) -> None:
-    """The verb `escalate` on one name is enough for an apply, whose path names the role, and not for a POST."""
+def test_escalate_on_one_name_allows_an_apply_but_not_a_post(mirror: Mirror, namespace: str, unique: Name) -> None:
+    """Only the path of an apply contains the name of the role."""
     at = At(namespace, unique("row"), unique("user"))
     escalate = rule("roles", "escalate", GROUP, resourceNames=[at.name])
     _give(mirror, at, subject("User", at.user), [escalate], [rule("roles", "create patch", GROUP)])
@@ -400,14 +398,14 @@ def _verdict(answer: Reply) -> Manifest:
     return _said(answer.body) if answer.status >= 400 else {"code": answer.status}
 
 
-# Acting as somebody else
+# Impersonation
 
 IDENTITY = "authentication.k8s.io"
 
 
 @dataclass(frozen=True, slots=True)
 class Acting:
-    """An account that holds `rules` in the namespace and `cluster` everywhere sends these headers; `*` is the namespace."""
+    """A ServiceAccount with `rules` in the namespace and `cluster` cluster-wide sends these headers. `*` is the namespace."""
 
     headers: Mapping[str, str | Sequence[str]]
     rules: Sequence[Manifest] = ()
@@ -415,7 +413,7 @@ class Acting:
 
 
 def may(resources: str, *names: str, groups: str = "core", verb: str = "impersonate") -> Manifest:
-    """A rule that lets somebody impersonate."""
+    """A rule that allows impersonation."""
     return rule(resources, verb, groups) | ({"resourceNames": list(names)} if names else {})
 
 
@@ -539,10 +537,7 @@ ACTINGS = {
 
 
 @pytest.mark.parametrize("row", [pytest.param(row, id=name) for name, row in ACTINGS.items()])
-def test_acting_as_somebody_else_is_judged_alike(
-    row: Acting, server: Access, mirror: Mirror, namespace: str, unique: Name
-) -> None:
-    """An account that impersonates becomes the same user on both, or is refused in the same words."""
+def test_impersonation_is_the_same_on_both(row: Acting, server: Access, mirror: Mirror, namespace: str, unique: Name) -> None:
     at = At(namespace, unique("row"), "sender")
     mirror.api.create(ref("v1", "ServiceAccount", at.user, namespace)).expect(201)
     sender = mirror.api.with_token(server.account_token(namespace, at.user))
@@ -574,7 +569,7 @@ def _user(info: Manifest) -> User:
 
 
 def _settled(info: Manifest) -> Manifest:
-    """The user without the mark of his token, of which each is another."""
+    """The user without the token ID, which differs for each token."""
     extra = {key: values for key, values in info.get("extra", {}).items() if key != "authentication.kubernetes.io/credential-id"}
     return {key: value for key, value in (info | {"extra": extra}).items() if value}
 
@@ -590,7 +585,6 @@ def _acting(mirror: Mirror, sender: User, headers: Sequence[tuple[str, str]]) ->
 
 
 def test_a_role_that_is_missing_is_named_in_the_refusal(mirror: Mirror, namespace: str, unique: Name) -> None:
-    """Both add to a 403 which bound roles do not exist."""
     user = unique("user")
     mirror.create(binding(unique("here"), "Role/absent", [subject("User", user)], namespace))
     mirror.create(binding(unique("everywhere"), "ClusterRole/absent", [subject("User", user)]))
@@ -606,8 +600,7 @@ def test_a_role_that_is_missing_is_named_in_the_refusal(mirror: Mirror, namespac
     eventually(same, 5)
 
 
-def test_who_may_write_what_is_there_does_not_create_by_it(mirror: Mirror, namespace: str, unique: Name) -> None:
-    """An apply and a PUT of what is not there need the verb `create`, too; before that, they must be valid."""
+def test_apply_or_put_of_a_missing_object_needs_the_create_verb(mirror: Mirror, namespace: str, unique: Name) -> None:
     user = unique("user")
     at = At(namespace, unique("row"), user)
     rules = [rule("configmaps", "get patch"), rule("leases", "update", "coordination.k8s.io")]

@@ -1,6 +1,6 @@
-"""Rules of definitions about declared fields: a server refuses what cannot be right, and judges the rest, as we do.
+"""The real server and the embedded code agree on CRD validation rules over declared fields.
 
-Two requests judge the rows: creating a definition that has all of them, and updating an object of those that compile.
+Two requests test all rows: creating a CRD with all rules, and updating an object under those that compile.
 """
 
 import re
@@ -198,7 +198,7 @@ def rows(text: str) -> list[str]:
 
 
 def definition(group: str, table: list[str]) -> Manifest:
-    """The definition of a kind with these rules; the message of a rule is its place."""
+    """A CRD with these rules. The message of each rule is its index."""
     checked = [{"rule": rule, "message": f"rule {place}"} for place, rule in enumerate(table)]
     spec = fields(PROPERTIES, **{"x-kubernetes-validations": checked})
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": fields({"spec": spec})}}
@@ -213,18 +213,17 @@ def definition(group: str, table: list[str]) -> Manifest:
 
 
 def said(causes: Sequence[Mapping[str, Any]]) -> dict[str, str]:
-    """What is said of each rule that does not compile; the real server gives the type of `self` a number."""
+    """The error of each rule that does not compile, without the number that the real server adds to the type of `self`."""
     parts = [(cause["field"], cause["message"].partition("compilation failed: ")[2]) for cause in causes]
     return {field: re.sub(r"selfType\d+", "selfType", message) for field, message in parts}
 
 
 def ours(causes: list[Cause]) -> list[Mapping[str, Any]]:
-    """Our causes as an answer has them."""
+    """The embedded causes in the form of a response."""
     return [cause.manifest() for cause in causes]
 
 
-def test_a_rule_that_cannot_be_right_is_refused_in_the_same_words(api: Api) -> None:
-    """All its mistakes, with their places: wrong names of fields, and types that do not fit."""
+def test_invalid_rule_is_refused_with_the_same_message(api: Api) -> None:
     table = rows(REFUSED)
     mistaken = definition("mistaken.example.com", table)
     theirs = said(api.create(mistaken, dryRun="All").expect(422).causes)
@@ -243,8 +242,9 @@ DEFAULTS = [
 
 
 @pytest.mark.parametrize(("default", "rule", "status"), DEFAULTS)
-def test_a_default_is_held_against_the_rules_as_it_is_written(api: Api, default: Manifest, rule: str, status: int) -> None:
-    """What it leaves out is not filled in before."""
+def test_default_is_validated_against_the_rules_without_nested_defaults(
+    api: Api, default: Manifest, rule: str, status: int
+) -> None:
     inner = {"type": "object", "properties": {"on": {"type": "boolean", "default": False}}, "default": default}
     checked = definition("defaults.example.com", [])
     schema = checked["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
@@ -254,8 +254,7 @@ def test_a_default_is_held_against_the_rules_as_it_is_written(api: Api, default:
     assert reply.causes == ours(judged)
 
 
-def test_a_rule_about_declared_fields_is_judged_alike(api: Api) -> None:
-    """True, false, or why it fails: sets and maps are compared without order, and a field that is null is not there."""
+def test_rule_over_declared_fields_has_the_same_result(api: Api) -> None:
     table = rows(JUDGED)
     group = f"{fresh('judged')}.example.com"
     loose, strict = definition(group, []), definition(group, table)
@@ -280,7 +279,7 @@ def test_a_rule_about_declared_fields_is_judged_alike(api: Api) -> None:
 
 
 def served(api: Api, subject: Manifest) -> bool:
-    """Is the kind served by now?"""
+    """Whether the kind is served yet."""
     try:
         return api.get(subject).status == 404
     except NotServed:
@@ -288,7 +287,7 @@ def served(api: Api, subject: Manifest) -> bool:
 
 
 def places(table: list[str], causes: Sequence[Mapping[str, Any]]) -> dict[str, str]:
-    """What is said of each rule, by its text."""
+    """The error of each rule, by the text of the rule."""
     found = {}
     for cause in causes:
         place = re.search(r"rule (\d+)$", cause["message"])

@@ -1,4 +1,4 @@
-"""Validating webhooks: the server calls ours, and tells its clients what they said as our judge does."""
+"""The real server and the embedded code treat the responses of validating webhooks alike."""
 
 import json
 import ssl
@@ -24,7 +24,7 @@ Respond = Callable[[Any], Any]
 
 @dataclass(slots=True)
 class Outside:
-    """A server of webhooks on loopback; the last part of the path says which row is asked for."""
+    """A webhook server on loopback. The last segment of the path selects the row."""
 
     port: int
     bundle: str
@@ -34,7 +34,7 @@ class Outside:
 
 @pytest.fixture(scope="module")
 def outside() -> Iterator[Outside]:
-    """A server of webhooks in a thread."""
+    """A webhook server in a thread."""
     authority = new_authority()
     held: list[Outside] = []
 
@@ -51,7 +51,7 @@ def outside() -> Iterator[Outside]:
             self.wfile.write(body)
 
         def log_message(self, *_: object) -> None:
-            """Say nothing."""
+            """Log nothing."""
 
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     context: ssl.SSLContext = server_context(authority)
@@ -64,7 +64,7 @@ def outside() -> Iterator[Outside]:
 
 
 def saying(**response: Any) -> Respond:
-    """A webhook that answers so."""
+    """A webhook with this response."""
     return lambda review: {**review, "response": {"uid": review["request"]["uid"], **response}}
 
 
@@ -88,8 +88,7 @@ ROWS: dict[str, Respond] = {
 
 
 @pytest.mark.parametrize("name", ROWS)
-def test_an_answer_of_a_webhook_means_the_same(api: Api, namespace: str, outside: Outside, name: str) -> None:
-    """Code, reason, message, details and warnings of a request are what our judge makes of the same answer."""
+def test_webhook_response_gives_the_same_result(api: Api, namespace: str, outside: Outside, name: str) -> None:
     mark = fresh("hook")
     outside.rows[mark] = ROWS[name]
     configuration = ref("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", mark)
@@ -121,8 +120,7 @@ def test_an_answer_of_a_webhook_means_the_same(api: Api, namespace: str, outside
     assert asked["object"]["metadata"]["labels"] == {ROW: mark}
 
 
-def test_a_name_that_the_server_makes_up_is_the_one_that_a_webhook_saw(api: Api, namespace: str, outside: Outside) -> None:
-    """However often the request is handled."""
+def test_generated_name_is_the_one_that_the_webhook_saw(api: Api, namespace: str, outside: Outside) -> None:
     mark = fresh("hook")
     outside.rows[mark] = saying(allowed=True)
     configuration = ref("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", mark)
@@ -159,7 +157,7 @@ def _said(status: int, body: Manifest, warning: str) -> Manifest:
 
 
 def _without_uid(text: str) -> str:
-    """The text without the uid of the call, of which each has another."""
+    """The text without the UID of the call, which differs each time."""
     before, mark, after = text.partition("response.uid=")
     return before + mark + after.partition(", got")[2]
 
