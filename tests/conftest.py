@@ -1,7 +1,7 @@
-"""Fixtures for all tests: an embedded cluster per process and one real control plane per run, names and namespaces in them.
+"""Fixtures for all tests: one embedded cluster per process, one real control plane per run, and unique names.
 
-A test that asks for `server` (or for what stands on it: `api`, `stage`) exists twice, once for each kind of server.
-`tiers.py` decides which make target runs each of them.
+A test that uses `server`, directly or through `api` or `stage`, runs once for each kind of server. `tiers.py` decides which make
+target runs each of them.
 """
 
 import gc
@@ -27,7 +27,7 @@ from tests.support.tether import tie
 
 pytest_plugins = ["tests.tiers"]
 
-# Imported here only: pytest takes each further import for another fixture, and would install everything again.
+# Import these only here. pytest treats each further import as another fixture, and would install everything again.
 __all__ = ["crds", "families_access", "family_crds", "family_policies", "manager_access", "policies"]
 
 # Collecting tests allocates millions of objects that stay. At the default threshold the collector walks them again and again.
@@ -48,7 +48,7 @@ RUN = pytest.StashKey[Shared]()
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Know the run that this process belongs to: its own, or the one whose xdist worker it is."""
+    """Start a new test run, or join the run that this xdist worker belongs to."""
     given = getattr(config, "workerinput", {}).get("realserver")
     if given:
         tie(given[1])
@@ -63,13 +63,13 @@ def pytest_configure_node(node: object) -> None:
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
-    """Stop the control plane when the run is over; its workers are gone by now, crashed or not."""
+    """Stop the control plane at the end of the run, after all workers have ended."""
     if not hasattr(config, "workerinput"):
         config.stash[RUN].end()
 
 
 def pytest_collection_finish() -> None:
-    """What was collected lives as long as the process: a garbage collector that walks it again stops every thread meanwhile."""
+    """Freeze the collected objects. They live as long as the process, and each garbage collection of them stops all threads."""
     gc.collect()
     gc.freeze()
 
@@ -83,7 +83,7 @@ def pytest_runtest_protocol() -> Generator[None, object, object]:
 
 @pytest.fixture(scope="session", params=["embedded", "realserver"], ids=["embedded", "real"])
 def server(request: pytest.FixtureRequest) -> Access:
-    """A server: the embedded one, and in another run of the same test the real one."""
+    """Runs the test twice: with the embedded server and with the real one."""
     access: Access = request.getfixturevalue(request.param)
     return access
 
@@ -108,7 +108,7 @@ def realserver(pytestconfig: pytest.Config) -> Access:
 
 
 def _found(pytestconfig: pytest.Config) -> Path:
-    """The programs of the control plane, built if need be."""
+    """The programs of the control plane, which are built if necessary."""
     return found(pytestconfig, find)
 
 
@@ -121,19 +121,19 @@ def admin(server: Access) -> Iterator[Api]:
 
 @pytest.fixture
 def api(admin: Api) -> Api:
-    """The administrator's client; a test says whatever it likes with it, inside what is its own."""
+    """The administrator's client. A test may use it for anything that affects only its own objects."""
     return admin
 
 
 @pytest.fixture
 def unique() -> Callable[[str], str]:
-    """Make a name that nobody else has, from a readable beginning: `unique("policy")`."""
+    """Make a unique name from a readable prefix: `unique("policy")`."""
     return fresh
 
 
 @pytest.fixture
 def temporary(api: Api) -> Iterator[Callable[[Manifest], Manifest]]:
-    """Create an object that is deleted after the test; for cluster-scoped ones, which no namespace takes along."""
+    """Create an object that is deleted after the test. Use it for cluster-scoped objects."""
     made: list[Manifest] = []
 
     def create(manifest: Manifest) -> Manifest:
@@ -148,7 +148,7 @@ def temporary(api: Api) -> Iterator[Callable[[Manifest], Manifest]]:
 
 @pytest.fixture
 def namespace(api: Api) -> Iterator[str]:
-    """A namespace of the test's own; its deletion is begun after the test and not waited for."""
+    """A new namespace. Its deletion starts after the test and is not waited for."""
     manifest = ref("v1", "Namespace", fresh("test"))
     api.create(manifest).expect(201)
     yield manifest["metadata"]["name"]

@@ -62,20 +62,17 @@ def test_markers_fixtures_and_files_decide_the_tier(words, expected):
 
 @pytest.mark.parametrize(("rows", "sample"), [(2, 2), (10, 3), (200, 20)])
 def test_the_sample_of_a_table_does_not_depend_on_its_order(rows, sample):
-    """The other rows are in `make soak`."""
     table = [Collected(f"policy/cel/test_conformance.py::test_a[{row}]") for row in range(rows)]
     assert Counter(tiers(table).values()) == Counter(test=sample, soak=rows - sample)
     assert tiers(table) == tiers(table[::-1])
 
 
 def test_make_test_neither_finds_nor_builds_a_program():
-    """A test that needs one fails, also on a machine that has it."""
     with pytest.raises(pytest.fail.Exception, match="give this test the marker `e2e`"):
         found(SimpleNamespace(getoption={"tier": "test"}.get), lambda: TESTS)
 
 
 def test_contributing_names_every_area() -> None:
-    """The page says which area to run for which change."""
     rows = table((TESTS.parent / "CONTRIBUTING.md").read_text(), "Area")
     assert sorted(row[0].strip("`") for row in rows) == sorted(AREAS)
 
@@ -103,7 +100,7 @@ def test_property_tests_draw_the_same_examples_whatever_was_imported_before(monk
 
 @pytest.mark.parametrize("turn", ["first", "second"])
 def test_no_test_inherits_the_log_level_of_another(turn: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """Each turn ends with the level that `copyhold test` sets for its process."""
+    """Each case ends by setting the log level that `copyhold test` sets for its process."""
     structlog.get_logger().debug(turn)
     assert turn in capsys.readouterr().err
     configure("error")

@@ -1,4 +1,4 @@
-"""What authors get wrong, once for both judges: our models without a server, and a real API server."""
+"""Invalid objects, which are tested against both the models and a real API server."""
 
 from dataclasses import dataclass
 from typing import Any
@@ -13,8 +13,10 @@ REFERENCE: Manifest = {"apiVersion": "v1", "kind": "Secret"}
 
 @dataclass(frozen=True, slots=True)
 class Mistake:
-    """A wrong object. `field` is what our message names, `says` is a part of its remedy; `field_served` is the server's name
-    for the place where it differs from ours, and None when only our models see the mistake."""
+    """An invalid object. `field` is the field in Copyhold's message, and `says` is a part of its remedy.
+
+    `field_served` is the server's name for the field if it differs, or None if only the models detect the mistake.
+    """
 
     id: str
     manifest: Manifest
@@ -259,7 +261,7 @@ MISTAKES = (
         "spec.resources[0].namespaceSelector.matchLabels.stage",
         "in quotes",
     ),
-    # A structural schema says nothing about the keys of a map, and CEL's cost for keys without a bound is over the budget.
+    # A structural schema cannot restrict map keys, and a CEL rule for unlimited keys exceeds the cost budget.
     Mistake(
         "a label key with a blank",
         _group("namespaceSelector", {"matchLabels": {"my stage": "x"}}),

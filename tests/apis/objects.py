@@ -1,4 +1,4 @@
-"""Objects of our kinds to begin a test with, and one way to change a part of them."""
+"""Minimal objects of Copyhold's kinds, and a helper that changes one field."""
 
 from copy import deepcopy
 from typing import Any
@@ -8,7 +8,7 @@ from apis.meta import Manifest
 API_VERSION = "copyhold.dev/v1alpha1"
 CONFIG_MAP: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"a": "1"}}
 GONE = object()
-"""As a value of `changed`: take the field away."""
+"""A value for `changed` that removes the field."""
 
 
 def gtr(name: str = "baseline", **spec: Any) -> Manifest:
@@ -22,7 +22,7 @@ def tr(name: str = "quota", namespace: str = "solar-dev", **spec: Any) -> Manife
 
 
 def tenant(name: str = "solar", **spec: Any) -> Manifest:
-    """A Tenant that says nothing but its name, unless told."""
+    """A Tenant, by default with only a name."""
     return _object("Tenant", name, spec)
 
 
@@ -34,7 +34,7 @@ def record(name: str = "baseline-0", **fields: Any) -> Manifest:
 
 
 def changed(manifest: Manifest, *path: str | int, to: Any) -> Manifest:
-    """A copy in which the field at `path` has another value; what is missing on the way is made."""
+    """A copy with another value at `path`. Missing parent fields are created."""
     copy = deepcopy(manifest)
     at: Any = copy
     for part in path[:-1]:

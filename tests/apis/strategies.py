@@ -1,4 +1,4 @@
-"""Hypothesis strategies: specs that are right, and JSON that is anything."""
+"""Hypothesis strategies for valid specs and arbitrary JSON."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""The converter: from a pydantic model to what an API server takes for structural."""
+"""The conversion from a pydantic model to a structural schema."""
 
 from collections.abc import Iterator
 from enum import StrEnum
@@ -20,7 +20,7 @@ every_kind = pytest.mark.parametrize("kind", kinds(EVERY), ids=str)
 
 
 def place(kind: Kind) -> str:
-    """Where its definition stands: a family that has to be asked for is in a folder of its own."""
+    """The path of a kind's CRD. Each optional API group has its own folder."""
     name = f"{kind.group}_{kind.plural}.yaml"
     return name if kind.family in NATIVE else f"{kind.family}/{name}"
 
@@ -118,30 +118,26 @@ def _field(annotation: Any, default: Any = ...) -> dict[str, Any]:
     ],
 )
 def test_a_type_has_a_structural_schema(annotation: Any, default: Any, schema: dict[str, Any]) -> None:
-    """No title, no reference, no null; only what says something."""
     assert _field(annotation, default) == schema
 
 
-def test_the_default_of_an_object_leaves_the_rest_to_its_fields() -> None:
-    """`{}` lets the server fill in the defaults of the fields; only what differs is written out."""
+def test_default_of_an_object_omits_the_defaults_of_its_fields() -> None:
     assert _field(Leaf, Leaf())["default"] == {}
     assert _field(Leaf, Leaf(size=3))["default"] == {"size": 3}
 
 
 def test_docstrings_are_descriptions_on_one_line() -> None:
-    """The reader's terminal breaks lines itself."""
     assert structural(Leaf)["properties"]["size"]["description"] == "Its size, in cm."
 
 
 def test_a_rule_in_cel_is_a_validation() -> None:
-    """With the field that it is about; rules for Python alone stay here."""
     assert structural(Leaf)["x-kubernetes-validations"] == [
         {"rule": "self.size > 0", "message": "must grow: raise it", "reason": "FieldValueInvalid", "fieldPath": ".size"}
     ]
 
 
-def test_nothing_is_shared_between_places() -> None:
-    """A YAML writer would turn it into aliases, which kubectl does not read."""
+def test_schema_shares_no_objects_between_fields() -> None:
+    """A YAML writer would turn shared objects into aliases, which kubectl does not read."""
 
     class Twice(Model):
         one: Leaf
@@ -178,15 +174,13 @@ class Keyed(Model):
         pytest.param(Keyed, r"Keyed\.labels: a structural schema has no propertyNames", id="keys"),
     ],
 )
-def test_what_is_not_structural_is_refused_by_its_place(model: type[Model], says: str) -> None:
-    """Here, and not by an API server in somebody's cluster."""
+def test_non_structural_type_is_refused_with_its_path(model: type[Model], says: str) -> None:
     with pytest.raises(NotStructural, match=says):
         structural(model)
 
 
 @every_kind
-def test_a_definition_names_its_kind(kind: Kind) -> None:
-    """One version, served and stored, found by `kubectl get copyhold`."""
+def test_crd_has_its_names_its_category_and_one_version(kind: Kind) -> None:
     definition = crd(kind)
     spec = definition["spec"]
     assert definition["metadata"]["name"] == f"{spec['names']['plural']}.{spec['group']}"
@@ -198,7 +192,7 @@ def test_a_definition_names_its_kind(kind: Kind) -> None:
 
 @every_kind
 def test_no_kind_has_a_field_called_items(kind: Kind) -> None:
-    """An API server would take its objects for lists (specs/apiserver.md, 27)."""
+    """An API server would treat such objects as lists (specs/apiserver.md, 27)."""
     assert "items" not in _schema(kind)["properties"]
 
 
@@ -211,20 +205,18 @@ def test_a_condition_is_one_field_in_managed_fields(kind: Kind) -> None:
 
 
 @every_kind
-def test_every_field_is_explained(kind: Kind) -> None:
-    """`kubectl explain` has a sentence for each."""
+def test_every_field_has_a_description(kind: Kind) -> None:
     assert [place for place, schema in _fields(_schema(kind)) if not schema.get("description")] == ["metadata"]
 
 
 @every_kind
 def test_the_manifests_in_deploy_are_not_stale(kind: Kind) -> None:
-    """They are generated (`make crds`) and never edited."""
+    """Run `make crds` if this fails."""
     text = (MANIFESTS / place(kind)).read_text(encoding="utf-8")
     assert yaml.load(text, yaml.CSafeLoader) == crd(kind)
 
 
 def test_no_manifest_in_deploy_is_left_over() -> None:
-    """A kind that is gone takes its file along."""
     there = {str(path.relative_to(MANIFESTS)) for path in MANIFESTS.rglob("*.*")}
     assert there == {place(kind) for kind in kinds(EVERY)}
 

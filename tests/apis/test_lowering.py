@@ -1,4 +1,4 @@
-"""What users write becomes one Intent."""
+"""The conversion of a spec into an Intent."""
 
 import pytest
 
@@ -27,8 +27,7 @@ def group(**fields: object) -> Group:
     return intent(gtr(resources=[fields])).groups[0]
 
 
-def test_what_is_not_said_is_the_default() -> None:
-    """The defaults of the design, all of them."""
+def test_omitted_fields_get_their_defaults() -> None:
     assert intent(gtr()) == Intent(
         groups=(Group("resources[0]", Policy(Creation.OWNER, True, False, Deletion.REMOVE, None), targets=(CONFIG_MAP,)),),
         scope=Scope(ScopeKind.NAMESPACE),
@@ -51,8 +50,7 @@ def test_what_is_not_said_is_the_default() -> None:
         pytest.param(tr(), Scope(ScopeKind.NAMESPACE, home="solar-dev"), id="at home"),
     ],
 )
-def test_a_scope_says_which_units_there_are(manifest: Manifest, scope: Scope) -> None:
-    """A TenantResource is at home in its namespace; a global one selects tenants."""
+def test_scope_is_carried_over(manifest: Manifest, scope: Scope) -> None:
     assert intent(manifest).scope == scope
 
 
@@ -66,19 +64,16 @@ def test_a_scope_says_which_units_there_are(manifest: Manifest, scope: Scope) ->
         pytest.param(tr(serviceAccount={"name": "x"}), Identity("solar-dev", "x"), id="a local parent's is in its own namespace"),
     ],
 )
-def test_an_account_is_named_or_left_to_the_configuration(manifest: Manifest, identity: Identity | None) -> None:
-    """None means the configured default."""
+def test_service_account_is_named_or_left_to_the_configuration(manifest: Manifest, identity: Identity | None) -> None:
     assert intent(manifest).identity == identity
 
 
-def test_what_holds_a_parent_is_carried_over() -> None:
-    """Dependencies in their order, the period in seconds, the cordon."""
+def test_dependencies_resync_period_and_cordon_are_carried_over() -> None:
     lowered = intent(gtr(dependsOn=[{"name": "b"}, {"name": "a"}], resyncPeriod="0s", cordoned=True))
     assert (lowered.depends_on, lowered.resync, lowered.cordoned) == (("b", "a"), 0.0, True)
 
 
 def test_a_policy_is_carried_over() -> None:
-    """Word for word; the condition as it was written, so that positions in messages fit."""
     written = {"creation": "Merge", "protect": False, "force": True, "deletion": "Orphan", "condition": " object == null\n"}
     policy = group(targets=[CONFIG_MAP], policy=written).policy
     assert policy == Policy(Creation.MERGE, False, True, Deletion.ORPHAN, " object == null\n")
@@ -96,19 +91,16 @@ def test_a_policy_is_carried_over() -> None:
         ),
     ],
 )
-def test_a_reference_is_a_query(reference: Manifest, query: Query) -> None:
-    """Of what is left out, the reader knows the meaning."""
+def test_reference_becomes_a_query(reference: Manifest, query: Query) -> None:
     assert group(namespacedItems=[REFERENCE | reference]).copies == (query,)
 
 
 def test_context_is_read_under_its_index() -> None:
-    """In the order in which it was written."""
     context = {"resources": [REFERENCE | {"index": "b"}, REFERENCE | {"index": "a"}]}
     assert [query.index for query in group(targets=[CONFIG_MAP], context=context).context] == ["b", "a"]
 
 
 def test_all_sources_of_a_group_are_kept() -> None:
-    """Targets, text, copies, and what is added to all of them."""
     lowered = group(
         name="all",
         namespaceSelector=GOLD,
@@ -122,14 +114,12 @@ def test_all_sources_of_a_group_are_kept() -> None:
     assert (lowered.labels, lowered.annotations) == ({"a": "1"}, {"b": "2"})
 
 
-def test_groups_without_a_name_are_called_by_their_place() -> None:
-    """So that a message can say which one."""
+def test_unnamed_groups_are_named_by_their_position() -> None:
     groups = intent(gtr(resources=[{"targets": [CONFIG_MAP]}, {"name": "b", "targets": [CONFIG_MAP]}])).groups
     assert [each.name for each in groups] == ["resources[0]", "b"]
 
 
 def test_a_selector_is_labels_and_expressions() -> None:
-    """All requirements together, in a fixed order."""
     expressions = [{"key": "stage", "operator": "NotIn", "values": ["prod"]}, {"key": "team", "operator": "Exists"}]
     selector = group(
         targets=[CONFIG_MAP], namespaceSelector={"matchLabels": {"b": "2", "a": "1"}, "matchExpressions": expressions}
@@ -138,17 +128,14 @@ def test_a_selector_is_labels_and_expressions() -> None:
 
 
 @pytest.mark.parametrize("manifest", [tenant(), changed(tenant(), "spec", to=GONE)], ids=["an empty spec", "no spec"])
-def test_a_tenant_claims_by_the_label_with_its_name(manifest: Manifest) -> None:
-    """The default of the design."""
+def test_tenant_selects_the_label_with_its_name_by_default(manifest: Manifest) -> None:
     assert namespaces(manifest) == Selector.of({"copyhold.dev/tenant": "solar"})
 
 
-def test_a_tenant_may_claim_by_labels_of_its_own() -> None:
-    """Then the default label means nothing."""
+def test_tenant_may_have_its_own_selector() -> None:
     assert namespaces(tenant(namespaceSelector=GOLD)) == PLAN_IS_GOLD
 
 
-def test_a_tenant_never_claims_every_namespace() -> None:
-    """Not even where no API server judged it."""
+def test_tenant_never_selects_every_namespace() -> None:
     with pytest.raises(Invalid, match=r"Tenant solar: spec\.namespaceSelector: "):
         namespaces(tenant(namespaceSelector={}))

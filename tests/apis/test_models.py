@@ -1,4 +1,4 @@
-"""What the models refuse, and in which words."""
+"""The objects that the models refuse, and their messages."""
 
 from typing import Any
 
@@ -26,7 +26,6 @@ def kind_of(manifest: Manifest) -> Kind:
 
 @pytest.mark.parametrize("mistake", MISTAKES, ids=lambda mistake: mistake.id)
 def test_a_mistake_is_named_with_object_field_and_remedy(mistake: Mistake) -> None:
-    """The message begins with the object, then the path as in YAML, then what to do."""
     with pytest.raises(Invalid) as caught:
         kind_of(mistake.manifest).parse(mistake.manifest)
     title, _, text = str(caught.value).partition(": ")
@@ -47,14 +46,12 @@ def test_a_mistake_is_named_with_object_field_and_remedy(mistake: Mistake) -> No
     ],
 )
 def test_a_misspelt_field_gets_a_suggestion(wrong: Manifest, advice: str) -> None:
-    """The suggestion is a field at the same place."""
     with pytest.raises(Invalid) as caught:
         kind_of(wrong).parse(wrong)
     assert str(caught.value).endswith(advice)
 
 
 def test_all_mistakes_are_named_at_once() -> None:
-    """An author sees everything that is wrong, not one thing per attempt."""
     wrong = changed(gtr(scope="Cluster", resyncPeriod="1d"), "spec", "resources", 0, "policy", to={"creation": "x", "force": "y"})
     with pytest.raises(Invalid) as caught:
         Parent(kind_of(wrong), wrong).intent()
@@ -63,14 +60,12 @@ def test_all_mistakes_are_named_at_once() -> None:
 
 
 def test_two_broken_rules_of_one_object_are_both_named() -> None:
-    """Rules do not hide each other."""
     wrong = gtr(scope="None", tenantSelector={}, resyncPeriod="1ms")
     with pytest.raises(Invalid, match=r"spec\.resyncPeriod: .*; spec\.tenantSelector: "):
         Parent(kind_of(wrong), wrong).intent()
 
 
-def test_a_message_is_bounded() -> None:
-    """It goes into a condition: ten errors are listed, the others counted."""
+def test_message_lists_at_most_ten_errors() -> None:
     wrong = gtr(resources=[{}] * 25)
     with pytest.raises(Invalid, match=r"; and 15 more$") as caught:
         Parent(kind_of(wrong), wrong).intent()
@@ -78,7 +73,7 @@ def test_a_message_is_bounded() -> None:
 
 
 def test_a_message_never_shows_a_value() -> None:
-    """A target may hold a Secret."""
+    """A target may contain a Secret."""
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": 7}, "stringData": {"password": "hunter2"}}
     wrong = changed(gtr(resyncPeriod="hunter2", scope="hunter2"), "spec", "resources", 0, to={"targets": [secret, "hunter2"]})
     with pytest.raises(Invalid) as caught:
@@ -87,23 +82,19 @@ def test_a_message_never_shows_a_value() -> None:
 
 
 def test_an_empty_policy_is_the_default_policy() -> None:
-    """`policy:` with nothing behind it is read as the API server reads it."""
     assert _intent(changed(gtr(), "spec", "resources", 0, "policy", to=None)) == _intent(gtr())
 
 
 def test_a_status_of_another_version_does_not_spoil_a_spec() -> None:
-    """Only the spec is the author's."""
     assert _intent(gtr() | {"status": {"of": "another age"}}) == _intent(gtr())
 
 
 @pytest.mark.parametrize("kind", kinds(), ids=str)
-def test_every_field_is_called_in_camel_case(kind: Kind) -> None:
-    """The name in Python is not a second name in YAML: `resync_period` is an unknown field."""
+def test_every_field_is_named_in_camel_case(kind: Kind) -> None:
     assert "_" not in "".join(field.alias or "" for field in kind.model.model_fields.values())
 
 
 def test_a_target_is_kept_as_it_was_written() -> None:
-    """Order, nulls, empty maps and unknown fields of a target mean something to somebody."""
     target = {"kind": "{{ x }}", "spec": {"a": None, "b": {}, "c": [{}]}, "metadata": {"x": 1, "name": "y"}, "apiVersion": "v1"}
     kept = _intent(gtr(resources=[{"targets": [target]}])).groups[0].targets[0]
     assert kept == target
@@ -111,8 +102,7 @@ def test_a_target_is_kept_as_it_was_written() -> None:
 
 
 @given(specs())
-def test_a_spec_survives_being_written_and_read(spec: dict[str, Any]) -> None:
-    """Whatever the models accept dumps to JSON that they accept again, with the same meaning."""
+def test_spec_round_trips(spec: dict[str, Any]) -> None:
     kind = kind_of(gtr())
     parsed = kind.parse({"spec": spec})
     dumped = parsed.model_dump(mode="json", by_alias=True, exclude_none=True)
@@ -121,16 +111,14 @@ def test_a_spec_survives_being_written_and_read(spec: dict[str, Any]) -> None:
 
 
 @given(JSON)
-def test_nothing_but_invalid_is_raised(spec: Any) -> None:
-    """Any JSON at all in place of a spec gives an intent or a message."""
+def test_any_json_spec_raises_at_most_invalid(spec: Any) -> None:
     for kind in (kind_of(gtr()), kind_of(tr()), kind_of(tenant())):
         message = _complaint(kind, {"metadata": {"name": "any"}, "spec": spec})
         assert message is None or message.startswith(f"{kind.kind} any: spec")
 
 
 @given(st.lists(JSON, max_size=3), JSON)
-def test_nothing_but_invalid_is_raised_deeper_down(groups: list[Any], policy: Any) -> None:
-    """Any JSON in place of groups, of a policy and of a target."""
+def test_any_json_group_policy_or_target_raises_at_most_invalid(groups: list[Any], policy: Any) -> None:
     manifest = gtr(resources=[*groups, {"policy": policy, "targets": [CONFIG_MAP, policy], "context": {"resources": groups}}])
     message = _complaint(kind_of(manifest), manifest)
     assert message is None or "spec.resources" in message

@@ -43,20 +43,18 @@ def served(schema: Schema, prefix: str = "") -> Iterator[str]:
 
 
 def test_the_pages_are_current() -> None:
-    """docs/reference/api contains what `make docs` writes."""
+    """Run `make docs` if this fails."""
     assert {page.name: page.read_text() for page in (DOCS / "reference/api").iterdir()} == PAGES, "run make docs"
 
 
 @every_kind
 def test_every_field_of_a_crd_is_documented_once(kind: Kind) -> None:
-    """A field has a row in the section of its kind, or in a shared type that the section links to."""
     paths = [re.sub(r"\[\]|\.\*", "", path) for path in documented(PAGES[f"{kind.group}.md"], kind.kind)]
     assert paths == list(served(structural(kind.model)))
 
 
 @every_kind
 def test_every_kind_has_a_valid_example(kind: Kind) -> None:
-    """The model accepts the example."""
     example = yaml.safe_load(section(PAGES[f"{kind.group}.md"], kind.kind).split("```")[1].removeprefix("yaml"))
     kind.parse(example)
     assert (example["apiVersion"], example["kind"]) == (kind.api_version, kind.kind)
@@ -64,7 +62,7 @@ def test_every_kind_has_a_valid_example(kind: Kind) -> None:
 
 @pytest.mark.parametrize("name", PAGES)
 def test_the_contents_link_to_every_section(name: str) -> None:
-    """GitHub and MkDocs number repeated headings differently, so each must be unique."""
+    """GitHub and MkDocs number repeated headings differently, so each heading must be unique."""
     headings = [heading.lower() for heading in re.findall(r"^##+ (\w+)$", PAGES[name], re.MULTILINE)]
     assert re.findall(r"\(#(\w+)\)", PAGES[name].split("\n## ")[0]) == headings
     assert len(headings) == len(set(headings))
@@ -72,11 +70,9 @@ def test_the_contents_link_to_every_section(name: str) -> None:
 
 @pytest.mark.parametrize("name", PAGES)
 def test_every_row_has_four_cells(name: str) -> None:
-    """No description breaks a table."""
     assert {line.replace("\\|", "").count("|") for line in PAGES[name].splitlines() if line.startswith("|")} == {5}
 
 
 def test_every_reason_is_explained() -> None:
-    """The troubleshooting guide lists every reason that a condition can have."""
     text = (DOCS / "guides/troubleshooting.md").read_text()
     assert [reason for reason in Reason if f"`{reason}`" not in text] == []

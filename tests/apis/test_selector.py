@@ -1,4 +1,4 @@
-"""Label selectors: Kubernetes' rules, and the text that says the same to a server."""
+"""Label selectors: Kubernetes' matching rules, and their text form for list requests."""
 
 import re
 
@@ -30,28 +30,24 @@ DEV = {"env": "dev", "app": "web"}
         pytest.param(Requirement("env", "In", ("",)), {}, False, "absent is not empty", id="In, empty and absent"),
     ],
 )
-def test_a_requirement_matches_as_kubernetes_says(
+def test_requirement_matches_as_in_kubernetes(
     requirement: Requirement, labels: dict[str, str], matches: bool, reason: str
 ) -> None:
-    """Each operator, with the label there, other, empty and absent."""
     assert requirement.matches(labels) is matches, reason
 
 
 def test_an_unknown_operator_is_refused() -> None:
-    """Rather than matching by accident."""
     with pytest.raises(ValueError, match="'Gt' is not one of In, NotIn, Exists, DoesNotExist"):
         Requirement("env", "Gt", ("1",)).matches(DEV)
 
 
 def test_without_requirements_everything_matches() -> None:
-    """As an empty `metav1.LabelSelector` does."""
     assert Selector().matches({})
     assert Selector.of({}).matches(DEV)
     assert str(Selector()) == ""
 
 
-def test_both_halves_have_to_match() -> None:
-    """`matchLabels` and `matchExpressions` are joined by and."""
+def test_match_labels_and_match_expressions_must_both_match() -> None:
     selector = Selector.of({"env": "dev"}, [Requirement("app", "Exists")])
     assert selector.matches(DEV)
     assert not selector.matches({"env": "dev"})
@@ -60,7 +56,6 @@ def test_both_halves_have_to_match() -> None:
 
 
 def test_equal_labels_make_equal_selectors() -> None:
-    """Whatever their order: a source is recognised by its text."""
     first, second = Selector.of({"a": "1", "b": "2"}), Selector.of({"b": "2", "a": "1"})
     assert first == second
     assert str(first) == "a in (1),b in (2)"
@@ -76,13 +71,12 @@ def test_equal_labels_make_equal_selectors() -> None:
         (Requirement("env", "In", ("",)), "env in ()"),
     ],
 )
-def test_the_text_is_what_a_server_reads(requirement: Requirement, text: str) -> None:
-    """The set-based form of `labelSelector`."""
+def test_text_has_the_set_based_selector_syntax(requirement: Requirement, text: str) -> None:
     assert str(Selector((requirement,))) == text
 
 
 def _server_matches(text: str, labels: dict[str, str]) -> bool:
-    """A server's reading of the text, in its own way: written apart from the code under test."""
+    """Match the selector text as a server does, independently of the code under test."""
     for part in re.findall(r"[^,()]+(?:\([^)]*\))?", text):
         found = re.fullmatch(r"(\S+) (in|notin) \(([^)]*)\)", part)
         if found:
@@ -104,12 +98,10 @@ REQUIREMENTS = st.builds(
 
 @given(st.lists(REQUIREMENTS, max_size=3), st.dictionaries(KEYS, VALUES, max_size=3))
 def test_a_server_that_reads_the_text_selects_the_same(parts: list[Requirement], labels: dict[str, str]) -> None:
-    """What we match ourselves and what a server lists for us never differ."""
     selector = Selector(tuple(parts))
     assert _server_matches(str(selector), labels) == selector.matches(labels)
 
 
 @given(st.dictionaries(KEYS, VALUES, max_size=3), st.dictionaries(KEYS, VALUES, max_size=3))
 def test_match_labels_is_a_subset_test(wanted: dict[str, str], labels: dict[str, str]) -> None:
-    """Every wanted label with its value."""
     assert Selector.of(wanted).matches(labels) == (wanted.items() <= labels.items())

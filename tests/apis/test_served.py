@@ -1,4 +1,4 @@
-"""What a real API server makes of our CustomResourceDefinitions."""
+"""Copyhold's CRDs on a real API server."""
 
 import subprocess
 from collections.abc import Callable
@@ -58,7 +58,7 @@ EXAMPLE = gtr(
 
 
 def _tried(api: Api, manifest: Manifest) -> Reply:
-    """The answer to a creation that is not stored, as strict about unknown fields as `kubectl apply` is."""
+    """The response to a dry-run create with strict field validation, as in `kubectl apply`."""
     placed = changed(manifest, "metadata", "namespace", to="default") if manifest["kind"] == "TenantResource" else manifest
     return api.create(placed, dryRun="All", fieldValidation="Strict")
 
@@ -66,7 +66,6 @@ def _tried(api: Api, manifest: Manifest) -> Reply:
 @pytest.mark.parametrize("name", ["Established", "NamesAccepted"])
 @pytest.mark.essential
 def test_every_kind_is_accepted(crds: tuple[Kind, ...], api: Api, name: str) -> None:
-    """Structural, within the cost budget of CEL, and without a clash of names."""
     for kind in crds:
         conditions = api.request("GET", f"{DEFINITIONS}/{kind.crd_name}").expect(200).body["status"]["conditions"]
         found = {one["type"]: one["status"] for one in conditions}
@@ -80,27 +79,24 @@ def test_every_kind_is_accepted(crds: tuple[Kind, ...], api: Api, name: str) -> 
     ids=["the example of the design", "a global one", "a local one", "a bare tenant", "a tenant by its own label", "a record"],
 )
 @pytest.mark.essential
-def test_a_good_object_is_stored(api: Api, manifest: Manifest) -> None:
-    """The shapes that the documents show."""
+def test_valid_object_is_stored(api: Api, manifest: Manifest) -> None:
     _tried(api, manifest).expect(201)
 
 
 def test_a_tenant_without_spec_is_stored(api: Api) -> None:
-    """A name is enough: the label is the default."""
     _tried(api, changed(tenant(), "spec", to=GONE)).expect(201)
 
 
 @pytest.mark.parametrize("mistake", [one for one in MISTAKES if one.served is not None], ids=lambda mistake: mistake.id)
 def test_a_mistake_is_refused_with_its_field(api: Api, mistake: Mistake) -> None:
-    """The server refuses what our models refuse, and names the same field."""
     reply = _tried(api, mistake.manifest).expect(400, 422)
     assert mistake.served is not None
     assert mistake.served in reply.message
 
 
 @pytest.mark.parametrize("mistake", [one for one in MISTAKES if one.served is None], ids=lambda mistake: mistake.id)
-def test_some_mistakes_only_our_models_see(api: Api, mistake: Mistake) -> None:
-    """When the server learns to see them, the comment beside them is out of date."""
+def test_some_mistakes_are_detected_only_by_the_models(api: Api, mistake: Mistake) -> None:
+    """If the server starts to detect one of them, update the comment next to it."""
     _tried(api, mistake.manifest).expect(201)
 
 
@@ -114,27 +110,23 @@ def test_some_mistakes_only_our_models_see(api: Api, mistake: Mistake) -> None:
         pytest.param(tenant("a" * 64), "at most 63 characters", id="a name that is no label value"),
     ],
 )
-def test_a_rule_tells_the_remedy(api: Api, mistake: Manifest, remedy: str) -> None:
-    """Rules in CEL carry our words to whoever runs `kubectl apply`."""
+def test_message_of_a_cel_rule_has_the_remedy(api: Api, mistake: Manifest, remedy: str) -> None:
     assert remedy in _tried(api, mistake).expect(422).message
 
 
 @pytest.mark.parametrize("period", ["0", "0s", "1s", "10m", "1h30m", "1.5h", ".5h", "1.h", "1000ms", "2562047h", "1000000µs"])
-def test_a_go_duration_is_a_period(api: Api, period: str) -> None:
-    """The same table as for our own parser, judged by the server's."""
+def test_go_duration_is_accepted_as_a_period(api: Api, period: str) -> None:
     _tried(api, gtr(resyncPeriod=period)).expect(201)
 
 
 @pytest.mark.parametrize(
     "period", ["", "10", "-1s", "1d", "1w", "1h 30m", "1H", "s", ".s", "999ms", "1ns", "2562048h", "99999999999h"]
 )
-def test_anything_else_is_no_period(api: Api, period: str) -> None:
-    """Days, signs, blanks, and what is too short or too long."""
+def test_invalid_period_is_refused(api: Api, period: str) -> None:
     assert "resyncPeriod" in _tried(api, gtr(resyncPeriod=period)).expect(422).message
 
 
 def test_defaults_are_visible(api: Api) -> None:
-    """What we assume is what `kubectl get -o yaml` shows."""
     bare = changed(
         gtr(), "spec", "resources", 0, "context", to={"resources": [{"index": "a", "apiVersion": "v1", "kind": "Secret"}]}
     )
@@ -146,7 +138,6 @@ def test_defaults_are_visible(api: Api) -> None:
 
 
 def test_defaults_do_not_change_the_meaning(api: Api) -> None:
-    """An object means the same before and after the server has filled in its defaults."""
     kind = find("copyhold.dev", "GlobalTenantResource")
     assert kind is not None
     stored = _tried(api, gtr()).expect(201).body
@@ -154,24 +145,21 @@ def test_defaults_do_not_change_the_meaning(api: Api) -> None:
 
 
 def test_a_target_is_stored_as_it_was_written(api: Api) -> None:
-    """Nothing of a raw object is pruned, at any depth."""
     target: dict[str, Any] = CONFIG_MAP | {"unknown": {"deep": [{"a": {}, "b": "{{ 1 }}"}]}}
     target["metadata"] = target["metadata"] | {"labels": {"x": "{{ y }}"}, "extra": 1}
     stored = _tried(api, gtr(resources=[{"targets": [target]}])).expect(201).body
     assert stored["spec"]["resources"][0]["targets"] == [target]
 
 
-def test_a_field_that_is_empty_is_its_default(api: Api) -> None:
-    """`policy:` with nothing behind it, as our models read it too."""
+def test_null_field_gets_its_default(api: Api) -> None:
     stored = _tried(api, changed(gtr(), "spec", "resources", 0, "policy", to=None)).expect(201).body
     assert stored["spec"]["resources"][0]["policy"]["creation"] == "Owner"
 
 
 @pytest.mark.essential
-def test_the_manager_can_write_its_status(
+def test_controller_can_write_its_status(
     api: Api, temporary: Callable[[Manifest], Manifest], unique: Callable[[str], str]
 ) -> None:
-    """Conditions, items with words of a later version, records; nothing of it is pruned, and the spec stays."""
     made = temporary(gtr(unique("status")))
     item = {
         "group": "",
@@ -237,7 +225,6 @@ def test_the_manager_can_write_its_status(
 
 
 def test_a_tenant_shows_its_namespaces(api: Api, temporary: Callable[[Manifest], Manifest], unique: Callable[[str], str]) -> None:
-    """The names, sorted, and their number as a column."""
     made = temporary(tenant(unique("solar")))
     status = {"observedGeneration": 1, "namespaces": ["solar-dev", "solar-prod"], "size": 2}
     written = api.merge_patch(made, {"status": status}, subresource="status", fieldValidation="Strict").expect(200).body
@@ -246,14 +233,13 @@ def test_a_tenant_shows_its_namespaces(api: Api, temporary: Callable[[Manifest],
 
 
 def test_a_record_is_written_and_read(api: Api, temporary: Callable[[Manifest], Manifest], unique: Callable[[str], str]) -> None:
-    """A kind with a field `items` would be taken for a list; this one is not, and it holds a megabyte."""
+    """The server would treat a kind with a field `items` as a list."""
     made = temporary(record(unique("record"), data="A" * 1_048_576))
     assert made["parent"]["group"] == "copyhold.dev"
     assert _columns(api, made)["Parent"] == "baseline"
 
 
-def test_explain_shows_our_words(server: Access, kubectl: Path, tmp_path: Path) -> None:
-    """The docstrings of the models are the documentation of the fields."""
+def test_kubectl_explain_shows_the_field_descriptions(server: Access, kubectl: Path, tmp_path: Path) -> None:
     config = server.kubeconfig(tmp_path / "kubeconfig")
 
     def explained() -> str:

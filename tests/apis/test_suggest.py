@@ -22,12 +22,10 @@ SERVED = [
     [("toYaml", "to_yaml"), ("tenat", "tenant"), ("nmae", "name"), ("Name", "name"), ("colour", None), ("x" * 500, None)],
 )
 def test_the_closest_name_is_found(word: str, meant: str | None) -> None:
-    """Case, separators, a missing letter and swapped letters are corrected; an unrelated word is not."""
     assert closest(word, ["to_yaml", "tenant", "name", "namespace"]) == meant
 
 
 def test_a_suggestion_is_a_question_or_empty() -> None:
-    """Callers append it to a message."""
     assert [did_you_mean(word, ["data"]) for word in ("dataa", "spec")] == ["did you mean `data`?", ""]
 
 
@@ -50,5 +48,4 @@ def test_a_suggestion_is_a_question_or_empty() -> None:
     ],
 )
 def test_a_kind_is_corrected_unless_its_crd_may_be_missing(api_version: str, kind: str, fields: str) -> None:
-    """The suggestion has only the fields that must change."""
     assert did_you_mean_kind(api_version, kind, SERVED) == (fields and f"did you mean {fields}?")

@@ -7,8 +7,7 @@ from apis.meta import Ref
 REF = Ref("apps", "v1", "Deployment", "shop", "web")
 
 
-def test_equal_values_are_one_key():
-    """The functions for dataclasses work too."""
+def test_equal_values_have_the_same_hash():
     assert len({REF, Ref(**asdict(REF)), replace(REF, name="db")}) == 2
 
 

@@ -6,7 +6,6 @@ from bench.counters import requests, series, sockets, transferred
 
 
 def test_a_series_is_found_by_its_whole_name() -> None:
-    """It may have labels or not."""
     metrics = '# HELP held Leases\nheld 2.0\nheld_created 7.0\nheld{a="b",c=""} 1e+06\n'
     assert list(series(metrics, "held")) == [({}, 2), ({"a": "b", "c": ""}, 1_000_000)]
 
@@ -25,14 +24,12 @@ def test_a_series_is_found_by_its_whole_name() -> None:
     ],
 )
 def test_a_request_is_a_read_or_a_write(verb: str, resource: str, subresource: str, dry_run: str, counted: object) -> None:
-    """Requests that depend on the time are not counted."""
     labels = f'dry_run="{dry_run}",resource="{resource}",subresource="{subresource}",verb="{verb}"'
     metrics = "".join(f'apiserver_request_total{{code="{code}",{labels}}} 3\n' for code in (200, 201))
     assert requests(metrics) == ({counted: 6} if counted else {})
 
 
 def test_the_bytes_of_one_process_are_counted_once() -> None:
-    """A retransmission does not count, and a new connection counts from zero."""
     line = 'ESTAB 0 0 127.0.0.1:{} 127.0.0.1:6443 users:(("python",pid={},fd=4)) cwnd:10 {}\n'.format
     before = line(1, 7, "bytes_sent:100 bytes_received:10")
     after = (

@@ -9,7 +9,6 @@ from bench.report import ratio, rotated, spread, table
     ("items", "rounds", "order"), [("A", 2, "AA"), ("AB", 4, "ABBAABBA"), ("ABC", 3, "ABCBCACAB"), ("", 2, "")]
 )
 def test_each_round_starts_with_the_next_version(items: str, rounds: int, order: str) -> None:
-    """No version always runs first."""
     assert "".join("".join(turn) for _, turn in rotated(items, rounds)) == order
 
 
@@ -23,7 +22,6 @@ def test_each_round_starts_with_the_next_version(items: str, rounds: int, order:
     ],
 )
 def test_a_figure_is_the_median_with_its_spread(values: list[float], text: str) -> None:
-    """The spread is left out if it is below the printed digits."""
     assert spread(values) == text
 
 
@@ -31,12 +29,10 @@ def test_a_figure_is_the_median_with_its_spread(values: list[float], text: str) 
     ("first", "other", "text"), [([3, 30, 8], [2, 20, 5], "1.50 (1.50 to 1.60)"), ([1], [0], ""), ([], [1], ""), ([1], [], "")]
 )
 def test_a_ratio_compares_within_each_round(first: list[float], other: list[float], text: str) -> None:
-    """A slow round does not widen the spread. It is empty if a version lacks the figure, or if the divisor is zero."""
     assert ratio(first, other) == text
 
 
 def test_a_table_has_only_the_columns_with_figures() -> None:
-    """The peer has no second day, and an old version has no rollouts."""
     assert table("Title", {"rate": {"old": [2], "new": [3]}, "waves": {"new": [1]}}, ["new", "old", "peer"]).splitlines() == [
         "| Title | new | old | new / old |",
         "| ----- | --- | --- | --------- |",

@@ -38,7 +38,6 @@ class Machine:
 
 
 async def test_the_lanes_prepare_one_after_another_and_then_alternate() -> None:
-    """Only one lane runs at a time. A lane with fewer blocks leaves the others to continue."""
     machine = Machine()
     await together(
         [partial(machine.measure, name, blocks) for name, blocks in {"a": [3, 1], "b": [2], "c": [1, 1]}.items()], 0.01
@@ -59,8 +58,7 @@ async def test_a_failure_leaves_no_process_stopped() -> None:
     assert not machine.stopped
 
 
-def test_the_clock_of_a_lane_stands_while_it_is_stopped() -> None:
-    """The time of the other lanes does not count."""
+def test_clock_of_a_lane_pauses_while_the_lane_is_stopped() -> None:
     now = [0.0]
     lane, seen = Lane(lambda: now[0]), []
     for step in (lane.resume, lane.stop, lane.resume, lane.stop, lane.resume):

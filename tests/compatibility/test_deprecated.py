@@ -44,7 +44,6 @@ def old(path: str) -> Any:
 
 
 def test_every_old_name_warns_with_a_new_place_that_is_not_deprecated() -> None:
-    """The released names of moved modules, and every renamed name."""
     paths = {f"{module}:{name}" for module, name in RELEASED if module in TABLE}
     paths |= {path for path in TABLE if ":" in path and "." not in path.partition(":")[2]}
     wrong = []
@@ -86,20 +85,17 @@ def test_a_script_is_warned_at_its_own_line(code: str, warning: str) -> None:
 @pytest.mark.e2e
 @pytest.mark.parametrize("module", ["manager.cli", "manager.embedded"])
 def test_the_released_main_modules_run_without_a_warning(module: str) -> None:
-    """They are not deprecated."""
     done = subprocess.run([sys.executable, "-W", "error", "-m", module, "--help"], cwd=ROOT, capture_output=True, text=True)
     assert (done.returncode, done.stderr, done.stdout.lower()[:6]) == (0, "", "usage:")
 
 
 @pytest.mark.parametrize("path", ["manager.desk:absent", "manager.cli:absent", "apis.intent:absent"])
 def test_a_name_that_never_existed_is_an_attribute_error(path: str) -> None:
-    """In a moved module, in a module that became a package, and in a module that stayed."""
     with pytest.raises(AttributeError, match="has no attribute 'absent'"):
         load(path)
 
 
 def test_a_renamed_function_is_the_same_function() -> None:
-    """Its parameters did not change, so it needs no wrapper."""
     assert old("policy.permits.moments:stamp") is format_time
 
 
@@ -116,7 +112,6 @@ def test_a_released_call_with_old_keywords_fills_the_result_that_it_passes() -> 
 
 
 def test_old_attributes_and_constructor_keywords_work() -> None:
-    """Also those of fields that moved into a part of the object."""
     with pytest.warns(DeprecationWarning, match="ParentState"):
         state = cast(Any, ParentState)(parent=parent("one"), memory="stored", records={}, units=frozenset("a"))
     with pytest.warns(DeprecationWarning, match=r"ParentState.units is deprecated: use ParentState.last_plan.units"):
@@ -125,7 +120,6 @@ def test_old_attributes_and_constructor_keywords_work() -> None:
 
 
 def test_the_released_controller_constructor_builds_a_wired_controller() -> None:
-    """It reconciles all kinds, as before."""
     told = old("manager.controller:Told")()
     with pytest.warns(DeprecationWarning, match="WiredController.told"):
         controller = old("manager.controller:Controller")(None, None, None, Options(), told=told, now=lambda: NOW)

@@ -109,7 +109,6 @@ def _fill(site: Site) -> None:
 
 
 def test_an_upgrade_deletes_and_widens_nothing_until_an_edit(site: Site) -> None:
-    """Each object says what it keeps, also after a restart and a repair of drift. The remedies work."""
     stage, first = site.stage, site.release.name == FIRST
     with site.running(site.release):
         _fill(site)
@@ -154,7 +153,7 @@ def _edit_all(stage: TemplateStage) -> None:
 
 
 def test_a_release_works_with_the_new_crds(site: Site) -> None:
-    """It does so during a rolling upgrade, and after a rollback that leaves the CRDs."""
+    """This happens during a rolling upgrade, and after a rollback that keeps the CRDs."""
     stage = site.stage
     with site.running(site.release, ROOT):
         for parent in parents():
@@ -176,7 +175,7 @@ def test_a_release_works_with_the_new_crds(site: Site) -> None:
 
 
 def test_a_backup_of_a_release_keeps_its_passwords(site: Site) -> None:
-    """It is restored with its statuses and TargetRecords, and the Templates come last."""
+    """The backup is restored with its statuses and TargetRecords, and the Templates come last."""
     stage, api = site.stage, site.stage.api
     with site.running(site.release):
         spaces = [stage.namespace(word, team=word) for word in ("one", "two", "three")]

@@ -30,7 +30,6 @@ async def opened(recording: Path, tmp_path: Path) -> AsyncIterator[Opened]:
 
 
 async def test_an_upgrade_changes_no_content(opened: Opened) -> None:
-    """Every object is still there after every parent was reconciled; a target gains at most its origin annotation."""
     controller = await opened.upgrade()
     assert await asyncio.to_thread(opened.changed) == []
     targets = opened.targets()
@@ -58,7 +57,6 @@ def test_the_folder_has_both_forms_of_inventory_and_all_generations(recording: P
 
 @pytest.mark.e2e
 async def test_stored_permits_verify_and_continue(opened: Opened) -> None:
-    """Old audit trails are accepted and extended: a request is approved, a window opens, and access ends on time."""
     controller, api = await opened.upgrade(), opened.api
 
     def expect(**phases: str) -> None:
@@ -91,7 +89,6 @@ def _exists(api: Api, manifest: Manifest, wanted: bool) -> bool:
 
 @pytest.mark.e2e
 async def test_stored_parents_repair_and_clean_up_their_targets(opened: Opened) -> None:
-    """Created targets are deleted, adopted and orphaned ones are released, and no TargetRecord remains."""
     await opened.upgrade()
     api = opened.api
 

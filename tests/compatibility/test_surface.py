@@ -57,13 +57,11 @@ def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> 
     ("file", "lines"),
     [("0.1.0/surface.txt", 3759), ("0.2.0/surface.txt", 1653), ("0.2.0/vocabulary.txt", 328), ("0.2.0/json.txt", 754)],
 )
-def test_a_list_is_checked_whole(file: str, lines: int) -> None:
-    """Removing a line from a list does not keep the promise."""
+def test_released_list_cannot_be_shortened(file: str, lines: int) -> None:
     assert len((HERE / "releases" / file).read_text().splitlines()) == lines
 
 
 def test_the_list_of_the_next_release_would_pass() -> None:
-    """The recorder and the check agree on the format."""
     assert lost(sorted(names())) == []
 
 
@@ -85,7 +83,6 @@ def test_the_list_of_the_next_release_would_pass() -> None:
     ],
 )
 def test_a_lost_item_is_noticed(line: str) -> None:
-    """Each kind of line can fail."""
     assert lost([line]) == [line]
 
 

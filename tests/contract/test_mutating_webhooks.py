@@ -124,7 +124,7 @@ SAYS = {
 
 
 @pytest.mark.parametrize("answer", ANSWERS)
-def test_client_gets_the_same_error_from_both_servers(
+def test_client_gets_the_same_response_from_both_servers(
     api: Api,
     hooks: ThreadedWebhook,
     namespace: str,

@@ -19,7 +19,7 @@ each = pytest.mark.parametrize("folder", FOLDERS, ids=lambda folder: folder.name
 
 
 def unhurried(read: Example) -> Example:
-    """The example with the patience of all tests: its own times are those of a cluster that has nothing else to do."""
+    """The example with the tests' timeouts. Its own timeouts assume an idle cluster."""
 
     def longer(step: ScriptStep) -> ScriptStep:
         if step.expect is None:
@@ -32,8 +32,7 @@ def unhurried(read: Example) -> Example:
 
 @each
 @pytest.mark.usefixtures("own_namespaces")
-async def test_an_example_comes_true(server: Access, api: Api, family_crds: object, policies: object, folder: Path) -> None:
-    """Beside whatever else uses that server: an example touches nothing but its own."""
+async def test_example_passes_its_steps(server: Access, api: Api, family_crds: object, policies: object, folder: Path) -> None:
     # Examples run side by side on the real server, and one that creates a shared role would delete it at its end.
     for role in example(folder).setup.roles:
         api.create(role).expect(201, 409)
@@ -42,8 +41,7 @@ async def test_an_example_comes_true(server: Access, api: Api, family_crds: obje
 
 
 @each
-def test_an_example_says_what_it_shows_and_how_to_try_it(folder: Path) -> None:
-    """A README with what it shows, how to try it and what to look at; commands name the folder."""
+def test_readme_of_an_example_explains_what_it_shows_and_how_to_try_it(folder: Path) -> None:
     text = (folder / "README.md").read_text()
     assert text.startswith("# ")
     assert f"copyhold test examples/{folder.name}" in text

@@ -70,8 +70,6 @@ def with_printed_rbac(folder: Path) -> Example:
 def test_an_example_needs_only_the_printed_rbac(
     server: Access, api: Api, families_access: Access, policies: object, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """All its steps hold, and its parents can be deleted. Only the controller loses the administrator's permissions."""
-
     @asynccontextmanager
     async def as_administrator(webhook: LocalWebhook, _cluster: ApiCluster, *others: Any) -> AsyncIterator[object]:
         """The shipped RBAC does not cover the name of an example's webhook. Its namespace gets the shipped Roles."""

@@ -10,7 +10,7 @@ SPRIG = "github.com/Masterminds/sprig/v3"
 
 
 def find() -> Path:
-    """Return the program, built if need be, or raise `Unavailable`."""
+    """Return the program, and build it if necessary. Raises `Unavailable`."""
     programs = Programs("Go template", MODULE, SPRIG, ("sprigtext",), minutes="less than 1", sources=("sprigtext/main.go",))
     return programs.find() / "sprigtext"
 

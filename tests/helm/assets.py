@@ -12,9 +12,9 @@ HELM = "helm.sh/helm/v3"
 
 
 def find() -> Path:
-    """Return the program, built if need be, or raise `Unavailable`."""
+    """Return the program, and build it if necessary. Raises `Unavailable`."""
     major, minor, _ = kubernetes.version().split(".", 2)
-    # Without a cluster, `helm template` takes for granted the Kubernetes of these: that of the real control plane.
+    # Without a cluster, `helm template` assumes this Kubernetes version, which is that of the real control plane.
     stamps = {
         f"{HELM}/internal/version.version": f"v{pinned(MODULE, HELM)}",
         f"{HELM}/pkg/chartutil.k8sVersionMajor": major,

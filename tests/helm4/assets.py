@@ -10,8 +10,8 @@ HELM = "helm.sh/helm/v4"
 
 
 def find() -> Path:
-    """Return the program, built if need be, or raise `Unavailable`."""
-    # It learns the Kubernetes that it takes for granted from its own build: no stamps for that, other than in version 3.
+    """Return the program, and build it if necessary. Raises `Unavailable`."""
+    # Unlike helm 3, helm 4 takes its default Kubernetes version from its own build, so it needs no stamps for it.
     stamps = {f"{HELM}/internal/version.version": f"v{pinned(MODULE, HELM)}"}
     return Programs("Helm", MODULE, HELM, ("helm",), minutes="1 to 3", stamps=stamps).find() / "helm"
 

@@ -10,7 +10,7 @@ from tests.model.steps import POLICIES, RESTARTS, STEPS, parse
 from tests.model.world import COPY, IMMUTABLE, NAMESPACES, PARENTS, REFUSED, Unclear, World, need
 
 BURSTS = 18
-"""A history with so many bursts gets no further plot."""
+"""A history with this many bursts gets no further plot."""
 
 WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "move": 2, "join": 3, "uncordon": 2, "up": 3, "rehash": 0.3}
 """How often a kind is drawn. The default is 1. A `move` is a `drop` and an `add`, in either order."""

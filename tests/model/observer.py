@@ -1,4 +1,4 @@
-"""Judges each apply and delete of the controller at the moment of the request. A later write cannot hide it."""
+"""Checks each apply and delete of the controller at the time of the request, so that a later write cannot hide it."""
 
 import json
 from base64 import b64decode
@@ -32,7 +32,7 @@ class Requests:
         return getattr(self._inner, name)
 
     async def apply(self, resource, namespace, name, body, *, actor=None, **how):
-        """Judge and apply, and record the objects that the controller creates or takes over. An apply counts even if it fails."""
+        """Check and apply, and record the objects that the controller creates or takes over. An apply counts even if it fails."""
         key, parent = self._cluster.key(namespace, name), actor and self._cluster.parents.get(actor.parent)
         if not how.get("dry_run") and (value := self._withheld(parent, key, body)):
             self._observer.violations.append(f"{parent} applied {value} to {'/'.join(key)}, but that change must wait")
@@ -43,7 +43,7 @@ class Requests:
         return applied
 
     async def delete(self, resource, namespace, name, *, uid, actor=None, **how):
-        """Judge and delete. A request that fails on its preconditions raises, and so does not count."""
+        """Check and delete. A request that fails on its preconditions raises, and so does not count."""
         key, parent = self._cluster.key(namespace, name), actor and self._cluster.parents.get(actor.parent)
         objection = key and (self._forbidden(parent, key, uid) or await self._too_early(parent, key))
         gone = await self._inner.delete(resource, namespace, name, uid=uid, actor=actor, **how)

@@ -27,7 +27,7 @@ def histories():
 
 
 def test_the_quick_histories_have_every_step_policy_and_situation(histories):
-    """So a new rule of the model needs a plot."""
+    """A new rule of the model therefore needs a plot."""
     rows = bursts(histories)
     claims = [(parent, claim) for *_, end in rows for (parent, _), claim in end.claims.items()]
     met = {name for before, _, end in rows for name in situations(before, end)}
@@ -38,7 +38,6 @@ def test_the_quick_histories_have_every_step_policy_and_situation(histories):
 
 
 def test_the_steps_have_an_effect(histories):
-    """Each step changes the cluster or is refused by protection, and most bursts create, change or delete an object."""
     rows = [(outcome(before, ()), burst, end) for before, burst, end in bursts(histories)]
     assert sum(before.objects != end.objects for before, _, end in rows) > len(rows) / 2
     for world, burst, _ in rows:
@@ -59,7 +58,6 @@ def test_the_steps_have_an_effect(histories):
     ],
 )
 def test_a_history_without_one_right_result_is_rejected(text):
-    """The verdict would depend on a race, or the step is impossible."""
     with pytest.raises(Unclear):
         outcomes(parse(text))
 

@@ -55,7 +55,6 @@ def check(play, server):
 
 
 def test_a_few_generated_histories_agree_with_the_model(check):
-    """They have every plot once."""
     check(quick())
 
 
@@ -70,7 +69,7 @@ def test_many_generated_histories_agree_with_the_model(check, server, chunk):
 @pytest.mark.soak
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 3))
 def test_two_replicas_that_are_killed_agree_with_the_model(check, seed):
-    """The histories have every plot once. A replica dies at about every 40th write, before or after it is sent."""
+    """A replica is killed at about every 40th write, before or after it is sent."""
     check(generate(seed, noise=1), kills=seed)
 
 

@@ -42,7 +42,6 @@ def replica(place: Place) -> Replica:
 
 @pytest.mark.usefixtures("replica")
 def test_targets_are_created_protected_updated_and_deleted(place: Place) -> None:
-    """A GlobalTenantResource follows its template and the namespaces of its tenant."""
     tenant = place.tenant()
     first = place.namespace(tenant)
     parent = place.parent(tenant, group(config_map("settings", {"namespace": "{{ namespace.metadata.name }}"})))
@@ -72,7 +71,6 @@ def test_the_library_finds_the_webhook_that_protects_its_targets(place: Place) -
 
 @pytest.mark.usefixtures("replica")
 def test_a_copy_follows_its_source_and_drift_is_repaired(place: Place) -> None:
-    """The copy is not protected, so a user can change it."""
     tenant = place.tenant()
     namespace = place.namespace(tenant)
     source = place.api.create(config_map("source", {"a": "1"}, place.home)).expect(201).body
@@ -89,14 +87,12 @@ def test_a_copy_follows_its_source_and_drift_is_repaired(place: Place) -> None:
 
 @pytest.mark.usefixtures("replica")
 def test_admission_refuses_a_parent_in_a_reserved_namespace(place: Place) -> None:
-    """The webhook enforces the policy."""
     parent = ref(VERSION, "TenantResource", "refused", "kube-system") | {"spec": {"resources": [{"template": "x"}]}}
     eventually(lambda: refused(place.api.create(parent, dryRun="All"), "copyhold-accounts"))
 
 
 @pytest.mark.usefixtures("replica")
 def test_a_permit_grants_access_and_ends(place: Place) -> None:
-    """The webhook signs the request, and the controller activates and revokes it."""
     namespace = permit_namespace(place, "10s")
     name = eventually(lambda: request_permit(place, namespace).expect(201)).body["metadata"]["name"]
     eventually(lambda: granted(place, namespace) == [name])
@@ -122,6 +118,5 @@ def test_namespaces_can_be_created_after_the_controllers_namespace_is_deleted(py
 
 @pytest.mark.parametrize("overtaken", [False, True], ids=["behind", "overtaken"])
 def test_a_restore_of_etcd_is_noticed(pytestconfig: pytest.Config, tmp_path: Path, overtaken: bool) -> None:
-    """On a control plane of its own."""
     with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as own:
         check_restore(own, server, overtaken=overtaken)

@@ -1,4 +1,4 @@
-"""Where a running control plane is, and how to get in."""
+"""The address and the credentials of a running control plane."""
 
 import json
 import os
@@ -18,12 +18,12 @@ ORDINARY = ("alice", "bob", "carol")
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """The address, the CA and a token per user; `admin` is in `system:masters`, the others may do what RBAC gives them."""
+    """The address, the CA and a token for each user. `admin` is in `system:masters`; the others depend on RBAC."""
 
     url: str
     ca: Path
     tokens: Mapping[str, str]
-    programs: Path | None  # None where no programs are needed: the embedded cluster
+    programs: Path | None  # None for the embedded cluster
     plain: str = ""  # the same server without TLS, if it offers that
 
     @property
@@ -89,7 +89,7 @@ class Access:
 
 
 class ControlPlane(Protocol):
-    """A server of one's own, real or embedded, that can be hurt."""
+    """A private server, real or embedded, whose processes a test can disturb."""
 
     access: Access
 
@@ -98,7 +98,7 @@ class ControlPlane(Protocol):
         ...
 
     def restart(self, name: str) -> None:
-        """Kill one of the programs and start it again as it was, with its data; it is not waited for."""
+        """Kill one of the programs and restart it with its data, without waiting until it is ready."""
         ...
 
 

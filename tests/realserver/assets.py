@@ -1,6 +1,6 @@
 """Finds the programs of a Kubernetes control plane, or builds them once with the Go toolchain.
 
-Looked at in this order: the folder that `KUBEBUILDER_ASSETS` names, the cache of this project, a build into that cache.
+It first tries the folder in `KUBEBUILDER_ASSETS`, then this project's cache, and then builds into that cache.
 """
 
 import os
@@ -21,7 +21,7 @@ def version() -> str:
 
 def _programs() -> Programs:
     major, minor, _ = version().split(".", 2)
-    # Without these the programs call themselves v0.0.0, and kubectl refuses to compare that with anything.
+    # Without these, the programs report v0.0.0, which kubectl refuses to compare.
     stamps = {"gitVersion": f"v{version()}", "gitMajor": major, "gitMinor": minor}
     return Programs(
         title="Kubernetes",
@@ -36,7 +36,7 @@ def _programs() -> Programs:
 
 
 def find() -> Path:
-    """Return the folder that holds `PROGRAMS`, built if need be, or raise `Unavailable`."""
+    """Return the folder with `PROGRAMS`, and build them if necessary. Raises `Unavailable`."""
     programs = _programs()
     if given := os.environ.get("KUBEBUILDER_ASSETS"):
         if missing := programs.missing(Path(given)):

@@ -1,7 +1,6 @@
-"""`python -m tests.realserver.facts`: takes into manager/apimachinery/data what the embedded control plane has to know.
+"""`python -m tests.realserver.facts` exports the data that the embedded cluster needs into manager/apimachinery/data.
 
-Descriptions are omitted. The files are named by `manager.apimachinery.kinds.openapi`, which reads them; written twice,
-they are the same bytes.
+Descriptions are omitted. `manager.apimachinery.kinds.openapi` defines the file names and reads the files. The output is reproducible.
 """
 
 import json
@@ -33,14 +32,14 @@ BOOTSTRAP = (
     ("flowcontrol.apiserver.k8s.io/v1", "flowschemas"),
     ("scheduling.k8s.io/v1", "priorityclasses"),
 )
-"""What an empty cluster holds because the server puts it there, and puts it back."""
+"""The objects that the server creates and restores in an empty cluster."""
 
 _KEPT_METADATA = ("name", "namespace", "labels", "annotations")
 _NAMES = ("properties", "schemas", "patternProperties")
 
 
 def take(access: Access, groups: Iterable[str] | None = None) -> dict[str, Any]:
-    """All facts by the name of their file; of these `groups` only, if given (a server that others use has further ones)."""
+    """All data by file name. `groups` limits the API groups, because a shared server has additional ones."""
     with client(access.ca) as http:
         http.headers["Authorization"] = f"Bearer {access.token}"
         http.base_url = httpx.URL(access.url)
@@ -62,7 +61,7 @@ def _discovery(http: httpx.Client, groups: frozenset[str] | None) -> list[Manife
 
 
 def _template(http: httpx.Client, scope: str) -> Manifest:
-    """What the server publishes for a definition: the frame into which `published.py` sets others."""
+    """The OpenAPI document that the server publishes for a CRD. `published.py` uses it as a template."""
     definition = published.template_definition(scope)
     http.post(DEFINITIONS, json=definition).raise_for_status()
     try:
@@ -75,7 +74,7 @@ def _template(http: httpx.Client, scope: str) -> Manifest:
 
 
 def _published(http: httpx.Client, path: str, scope: str) -> Manifest | None:
-    """The document, once it is that of this definition: for a moment the one before may still be there."""
+    """The document once it describes this CRD. The previous one may still be served for a moment."""
     answer = http.get(path)
     # Before the group is known, the answer may be 404, or 200 and no JSON.
     document: Manifest = answer.json() if answer.status_code == 200 and answer.text.startswith("{") else {"paths": {}}
@@ -93,7 +92,7 @@ def _document(http: httpx.Client, group: str, version: str) -> Manifest:
 
 
 def without_descriptions(node: Any, *, names: bool = False) -> Any:
-    """The same document without descriptions; `names` is set where the keys are names and no words of OpenAPI."""
+    """The document without descriptions. `names` is set where the keys are field names and not OpenAPI keywords."""
     if isinstance(node, list):
         return [without_descriptions(item) for item in node]
     if not isinstance(node, dict):
@@ -106,7 +105,7 @@ def without_descriptions(node: Any, *, names: bool = False) -> Any:
 
 
 def _sentence(value: Any) -> bool:
-    # `description: OK` of a response is a word of HTTP, and OpenAPI demands it.
+    # OpenAPI requires the `description: OK` of a response.
     return isinstance(value, str) and value not in ("OK", "Created", "Accepted", "Unauthorized")
 
 
@@ -130,12 +129,12 @@ def _bootstrap(http: httpx.Client) -> list[Manifest]:
 
 
 def _own(kind: str, item: Manifest) -> bool:
-    """Did the server make it? Those of RBAC bear its label."""
+    """Whether the server created the object. Its RBAC objects have a label for that."""
     return not kind.endswith(("Role", "RoleBinding")) or "kubernetes.io/bootstrapping" in item["metadata"].get("labels", {})
 
 
 def _seed(api_version: str, kind: str, item: Manifest) -> Manifest:
-    """What is the same on every server, and no time, no uid; rules of an aggregated role are the work of its controller."""
+    """The fields that are equal on every server: no times, no UID, and no rules of aggregated roles."""
     metadata = {key: item["metadata"][key] for key in _KEPT_METADATA if key in item["metadata"]}
     dropped = {"apiVersion", "kind", "metadata", "status", "description"} | ({"rules"} if "aggregationRule" in item else set())
     rest = {key: value for key, value in item.items() if key not in dropped}
@@ -149,7 +148,7 @@ def _get(http: httpx.Client, path: str, accept: str = "application/json") -> Man
 
 
 def write(facts: Mapping[str, Any]) -> int:
-    """Replace the files by `facts`; the bytes written."""
+    """Replace the files with `facts`, and return the number of bytes written."""
     openapi.DATA.mkdir(exist_ok=True)
     for old in openapi.DATA.glob(f"*{openapi.SUFFIX}"):
         old.unlink()
@@ -161,7 +160,7 @@ def write(facts: Mapping[str, Any]) -> int:
 
 
 def main() -> int:
-    """Start a server, take the facts, write them."""
+    """Start a server, export its data, and write the files."""
     ArgumentParser(prog="python -m tests.realserver.facts", description=__doc__).parse_args()
     try:
         with RealServer(find()) as server:

@@ -1,7 +1,7 @@
-"""`python -m tests.realserver.gotypes`: takes into manager/embedded/data how Go sees the built-in kinds.
+"""`python -m tests.realserver.gotypes` exports the Go types of the built-in kinds into manager/apimachinery/data.
 
-OpenAPI does not say which fields are pointers, which are left out when empty, and what Go calls a type in its errors.
-`gotypes/main.go` asks the Go types themselves, in the version that `go.mod` pins.
+OpenAPI does not say which fields are pointers, which are omitted when empty, or how Go names a type in its errors.
+`gotypes/main.go` inspects the Go types in the version that `go.mod` pins.
 """
 
 import json
@@ -17,13 +17,13 @@ MODULE = Path(__file__).parent
 
 
 def kinds() -> list[str]:
-    """`group/version/kind` of all that has a body: the built-in kinds and the kinds of their subresources."""
+    """The `group/version/kind` of each built-in kind and of the kinds of their subresources."""
     found = {f"{each.group}/{each.version}/{each.kind}" for each in openapi.builtin()}
     return sorted(found | {"autoscaling/v1/Scale", "authentication.k8s.io/v1/TokenRequest", "policy/v1/Eviction"})
 
 
 def take() -> bytes:
-    """The facts as they are kept: written twice, they are the same bytes."""
+    """The reproducible content of the data file."""
     lines = "\n".join(kinds())
     command = ["go", "run", "-trimpath", "./gotypes"]
     told = subprocess.run(command, cwd=MODULE, input=lines, stdout=subprocess.PIPE, check=True, text=True).stdout
@@ -31,7 +31,7 @@ def take() -> bytes:
 
 
 def main() -> int:
-    """Ask Go, and write the file."""
+    """Run the Go program, and write the file."""
     ArgumentParser(prog="python -m tests.realserver.gotypes", description=__doc__).parse_args()
     packed = take()
     FILE.write_bytes(packed)

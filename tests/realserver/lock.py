@@ -1,4 +1,4 @@
-"""A file lock between processes, given back by the kernel however its holder ends."""
+"""A file lock between processes, which the kernel releases when its holder ends."""
 
 import fcntl
 from collections.abc import Callable, Iterator
@@ -9,7 +9,7 @@ from time import monotonic, sleep
 
 @contextmanager
 def held(path: Path, *, timeout: float, waiting: Callable[[float], None] = lambda seconds: None) -> Iterator[None]:
-    """Hold the lock at `path`; `waiting` hears every five seconds how long another process has kept us out."""
+    """Hold the lock at `path`. While another process has it, `waiting` is called every five seconds with the elapsed time."""
     with path.open("w") as file:
         started = told = monotonic()
         while not _taken(file.fileno()):

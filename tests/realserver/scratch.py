@@ -1,4 +1,4 @@
-"""A folder for one server's data: in memory where there is one, and never left behind for long."""
+"""A temporary folder for one server's data, in memory if possible."""
 
 import fcntl
 import os
@@ -13,9 +13,9 @@ from tests.realserver.lock import held
 
 @contextmanager
 def scratch() -> Iterator[Path]:
-    """Hold an empty folder that only its owner may read; it is deleted at the end.
+    """Create an empty private folder, and delete it at the end.
 
-    Whoever was killed could not delete its own: the next one finds its lock free and does it.
+    If a process is killed, the next one finds the folder's lock free and deletes the folder.
     """
     memory = Path("/dev/shm")
     base = memory if os.access(memory, os.W_OK | os.X_OK) else Path(tempfile.gettempdir())

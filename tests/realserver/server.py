@@ -1,4 +1,4 @@
-"""Starts etcd, kube-apiserver and kube-controller-manager on loopback, and takes them down again."""
+"""Starts and stops etcd, kube-apiserver and kube-controller-manager on loopback."""
 
 import base64
 import os
@@ -32,20 +32,20 @@ CONTROLLERS = (
 
 
 class NotReady(Exception):
-    """The control plane did not come up; the text ends with the log of the program at fault."""
+    """The control plane did not start. The message ends with the log of the failed program."""
 
 
 class _PortTaken(NotReady):
-    """Somebody took a port between our choice and its use: choose again."""
+    """Another process took a chosen port before it was used."""
 
 
 class RealServer:
-    """A control plane of its own, for as long as the `with` block lasts.
+    """A private control plane that runs within the `with` block.
 
-    Guarantees: ready means that requests are answered, that RBAC's aggregated roles are filled and that namespaces get their
-    ServiceAccounts. On Linux the processes die with the thread that entered the block, even when that is killed.
+    When the block starts, the server responds, the aggregated roles are filled, and namespaces get their ServiceAccounts. On
+    Linux, the processes end with the thread that entered the block, even if it is killed.
 
-    Caveats: no nodes, and only the controllers in `CONTROLLERS`: Pods stay Pending and Deployments make nothing.
+    There are no nodes, and only the controllers in `CONTROLLERS` run. Pods stay Pending, and Deployments create nothing.
     """
 
     access: Access
@@ -72,11 +72,11 @@ class RealServer:
         return self
 
     def __exit__(self, *_: object) -> None:
-        # Nothing in there is worth a graceful end.
+        # The data is disposable, so no graceful shutdown is needed.
         self._stack.close()
 
     def failed(self) -> str | None:
-        """Return what a process that ended by itself left in its log, or None while all run."""
+        """Return the log of a process that has exited, or None while all run."""
         for name, process in self._processes.items():
             if process.poll() is not None:
                 return f"{name} ended with code {process.returncode}:\n{self._tail(name)}"
@@ -84,7 +84,7 @@ class RealServer:
 
     @property
     def pids(self) -> list[int]:
-        """The processes that store and serve: etcd and kube-apiserver."""
+        """The process IDs of etcd and kube-apiserver."""
         return [self._processes[name].pid for name in ("etcd", "kube-apiserver")]
 
     def signal(self, name: str, number: int) -> None:
@@ -92,7 +92,7 @@ class RealServer:
         self._processes[name].send_signal(number)
 
     def restart(self, name: str) -> None:
-        """Kill one of the programs and start it again as it was; its data and its address stay. It is not waited for."""
+        """Kill one of the programs and restart it with its data and address, without waiting until it is ready."""
         process = self._processes[name]
         process.kill()
         process.wait()
@@ -156,7 +156,7 @@ class RealServer:
         with client(access.ca) as http:
             http.headers["Authorization"] = f"Bearer {access.token}"
             self._until("kube-apiserver", deadline, lambda: _answer(http, f"{access.url}/readyz") is not None)
-            # The namespace controller ends its process when it is refused discovery: the first roles have to be in force.
+            # The namespace controller exits if discovery is refused, so the bootstrap roles must be active first.
             anybody = {"Impersonate-User": "anybody"}
             self._until("kube-apiserver", deadline, lambda: http.get(f"{access.url}/apis", headers=anybody).is_success)
 
@@ -209,15 +209,15 @@ class RealServer:
             f"--secure-port={port}",
             f"--cert-dir={self._folder / 'manager-certificates'}",
             "--leader-elect=false",
-            # As on a real cluster: every controller is an account of its own in kube-system.
+            # As on a real cluster, every controller has its own ServiceAccount in kube-system.
             "--use-service-account-credentials=true",
             f"--root-ca-file={access.ca}",
             f"--controllers={','.join(CONTROLLERS)}",
             f"--service-account-private-key-file={self._folder / 'account.key'}",
-            # Many tests make and drop namespaces at once; the default of 20 requests a second would queue them for minutes.
+            # Many tests create and delete namespaces at once. The default of 20 requests a second would delay them for minutes.
             "--kube-api-qps=500",
             "--kube-api-burst=1000",
-            # At the default of 10, the twenty full namespaces of one test keep those of all others waiting.
+            # With the default of 10, the twenty full namespaces of one test would delay those of all other tests.
             "--concurrent-namespace-syncs=30",
             *self._controller_manager,
         )
@@ -225,7 +225,7 @@ class RealServer:
     def _run(self, name: str, *flags: str) -> None:
         command = tethered(str(self._programs / name), *flags)
         with (self._folder / f"{name}.log").open("wb") as log:
-            # A session of its own: Ctrl-C on the terminal is for us, and we end them.
+            # In its own session, so that Ctrl-C reaches only this process, which then stops the programs.
             self._processes[name] = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
             )
@@ -275,7 +275,7 @@ def free_ports(count: int) -> list[int]:
 
 
 def _signing_key() -> str:
-    # A P-256 private key in its shortest form (RFC 5915): whoever reads it computes the public half, so 32 random bytes do.
+    # A P-256 private key in its shortest form (RFC 5915). The reader computes the public key, so 32 random bytes are enough.
     scalar = bytes([secrets.randbelow(0x7F) + 1]) + secrets.token_bytes(31)
     der = bytes.fromhex("30310201010420") + scalar + bytes.fromhex("a00a06082a8648ce3d030107")
     return f"-----BEGIN EC PRIVATE KEY-----\n{base64.encodebytes(der).decode()}-----END EC PRIVATE KEY-----\n"

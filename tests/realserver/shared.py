@@ -1,4 +1,4 @@
-"""One control plane that all processes of a test run share: the first to ask starts it, the run's own end stops it."""
+"""One control plane for all processes of a test run. The first user starts it, and it stops at the end of the run."""
 
 import os
 import shutil
@@ -22,20 +22,20 @@ ROOT = Path(__file__).parents[2]
 
 @dataclass(frozen=True, slots=True)
 class Shared:
-    """A test run: its folder, and the process whose end is the run's end."""
+    """A test run: its folder and its main process."""
 
     folder: Path
     run: int
 
     @classmethod
     def begin(cls) -> Self:
-        """Make the folder of the run that this process leads; nothing is started yet."""
+        """Create the folder of a run whose main process is this one. No server is started yet."""
         return cls(Path(tempfile.mkdtemp(prefix="copyhold-tests-")), os.getpid())
 
     def join(self, programs: Callable[[], Path]) -> Access:
-        """Return the run's control plane, started now if nobody has; `programs` is asked for only then.
+        """Return the run's control plane, and start it if necessary. `programs` is called only for a start.
 
-        Whoever comes after a failed start gets the same failure, not another wait.
+        After a failed start, later callers get the same failure at once.
         """
         with held(self.folder / "start", timeout=60 * 60):
             if not (self.folder / ACCESS).exists() and not (self.folder / FAILURE).exists():
@@ -45,7 +45,7 @@ class Shared:
         return Access.load((self.folder / ACCESS).read_text())
 
     def end(self) -> None:
-        """Stop what was started, wait until it is gone, and delete the folder."""
+        """Stop the control plane, wait for its end, and delete the folder."""
         pid = self.folder / "pid"
         if pid.exists() and self._alive():
             os.kill(int(pid.read_text()), signal.SIGTERM)
@@ -54,7 +54,7 @@ class Shared:
         shutil.rmtree(self.folder)
 
     def _alive(self) -> bool:
-        # By its lock, not by its number: that may belong to another process by now.
+        # Check the lock and not the process ID, which may have been reused.
         try:
             with held(self.folder / ALIVE, timeout=0):
                 return False
@@ -76,10 +76,10 @@ class Shared:
         deadline = monotonic() + DEADLINE + 30
         while not (self.folder / ACCESS).exists() and not (self.folder / FAILURE).exists():
             if process.poll() is not None or monotonic() > deadline:
-                # It may have ended between the two looks, with its own account of why.
+                # The supervisor may have written its failure and ended between the two checks.
                 if not (self.folder / FAILURE).exists():
                     (self.folder / FAILURE).write_text((self.folder / LOG).read_text() or "the supervisor ended without a word")
                 return
             sleep(0.1)
-        # It outlives this process on purpose and is not ours to wait for: `end` does, by its lock.
+        # The supervisor outlives this process on purpose. `end` waits for it through its lock.
         process.returncode = process.poll() or 0

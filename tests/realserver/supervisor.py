@@ -1,7 +1,7 @@
-"""Holds one control plane for a whole test run: `python -m tests.realserver.supervisor <folder> <programs> <pid>`.
+"""Runs one control plane for a whole test run: `python -m tests.realserver.supervisor <folder> <programs> <pid>`.
 
-It writes `access.json` into the folder (or `failure`), holds the lock `alive` as long as it runs, and ends on SIGTERM or when
-the process `pid`, the test run, has gone for whatever reason.
+It writes `access.json` or `failure` into the folder, and holds the lock `alive` while it runs. It ends on SIGTERM, or when the
+test run's process `pid` has ended.
 """
 
 import os
@@ -32,7 +32,7 @@ def main(folder: Path, programs: Path, run: int) -> None:
                     why = server.failed()
                 if why is not None:
                     raise NotReady(why)
-            # The run was killed, and nobody else is there to tidy up.
+            # The run was killed, so no other process will clean up.
             shutil.rmtree(folder, ignore_errors=True)
         except KeyboardInterrupt:
             return
@@ -42,7 +42,7 @@ def main(folder: Path, programs: Path, run: int) -> None:
 
 
 def _death_of(pid: int) -> Callable[[], bool]:
-    """Return a question that takes half a second and says whether the process has ended, be it reaped or not."""
+    """Return a function that waits up to half a second and reports whether the process has ended, even as a zombie."""
     if sys.platform == "linux":
         poll = select.poll()
         poll.register(os.pidfd_open(pid), select.POLLIN)

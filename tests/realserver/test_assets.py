@@ -1,4 +1,4 @@
-"""Where the programs come from, and what is said when they come from nowhere."""
+"""Finding the programs, and the error if they are unavailable."""
 
 from pathlib import Path
 
@@ -15,8 +15,7 @@ def install(folder: Path, *programs: str) -> Path:
     return folder
 
 
-def test_a_folder_that_is_named_wins(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """`KUBEBUILDER_ASSETS` comes before the cache."""
+def test_kubebuilder_assets_takes_precedence_over_the_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = install(tmp_path / "given", *PROGRAMS)
     install(tmp_path / "copyhold" / "realserver" / version(), *PROGRAMS)
     monkeypatch.setenv("KUBEBUILDER_ASSETS", str(folder))
@@ -24,15 +23,13 @@ def test_a_folder_that_is_named_wins(tmp_path: Path, monkeypatch: pytest.MonkeyP
     assert find() == folder
 
 
-def test_a_folder_that_is_named_must_be_complete(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An incomplete folder is refused, not silently replaced by another."""
+def test_incomplete_kubebuilder_assets_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KUBEBUILDER_ASSETS", str(install(tmp_path / "given", "etcd", "kube-apiserver", "kubectl")))
     with pytest.raises(Unavailable, match="lacks kube-controller-manager: add them, or unset it"):
         find()
 
 
-def test_the_cache_is_next(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What was built before is used, by version, and Go is not asked for."""
+def test_cache_is_used_without_running_go(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = install(tmp_path / "copyhold" / "realserver" / version(), *PROGRAMS)
     monkeypatch.delenv("KUBEBUILDER_ASSETS", raising=False)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
@@ -41,7 +38,6 @@ def test_the_cache_is_next(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
 
 
 def test_without_go_one_line_says_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The reason of a skipped test is something to act on."""
     monkeypatch.delenv("KUBEBUILDER_ASSETS", raising=False)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", "")
@@ -51,7 +47,6 @@ def test_without_go_one_line_says_what_to_install(tmp_path: Path, monkeypatch: p
 
 
 def test_a_build_that_failed_leaves_nothing_behind(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A failed build says Go's last words, and the next try starts afresh."""
     go = tmp_path / "bin" / "go"
     go.parent.mkdir()
     go.write_text("#!/bin/sh\necho no network >&2\nexit 1\n")

@@ -1,4 +1,4 @@
-"""The facts that the embedded cluster stands on are those of the real server."""
+"""The stored data of the embedded cluster matches the real server."""
 
 import json
 
@@ -8,18 +8,17 @@ from tests.realserver.access import Access
 
 
 def test_the_stored_facts_are_those_of_the_real_server(realserver: Access) -> None:
-    """`python -m tests.realserver.facts` would write the same; groups and roles that tests have added are left out."""
+    """Run `python -m tests.realserver.facts` if this fails."""
     groups = [group for group, _ in openapi.versions()]
     taken = facts.take(realserver, groups)
     stored = {path.name: json.loads(openapi.unpack(path.name)) for path in openapi.DATA.glob(f"*{openapi.SUFFIX}")}
     assert taken.keys() == stored.keys()
-    # Other tests make priority classes, flow schemas and the like on the same server: what the server made must be among them.
+    # Other tests create PriorityClasses, FlowSchemas and similar objects on the same server, so check only for a subset.
     assert [made for made in stored.pop(openapi.BOOTSTRAP) if made not in taken[openapi.BOOTSTRAP]] == []
     assert [name for name in stored if taken[name] != stored[name]] == []
 
 
-def test_descriptions_are_left_behind_and_fields_of_that_name_are_not() -> None:
-    """A property may be called `description`."""
+def test_descriptions_are_removed_but_fields_named_description_are_kept() -> None:
     schema = {"description": "A sentence.", "properties": {"description": {"description": "Another.", "type": "string"}}}
     assert facts.without_descriptions(schema) == {"properties": {"description": {"type": "string"}}}
     assert facts.without_descriptions({"description": "OK"}) == {"description": "OK"}

@@ -1,4 +1,4 @@
-"""The facts of the Go types are those of the pinned Kubernetes."""
+"""The stored Go types match the pinned Kubernetes version."""
 
 import shutil
 
@@ -11,5 +11,5 @@ from tests.realserver.gotypes import take
 @pytest.mark.soak
 @pytest.mark.skipif(shutil.which("go") is None, reason="needs Go, which builds the control plane, too")
 def test_the_stored_facts_are_those_of_go():
-    """After an upgrade of go.mod they are taken anew: `python -m tests.realserver.gotypes`."""
+    """After an upgrade of go.mod, run `python -m tests.realserver.gotypes`."""
     assert take() == FILE.read_bytes()

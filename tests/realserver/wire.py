@@ -1,7 +1,7 @@
-"""`python -m tests.realserver.wire`: takes into manager/embedded/data the numbers of the fields in the protobuf form of kinds.
+"""`python -m tests.realserver.wire` exports the protobuf field numbers of the built-in kinds into manager/apimachinery/data.
 
-kubectl sends what it makes itself (`kubectl create configmap`) as protobuf. `wire/main.go` asks the Go types, in the version that
-`go.mod` pins.
+kubectl sends the objects that it builds, as in `kubectl create configmap`, as protobuf. `wire/main.go` inspects the Go types in
+the version that `go.mod` pins.
 """
 
 import json
@@ -17,14 +17,14 @@ MODULE = Path(__file__).parent
 
 
 def take() -> bytes:
-    """The facts as they are kept: written twice, they are the same bytes."""
+    """The reproducible content of the data file."""
     command = ["go", "run", "-trimpath", "./wire"]
     told = subprocess.run(command, cwd=MODULE, input="\n".join(kinds()), stdout=subprocess.PIPE, check=True, text=True).stdout
     return pack(json.loads(told))
 
 
 def main() -> int:
-    """Ask Go, and write the file."""
+    """Run the Go program, and write the file."""
     ArgumentParser(prog="python -m tests.realserver.wire", description=__doc__).parse_args()
     packed = take()
     FILE.write_bytes(packed)

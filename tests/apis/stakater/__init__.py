@@ -1,1 +1,1 @@
-"""The front ends of Template Operator: their models."""
+"""Tests of the models of Template Operator's kinds."""

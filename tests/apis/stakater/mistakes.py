@@ -1,4 +1,4 @@
-"""What authors get wrong in the kinds of Template Operator, once for both judges: our models and an API server."""
+"""Invalid objects of Template Operator's kinds, which are tested against both the models and an API server."""
 
 from typing import Any
 
@@ -33,7 +33,7 @@ def _selector(**expression: Any) -> Manifest:
 
 
 MISTAKES = (
-    # v1 and its legacy group: types and required fields; the rest the original leaves to its controllers.
+    # v1 and legacy: only types and required fields. Template Operator leaves the rest to its controllers.
     Mistake("no spec", changed(instance(), "spec", to=GONE), "spec", "required: add it"),
     Mistake("no template", changed(instance(), "spec", "template", to=GONE), "spec.template", "required: add it"),
     Mistake("an empty template", instance(template=""), "spec.template", "required: add the name of a Template", None),

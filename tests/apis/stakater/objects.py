@@ -1,4 +1,4 @@
-"""Objects of the published kinds, as their documents print them."""
+"""Objects of Template Operator's kinds, as its documentation shows them."""
 
 from copy import deepcopy
 from typing import Any
@@ -14,7 +14,7 @@ MEMBER = "stakater.com/tenant"
 
 
 def template(name: str = "namespace-limits", api_version: str = V1, **fields: Any) -> Manifest:
-    """A Template of v1 or of its legacy group: what it says stands beside `metadata`."""
+    """A Template of v1 or of the legacy group. Its fields are at the top level."""
     return {"apiVersion": api_version, "kind": "Template", "metadata": {"name": name}} | deepcopy(fields)
 
 
@@ -30,7 +30,7 @@ def cluster_instance(api_version: str = V1, **spec: Any) -> Manifest:
 
 
 def v2_template(**spec: Any) -> Manifest:
-    """A Template of v2; with a Go template where no engine is given."""
+    """A Template of v2, by default with a Go template."""
     engine = {} if {"gotemplate", "helm"} & spec.keys() else {"gotemplate": "apiVersion: v1\nkind: ConfigMap\n"}
     return _object(V2, "Template", engine | spec, "foo")
 
@@ -314,4 +314,4 @@ spec:
         jsonPath: .items[*].metadata.name
 """)
 )
-"""The manifests of the documents: each field of each kind is in one of them."""
+"""The documented manifests, which together use every field of every kind."""

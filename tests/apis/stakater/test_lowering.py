@@ -1,4 +1,4 @@
-"""What users write in the published kinds becomes one Intent, in the same words as that of the native kinds."""
+"""Template Operator's kinds are converted to the same Intent as Copyhold's own kinds."""
 
 import pytest
 
@@ -37,15 +37,14 @@ def named(api_version: str, kind: str) -> Kind:
 
 
 def given(manifest: Manifest) -> Instance:
-    """What an instance gives to its Template."""
+    """The Template reference and the parameters of an instance."""
     (group,) = intent(manifest).groups
     assert group.instance is not None
     return group.instance
 
 
 @pytest.mark.parametrize(("api_version", "family"), [(V1, Family.V1), (LEGACY, Family.LEGACY)])
-def test_an_instance_is_at_home_in_its_namespace(api_version: str, family: Family) -> None:
-    """One unit, a Template of the same group, and what is there is taken over; rendered once unless it says otherwise."""
+def test_instance_has_its_own_namespace_as_its_only_unit(api_version: str, family: Family) -> None:
     template = Ref(api_version.partition("/")[0], "v1alpha1", "Template", "", "namespace-limits")
     assert intent(instance(api_version)) == Intent(
         groups=(Group("", TAKING, instance=Instance(template)),),
@@ -56,7 +55,6 @@ def test_an_instance_is_at_home_in_its_namespace(api_version: str, family: Famil
 
 @pytest.mark.parametrize(("api_version", "family"), [(V1, Family.V1), (LEGACY, Family.LEGACY)])
 def test_a_cluster_instance_has_the_namespaces_that_it_selects(api_version: str, family: Family) -> None:
-    """By labels and by expressions, both."""
     selector = {
         "matchLabels": {"kind": "build"},
         "matchExpressions": [{"key": "team", "operator": "NotIn", "values": ["a", "b"]}],
@@ -75,8 +73,7 @@ def test_a_cluster_instance_has_the_namespaces_that_it_selects(api_version: str,
         pytest.param({"selector": {"matchLabels": {"kubernetes.io/metadata.name": "build"}}}, True, id="one by name"),
     ],
 )
-def test_what_is_not_selected_is_left_alone(spec: Manifest, matches: bool) -> None:
-    """Kubernetes' convention for selectors."""
+def test_selector_follows_the_conventions_of_kubernetes(spec: Manifest, matches: bool) -> None:
     selected = intent(cluster_instance(**spec)).scope.namespaces
     assert selected is not None
     assert selected.matches({"kubernetes.io/metadata.name": "build"}) is matches
@@ -86,7 +83,6 @@ def test_what_is_not_selected_is_left_alone(spec: Manifest, matches: bool) -> No
 @pytest.mark.parametrize("make", [instance, cluster_instance])
 @pytest.mark.parametrize("api_version", [V1, LEGACY])
 def test_parameters_and_sync_are_carried_over(make, api_version: str) -> None:  # type: ignore[no-untyped-def]
-    """In their order; a parameter without a value is told from an empty one."""
     parameters = [{"name": "B", "value": "1"}, {"name": "A", "value": ""}, {"name": "C"}]
     lowered = given(make(api_version, sync=True, parameters=parameters))
     assert lowered.parameters == (ParameterValue("B", "1"), ParameterValue("A", ""), ParameterValue("C", None))
@@ -94,7 +90,6 @@ def test_parameters_and_sync_are_carried_over(make, api_version: str) -> None:  
 
 
 def test_an_instance_of_v2_names_a_template_of_any_namespace() -> None:
-    """And its manifests may name other namespaces; whether drift is met, the Template says."""
     template = Ref(V2.partition("/")[0], "v2alpha1", "Template", "foo", "app")
     assert intent(v2_instance()) == Intent(
         groups=(Group("", TAKING, instance=Instance(template, elsewhere=True)),),
@@ -104,7 +99,6 @@ def test_an_instance_of_v2_names_a_template_of_any_namespace() -> None:
 
 
 def test_a_template_without_a_namespace_is_in_the_instances_own() -> None:
-    """As everywhere in Kubernetes."""
     assert given(v2_instance(templateRef={"name": "app"})).template.namespace == "team-a"
 
 
@@ -137,13 +131,11 @@ def test_a_template_without_a_namespace_is_in_the_instances_own() -> None:
         ),
     ],
 )
-def test_a_parameter_of_v2_is_given_or_read(written: Manifest, parameter: ParameterValue) -> None:
-    """What is left out, the reader knows the meaning of."""
+def test_v2_parameter_is_a_literal_or_a_source(written: Manifest, parameter: ParameterValue) -> None:
     assert given(v2_instance({"name": "a"} | written)).parameters == (parameter,)
 
 
-def test_the_families_are_asked_for() -> None:
-    """Who does not ask has the native kinds; eight more there are in all."""
+def test_template_operator_kinds_are_listed_only_on_request() -> None:
     assert {kind.family for kind in kinds()} == {Family.NATIVE}
     assert [(str(kind), kind.family) for kind in kinds(EVERY - NATIVE)] == [
         ("ClusterTemplateInstance.templates.stakater.com", Family.V1),
@@ -172,20 +164,17 @@ def test_the_families_are_asked_for() -> None:
     ],
 )
 def test_a_kind_has_the_published_scope_and_finalizer(api_version: str, kind: str, namespaced: bool, finalizer: str) -> None:
-    """And no short name: none is published."""
     ours = named(api_version, kind)
     assert (ours.api_version, ours.namespaced, ours.finalizer, ours.short_names) == (api_version, namespaced, finalizer, ())
 
 
-def test_the_instances_of_v1_and_of_its_legacy_group_are_kin() -> None:
-    """What one of them created the other may join; v2 is another product."""
+def test_v1_and_legacy_instances_can_share_created_targets() -> None:
     kin = {str(kind): kind.kin for kind in parents(EVERY - NATIVE)}
     assert set(kin.values()) == {"template", "template-v2"}
     assert [name for name, word in kin.items() if word == "template-v2"] == ["TemplateInstance.templates.v2.stakater.com"]
 
 
 def test_all_instances_of_v2_apply_as_one_field_manager() -> None:
-    """The published one; those of v1 have one each."""
     uid = {"metadata": {"name": "a", "namespace": "b", "uid": "1-2-3"}}
     assert Parent(named(V2, "TemplateInstance"), uid).manager == "template-operator/templateinstance/1-2-3"
     assert Parent(named(V1, "TemplateInstance"), uid).manager == "copyhold.dev/templateinstance/1-2-3"

@@ -1,4 +1,4 @@
-"""What the models of the published kinds refuse, in which words, and what they let pass as the original does."""
+"""The models of Template Operator's kinds accept what it accepts, and explain what they refuse."""
 
 from typing import Any
 
@@ -25,14 +25,13 @@ def kind_of(manifest: Manifest) -> Kind:
 
 
 def judged(manifest: Manifest) -> Any:
-    """What is made of an object: its intent where it is a parent, else the model."""
+    """The intent of a parent, or the model of any other object."""
     kind = kind_of(manifest)
     return Parent(kind, manifest).intent() if kind.lower else kind.parse(manifest)
 
 
 @pytest.mark.parametrize("mistake", MISTAKES, ids=lambda mistake: mistake.id)
 def test_a_mistake_is_named_with_object_field_and_remedy(mistake: Mistake) -> None:
-    """The message begins with the object, then the path as in YAML, then what to do."""
     with pytest.raises(Invalid) as caught:
         judged(mistake.manifest)
     title, _, said = str(caught.value).partition(": ")
@@ -43,8 +42,7 @@ def test_a_mistake_is_named_with_object_field_and_remedy(mistake: Mistake) -> No
 
 
 @pytest.mark.parametrize("manifest", PUBLISHED, ids=lambda manifest: f"{manifest['apiVersion']} {manifest['metadata']['name']}")
-def test_a_published_manifest_is_read_whole(manifest: Manifest) -> None:
-    """Every field of it is a field of the model: what is written out again is what was read."""
+def test_published_manifest_round_trips(manifest: Manifest) -> None:
     parsed = kind_of(manifest).parse(manifest).model_dump(mode="json", by_alias=True, exclude_unset=True)
     assert parsed == {part: value for part, value in manifest.items() if part in parsed}
     assert parsed.keys() == manifest.keys() - {"apiVersion", "kind", "metadata"}
@@ -53,14 +51,13 @@ def test_a_published_manifest_is_read_whole(manifest: Manifest) -> None:
 @pytest.mark.e2e
 @pytest.mark.parametrize("manifest", PUBLISHED, ids=lambda manifest: f"{manifest['apiVersion']} {manifest['metadata']['name']}")
 @given(extra=st.dictionaries(st.from_regex(r"\Aunheard[A-Z]{1,3}\Z"), JSON, min_size=1, max_size=2))
-def test_what_a_server_would_prune_means_nothing(manifest: Manifest, extra: Manifest) -> None:
-    """An unknown field, on top or below: the object is the same without it."""
+def test_unknown_fields_are_ignored(manifest: Manifest, extra: Manifest) -> None:
     inside = {part: _with(value, extra) for part, value in manifest.items()}
     assert judged(inside | extra) == judged(manifest)
 
 
 def _with(value: Any, extra: Manifest) -> Any:
-    """The same value with these fields in every object that is a model's."""
+    """The same value with these fields added to every object that a model describes."""
     if isinstance(value, list):
         return [_with(each, extra) for each in value]
     if not isinstance(value, dict) or "metadata" in value:
@@ -70,14 +67,14 @@ def _with(value: Any, extra: Manifest) -> Any:
     )
 
 
-def test_parameters_beside_the_spec_are_not_given() -> None:
-    """As the documents of the legacy group put them (L2): the Template's own values are used."""
+def test_parameters_outside_the_spec_are_ignored() -> None:
+    """Case L2. The documentation of the legacy group shows them there."""
     for make in (instance, cluster_instance):
         assert judged(make() | {"parameters": [{"name": "A", "value": "1"}]}) == judged(make())
 
 
 def test_a_manifest_keeps_its_nulls() -> None:
-    """They say which fields are to go."""
+    """A null removes a field from the target."""
     manifest = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": {"securityContext": None}}
     assert judged(template(resources={"manifests": [manifest]})).resources.manifests == (manifest,)
 
@@ -96,14 +93,12 @@ def test_a_manifest_keeps_its_nulls() -> None:
         pytest.param(None, None, id="nothing"),
     ],
 )
-def test_a_value_without_quotes_is_the_text_that_was_written(value: Any, says: str | None) -> None:
-    """Templates see text, and `true` is not `True`."""
+def test_unquoted_value_becomes_the_text_that_was_written(value: Any, says: str | None) -> None:
     assert text(value) == says
 
 
 @pytest.mark.parametrize("value", ["3", 3, 1.5, True, ""], ids=repr)
 def test_a_declared_value_keeps_its_type(value: Any) -> None:
-    """A boolean is no number, and a number no text."""
     (parameter,) = judged(v2_template(parameters=[{"name": "a", "value": value}])).spec.parameters
     assert (parameter.value, type(parameter.value)) == (value, type(value))
 
@@ -116,13 +111,12 @@ def test_a_declared_value_keeps_its_type(value: Any) -> None:
         pytest.param({"sync": {"mode": "strict"}}, Mode.STRICT, id="strict"),
     ],
 )
-def test_drift_is_left_alone_unless_a_template_says_otherwise(spec: Manifest, mode: Mode) -> None:
-    """The default mode is off."""
+def test_sync_mode_is_off_by_default(spec: Manifest, mode: Mode) -> None:
     assert judged(v2_template(**spec)).spec.mode is mode
 
 
 def test_a_message_never_shows_a_value() -> None:
-    """A parameter may hold a password."""
+    """A parameter may contain a password."""
     wrong = v2_instance({"name": "a", "value": ["hunter2"]}, {"name": "b", "value": "hunter2", "defaultValue": "hunter2"})
     assert wrong["apiVersion"] == V2
     with pytest.raises(Invalid) as caught:

@@ -1,4 +1,4 @@
-"""What an API server makes of the published kinds: it takes the documents' manifests, and refuses what our models refuse."""
+"""An API server accepts Template Operator's documented manifests, and refuses what the models refuse."""
 
 from collections.abc import Callable
 from typing import Any
@@ -28,7 +28,7 @@ pytestmark = pytest.mark.usefixtures("family_crds")
 
 
 def _tried(api: Api, manifest: Manifest, validation: str = "Strict") -> Reply:
-    """The answer to a creation that is not stored, in a namespace that is there."""
+    """The response to a dry-run create in an existing namespace."""
     namespaced = "namespace" in manifest["metadata"]
     placed = changed(manifest, "metadata", "namespace", to="default") if namespaced else manifest
     return api.create(placed, dryRun="All", fieldValidation=validation)
@@ -36,7 +36,6 @@ def _tried(api: Api, manifest: Manifest, validation: str = "Strict") -> Reply:
 
 @pytest.mark.parametrize("name", ["Established", "NamesAccepted"])
 def test_every_kind_is_accepted(family_crds: tuple[Kind, ...], api: Api, name: str) -> None:
-    """Structural, within the cost budget of CEL, and without a clash of names."""
     for kind in family_crds:
         conditions = api.request("GET", f"{DEFINITIONS}/{kind.crd_name}").expect(200).body["status"]["conditions"]
         found = {one["type"]: one["status"] for one in conditions}
@@ -46,7 +45,6 @@ def test_every_kind_is_accepted(family_crds: tuple[Kind, ...], api: Api, name: s
 
 @pytest.mark.parametrize("manifest", PUBLISHED, ids=lambda manifest: f"{manifest['apiVersion']} {manifest['metadata']['name']}")
 def test_a_published_manifest_is_stored_as_it_is(api: Api, manifest: Manifest) -> None:
-    """No field is unknown, none is added but the defaults of v2."""
     stored = _tried(api, manifest).expect(201).body
     parts = ("spec", "resources", "parameters")
     assert _without_defaults({part: stored[part] for part in parts if part in stored}) == _without_defaults(
@@ -56,27 +54,23 @@ def test_a_published_manifest_is_stored_as_it_is(api: Api, manifest: Manifest) -
 
 @pytest.mark.parametrize("mistake", [one for one in MISTAKES if one.served is not None], ids=lambda mistake: mistake.id)
 def test_a_mistake_is_refused_with_its_field(api: Api, mistake: Mistake) -> None:
-    """The server refuses what our models refuse, and names the same field."""
     reply = _tried(api, mistake.manifest).expect(400, 422)
     assert mistake.served is not None
     assert mistake.served in reply.message
 
 
 @pytest.mark.parametrize("mistake", [one for one in MISTAKES if one.served is None], ids=lambda mistake: mistake.id)
-def test_some_mistakes_only_our_models_see(api: Api, mistake: Mistake) -> None:
-    """The published schema has no word for them."""
+def test_some_mistakes_are_detected_only_by_the_models(api: Api, mistake: Mistake) -> None:
     _tried(api, mistake.manifest).expect(201)
 
 
 @pytest.mark.parametrize("version", ["18.1.0", "v1.2.3", "1.2.3-rc.1+meta", "0.1.0"])
-def test_an_exact_version_is_taken(api: Api, version: str) -> None:
-    """Of the charts of v2."""
+def test_exact_chart_version_is_accepted(api: Api, version: str) -> None:
     _tried(api, v2_template(helm=chart(version))).expect(201)
 
 
 @pytest.mark.parametrize("value", ["text", "", 3, 0, -1.5, 1e30, True, False], ids=repr)
 def test_a_value_is_text_or_a_number_or_a_boolean(api: Api, value: Any) -> None:
-    """In a Template, in an instance, and where a value cannot be read."""
     declared = _tried(api, v2_template(parameters=[{"name": "a", "value": value}])).expect(201).body
     assert declared["spec"]["parameters"][0]["value"] == value
     given = _tried(api, v2_instance({"name": "a", "value": value})).expect(201).body
@@ -87,15 +81,15 @@ def test_a_value_is_text_or_a_number_or_a_boolean(api: Api, value: Any) -> None:
 
 @pytest.mark.parametrize("make", [instance, cluster_instance])
 @pytest.mark.parametrize("api_version", [V1, LEGACY])
-def test_parameters_beside_the_spec_are_pruned(api: Api, make: Callable[[str], Manifest], api_version: str) -> None:
-    """As the documents of the legacy group put them (L2): the Template's own values are used."""
+def test_parameters_outside_the_spec_are_pruned(api: Api, make: Callable[[str], Manifest], api_version: str) -> None:
+    """Case L2. The documentation of the legacy group shows them there."""
     misplaced = make(api_version) | {"parameters": [{"name": "A", "value": "1"}]}
     assert "parameters" not in _tried(api, misplaced, "Ignore").expect(201).body
 
 
 @pytest.mark.parametrize("api_version", [V1, LEGACY])
 def test_a_manifest_keeps_its_nulls(api: Api, api_version: str) -> None:
-    """They say which fields are to go."""
+    """A null removes a field from the target."""
     nulls = {"template": {"spec": {"securityContext": {"runAsUser": None}}}, "paused": None}
     deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": nulls}
     stored = _tried(api, template("web", api_version, resources={"manifests": [deployment]})).expect(201).body
@@ -104,7 +98,6 @@ def test_a_manifest_keeps_its_nulls(api: Api, api_version: str) -> None:
 
 @pytest.mark.parametrize("field", ["apiVersion", "kind"])
 def test_a_manifest_without_its_kind_is_refused(api: Api, field: str) -> None:
-    """It is an object inside of an object."""
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}
     del manifest[field]
     reply = _tried(api, template(resources={"manifests": [manifest]})).expect(422)
@@ -179,7 +172,6 @@ def test_a_status_is_stored_whole(
     manifest: Manifest,
     status: Manifest,
 ) -> None:
-    """The published fields and our memory, and none is pruned."""
     placed = changed(manifest, "metadata", "name", to=unique("served"))
     if "namespace" in placed["metadata"]:
         placed["metadata"]["namespace"] = namespace
@@ -198,7 +190,6 @@ def test_a_status_is_stored_whole(
     ],
 )
 def test_the_columns_are_the_published_ones(api: Api, plural: str, columns: list[str]) -> None:
-    """What `kubectl get` shows."""
     resource, _, api_version = plural.partition(".")
     accept = "application/json;as=Table;v=v1;g=meta.k8s.io"
     table = api.request("GET", f"/apis/{api_version}/{resource}", accept=accept).expect(200).body
@@ -206,7 +197,7 @@ def test_the_columns_are_the_published_ones(api: Api, plural: str, columns: list
 
 
 def _without_defaults(value: Any) -> Any:
-    """The defaults of v2 are shown by the server, and mean what their absence means."""
+    """The value without the defaults that the server adds for v2."""
     defaults = {"required": False, "disableOverride": False, "exposeInStatus": False, "version": "v3", "mode": "off"}
     if isinstance(value, dict):
         return {key: _without_defaults(each) for key, each in value.items() if key not in defaults or each != defaults[key]}

@@ -67,5 +67,4 @@ def missing(wanted: dict[str, Any], schema: dict[str, Any], path: str = "") -> l
     ("kind", "wanted"), [(v2template.KIND, TEMPLATE), (v2templateinstance.KIND, INSTANCE)], ids=["template", "instance"]
 )
 def test_crd_has_every_published_field(kind: Kind, wanted: dict[str, Any]) -> None:
-    """The CRD may have more fields."""
     assert missing(wanted, crd(kind)["spec"]["versions"][0]["schema"]["openAPIV3Schema"]) == []

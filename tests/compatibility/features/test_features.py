@@ -1,6 +1,6 @@
-"""What a release had begun continues after an upgrade: the folder `features.tar.xz`, written by `record.py` beside this file.
+"""Work that a release had begun continues after an upgrade. `record.py` in this folder writes `features.tar.xz`.
 
-The tests share one cluster. Each changes only its own objects, and none sets the clock to an earlier time than the last.
+The tests share one cluster. Each changes only its own objects, and none moves the clock backwards.
 """
 
 import gzip
@@ -109,12 +109,10 @@ def test_the_folder_has_every_feature(recording, tmp_path):
 
 
 def test_an_upgrade_changes_no_content(shared):
-    """No wave starts, no waiting target is pruned, and no list, permit, message or library target changes."""
     assert shared.changed == []
 
 
 def test_a_running_rollout_continues_wave_by_wave(shared):
-    """The stored wave keeps its interval of an hour. A target that is no longer rendered is pruned with its wave."""
     for minutes, running, retired in ((50, "2 2 1 1", "- - 1 1"), (65, "2 2 2 1", "- - - 1"), (130, "2 2 2 2", "- - - -")):
         shared.at(0, minutes)
         eventually(lambda wanted=(running, retired): (shared.versions("running"), shared.versions("retired")) == wanted)
@@ -134,7 +132,6 @@ def stays_halted(upgraded):
 
 
 def test_a_halted_rollout_stays_halted_until_it_is_resumed(shared):
-    """It then continues in the waiting namespaces."""
     stays_halted(shared)
     shared.api.merge_patch(HALTED, {"metadata": {"annotations": {RESUME_ROLLOUT: "1"}}}).expect(200)
     wait_for(shared.api, HALTED, phase="Complete")
@@ -143,7 +140,6 @@ def test_a_halted_rollout_stays_halted_until_it_is_resumed(shared):
 
 @pytest.mark.e2e
 def test_a_halted_rollout_stays_halted_until_it_is_fixed(recording, tmp_path):
-    """The new rollout starts with the namespace that the stored one reports as failed."""
     with upgrade(recording, tmp_path) as own:
         stays_halted(own)
         change(own.api, HALTED, "3", interval="1h")
@@ -172,7 +168,6 @@ def test_parents_remove_only_their_own_entries_of_a_merged_list(shared):
 
 
 def test_a_library_owner_writes_nothing_and_finalizes_exactly_its_targets(shared):
-    """The created targets are deleted, the others are released, and the other owner keeps its target."""
     api, kubeconfig = shared.api, shared.opened.kubeconfig
     stored = {name(each): each for each in shared.opened.stored}
     owners = [stored[name(owner(each))] for each in OWNERS]
@@ -211,7 +206,6 @@ def deliver(upgraded, **fields):
 
 
 def test_the_outbox_is_delivered(shared):
-    """Each waiting message arrives once, signed and in the order of its permit. The rejected one stays."""
     waiting, requests = deliver(shared)
     assert all(each.signed for each in requests)
     sent = sorted((each.json["data"] for each in requests), key=lambda each: each["permit"]["name"])
@@ -219,7 +213,7 @@ def test_the_outbox_is_delivered(shared):
 
 
 def test_the_outbox_is_delivered_to_a_chat(recording, tmp_path):
-    """The stored messages lack the roles and the approvers. The chat gets the requests and the decisions."""
+    """The stored messages lack the roles and the approvers."""
     with upgrade(recording, tmp_path) as upgraded:
         waiting, requests = deliver(upgraded, format="slack")
     news = [each["transition"] for each in waiting if each["transition"]["reason"].startswith(("PendingReview", "ApprovedBy"))]
@@ -229,7 +223,7 @@ def test_the_outbox_is_delivered_to_a_chat(recording, tmp_path):
 
 
 def test_a_follow_up_permit_verifies_and_takes_over(shared):
-    """Both permits last two days. The RoleBinding is the same object throughout, and is deleted at the end of the second."""
+    """Both permits last two days."""
     api, granted = shared.api, binding("on-call")
     (uid,) = (each["metadata"]["uid"] for each in shared.opened.targets() if name(each) == name(granted))
 

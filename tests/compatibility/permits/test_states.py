@@ -27,7 +27,6 @@ MINUTE = 60
 
 
 async def test_permits_in_every_state_verify_and_continue(tmp_path: Path) -> None:
-    """None counts as a restored copy or as deleted. Each becomes Active, keeps its audit trail, and is revoked at its end."""
     overdue: set[str] = set()
 
     def stands(manifest: Manifest, phase: str, is_overdue: bool) -> None:
@@ -62,7 +61,6 @@ async def test_permits_in_every_state_verify_and_continue(tmp_path: Path) -> Non
 
 
 async def test_access_that_ended_before_the_upgrade_is_revoked(tmp_path: Path) -> None:
-    """That includes the RoleBinding which is missing from the inventory of its permit."""
     ended = [name for name in GRANTED if name != "endless"]
     async with open_archive(ARCHIVE, tmp_path) as opened:
         await asyncio.to_thread(lambda: opened.api.delete(PAUSE).expect(200))
