@@ -12,7 +12,7 @@ def test_equal_values_have_the_same_hash():
 
 
 def test_a_subclass_may_be_a_frozen_dataclass():
-    """`dataclass` refuses that if the base class is not frozen."""
+    """`dataclass` refuses a frozen subclass of a class that is not frozen."""
 
     @dataclass(frozen=True)
     class Named(Ref):

@@ -100,7 +100,7 @@ def test_a_renamed_function_is_the_same_function() -> None:
 
 
 def test_a_released_call_with_old_keywords_fills_the_result_that_it_passes() -> None:
-    """`patient` took a Desk, a Tenure, a plan and a Next to fill. `delay_pruning` returns the result."""
+    """The released function `patient` filled its `Next` argument. Its successor `delay_pruning` returns the result."""
     desk = old("manager.desk:Desk")(None, None, lambda: NOW, lambda: 5.0, None, patience=2.0)
     removal = Decision(item(None, live(), record()), Verb.REMOVE, record().reason)
     plan, following = Plan(Owner("manager", "uid", "ns/name"), (removal,)), old("manager.desk:Next")()
@@ -127,7 +127,7 @@ def test_the_released_controller_constructor_builds_a_wired_controller() -> None
 
 
 def test_released_write_options_keep_the_labels_of_an_instance() -> None:
-    """`Manner` protected them from `ignore` without being asked to."""
+    """The released class `Manner` always protected these labels from `ignore`."""
     manner = old("apis.intent:Manner")(ignore=("metadata",))
     assert manner == WriteOptions(ignore=("metadata",))
     assert all(

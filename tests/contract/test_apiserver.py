@@ -1030,7 +1030,7 @@ def test_custom_kinds_accept_merge_patches_but_not_strategic_ones(api: Api, name
 
 
 def test_server_side_apply_of_kubectl_is_accepted(api: Api, namespace: str) -> None:
-    """kubectl apply --server-side: strict apply as manager `kubectl`, in YAML."""
+    """kubectl sends a strict apply in YAML, with the field manager `kubectl`."""
     path = api.path("v1", "ConfigMap", namespace=namespace, name="subject")
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: subject\ndata:\n  a: '1'\n"
     query: dict[str, Any] = {"fieldManager": "kubectl", "fieldValidation": "Strict", "force": False}

@@ -22,7 +22,7 @@ EVENTS = st.tuples(NAMES, METADATA, LABELS, SELECTORS, st.sampled_from([True, Tr
 @settings(max_examples=60)
 @given(st.lists(st.lists(EVENTS, min_size=1, max_size=3), min_size=6, max_size=12), SELECTORS)
 def test_every_snapshot_equals_the_plain_computation(batches, selector) -> None:
-    """They are compared at the end, so a snapshot that later events have changed fails too."""
+    """The snapshots are compared at the end, so the test also fails if later events change one."""
     index, tenants, namespaces, pairs = TenancyIndex(), {}, {}, []
     for batch in batches:
         for name, metadata, labels, selects, valid in batch:
@@ -46,7 +46,6 @@ def test_every_snapshot_equals_the_plain_computation(batches, selector) -> None:
 
 
 def test_a_change_matches_only_the_selectors_that_have_its_labels(monkeypatch) -> None:
-    """That holds even if all selectors have a label in common."""
     index, matched = TenancyIndex(), []
     for name in map(str, range(200)):
         index.put_tenant(name, *tenant(name, selects={"env": "prod", "team": name}))

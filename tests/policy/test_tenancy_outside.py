@@ -31,7 +31,7 @@ def test_a_namespace_is_outside_only_if_that_is_certain(of: Intent, namespace: s
 
 
 def test_an_invalid_tenant_is_mentioned_without_its_name() -> None:
-    """It may be the Tenant of this namespace, or that of another team."""
+    """The invalid Tenant may belong to another team."""
     with pytest.raises(Blocked, match=r"belongs to no Tenant.*a Tenant has an invalid spec") as blocked:
         select(intent(home="free"), UNCLEAR)
     assert "broken" not in str(blocked.value)

@@ -87,7 +87,7 @@ def test_a_job_that_ends_while_the_controller_is_down_does_not_run_again(stage):
 @pytest.mark.e2e
 @pytest.mark.parametrize("finished", [False, True], ids=["unfinished", "without-ttl"])
 def test_a_job_that_a_user_deletes_is_created_again(stage, finished):
-    """Kubernetes deletes only finished Jobs that have the field."""
+    """Kubernetes deletes only finished Jobs that have `ttlSecondsAfterFinished`."""
     target = job(stage.home, **({} if finished else TTL))
     _, parent = started(stage, target)
     stage.ready(parent)

@@ -71,7 +71,7 @@ def test_failing_requests_fail_a_check_although_the_watches_stay_open(
 
 @pytest.mark.soak
 def test_deleted_role_binding_fails_a_check(place: Place, proxy: FaultProxy) -> None:
-    """The Leases have a binding of their own."""
+    """Lease requests still work, because they have their own binding."""
     replica = _started(place, proxy)
     place.api.delete(ref(f"{RBAC}/v1", "ClusterRoleBinding", "copyhold-manager")).expect(200)
     try:

@@ -118,7 +118,7 @@ def test_a_secret_that_two_parents_copy_follows_its_source(stage):
 
 
 def test_a_target_is_not_created_again_for_a_parent_whose_deletion_was_missed(stage):
-    """No inventory would have the new object."""
+    """The new object would be in no inventory."""
     it, unseen = lagging(stage)
     parent = it.parent("a", group(OLD, policy={"protect": False}))
     it.manager.watches("", "ConfigMap")

@@ -31,7 +31,7 @@ class Held:
 def test_a_ready_parent_covers_the_tenancy_that_was_created_before_it(
     stage: Stage, kind: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The watch moves only once the stage waits for it. Without that wait, the parent would be Ready with no targets."""
+    """The watch delivers events only once the stage waits for them. Otherwise the parent would be Ready with no targets."""
     released = asyncio.Event()
     controller = stage.wrapped_manager(lambda cluster: Held(cluster, kind, released))
     cached = controller.has_cached

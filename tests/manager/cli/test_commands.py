@@ -328,7 +328,7 @@ def test_run_refuses_invalid_switches(
 
 
 def test_run_takes_the_lease_terms_as_durations_or_seconds(started: list[Any]) -> None:
-    """The flags have the names and the syntax of Flux's."""
+    """The flags have the same names and syntax as in Flux."""
     terms = "--leader-election-lease-duration=1m30s --leader-election-renew-deadline=60 --leader-election-retry-period=500ms"
     assert call("run", *terms.split()).exit_code == 0
     assert (started[1].terms.lease, started[1].terms.fence, started[1].terms.retry) == (90, 60, 0.5)

@@ -50,13 +50,11 @@ def test_a_command_ignores_the_modules_of_the_current_folder(project: Path, word
 @pytest.mark.e2e
 @pytest.mark.parametrize("example", ["permit-custom-resource", "template-v2-app"], ids=["Jinja2", "Go"])
 def test_workers_ignore_the_modules_of_the_current_folder(project: Path, example: str) -> None:
-    """A worker's PYTHONPATH has the folders in which the command finds the libraries."""
     result = run(project, *MODULE, "test", str(ROOT / "examples" / example), path=".:")
     assert result.returncode == 0, result.stdout + result.stderr
 
 
 def test_module_name_collision_on_the_path_is_reported_in_one_line(tmp_path: Path) -> None:
-    """The rest of PYTHONPATH stays in effect, because the dependencies may be there."""
     (module := tmp_path / "src" / "policy.py").parent.mkdir()
     module.touch()
     result = run(tmp_path, *MODULE, "--help", path="src:")

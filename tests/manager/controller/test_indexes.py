@@ -105,7 +105,6 @@ async def test_an_edited_tenant_is_not_interleaved_with_a_running_reconcile() ->
 
 
 def test_a_younger_tenant_reports_a_new_namespace_that_it_does_not_get() -> None:
-    """Its status lists the namespaces that an older Tenant has."""
     there = scene()
     there.places(
         tenants={"young": tenant("young") | {"spec": {"namespaceSelector": {"matchLabels": {"copyhold.dev/tenant": "solar"}}}}}

@@ -53,7 +53,7 @@ async def test_status_write_that_conflicts_is_repeated_with_the_newer_tenant(mon
 
 
 async def test_exception_at_one_tenant_is_logged_and_stops_no_other() -> None:
-    """A status that is not a map makes the first Tenant fail with an exception that is no Problem."""
+    """A status that is not a map makes the first Tenant raise an exception other than Problem."""
     cluster, cache = Objects(TENANTS), Cache()
     cache.tenants["solar"] = cluster.put(TENANTS, tenant())
     cache.tenants["broken"] = tenant() | {"metadata": {"name": "broken", "uid": "broken"}, "status": "text"}

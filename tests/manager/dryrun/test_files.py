@@ -107,7 +107,7 @@ def test_an_error_names_the_file_and_the_cause(tmp_path: Path, text: str, says: 
 
 
 def test_another_encoding_is_refused_with_its_line() -> None:
-    """kubectl would replace the characters."""
+    """kubectl would silently replace the invalid characters."""
     with pytest.raises(Invalid, match="a line 2: is not text in UTF-8: save the file as UTF-8"):
         decode("a", "a: b\nc: Grüße\n".encode("cp1252"))
 

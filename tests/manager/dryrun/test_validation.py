@@ -70,7 +70,7 @@ def test_an_invalid_object_is_reported_by_field(kind: str, fields: str, says: st
 
 
 def test_an_error_about_a_value_from_a_secret_omits_the_value() -> None:
-    """The API server would quote it."""
+    """The API server's own message would quote the value."""
     assert errors("Widget", "spec: {size: 1, color: hunter2}", secret=True) == "spec.color: Unsupported value"
 
 
@@ -112,7 +112,6 @@ def test_objects_that_the_real_server_accepts_are_valid() -> None:
 
 @pytest.mark.soak
 async def test_every_well_known_kind_has_a_schema() -> None:
-    """A number from an expression becomes a string where the schema wants one, as it does on a cluster."""
     schemas = Schemas(openapi(Folder()))
     for each in well_known():
         ref = Ref(each.group, each.version, each.kind, "", "a")

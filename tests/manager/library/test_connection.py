@@ -188,7 +188,7 @@ async def test_an_unusable_setting_is_refused(setting: Setting, fields: Any, hea
 
 
 async def test_other_arguments_are_invalid_input(setting: Setting) -> None:
-    """The asynchronous clients have a coroutine in place of `auth_settings`."""
+    """The asynchronous clients are refused too, because their `auth_settings` is a coroutine."""
     assert "remove context" in await refusal(configured(setting), copyhold.InvalidInput, context="c")
     assert "ApiClient" in await refusal(42, copyhold.InvalidInput)
     assert "ApiClient" in await refusal(client.Configuration, copyhold.InvalidInput)

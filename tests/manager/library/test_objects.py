@@ -329,7 +329,7 @@ def main(body: kopf.Body, model: pydantic.BaseModel, instance: ResourceInstance,
 
 @pytest.mark.soak
 def test_the_type_of_an_object_accepts_each_client_and_no_scalar(tmp_path: Path) -> None:
-    """`--strict` also reports an unused `type: ignore`."""
+    """`mypy --strict` also reports an unused `type: ignore`, which checks the rejected types."""
     command = [sys.executable, "-m", "mypy", "--strict", "--config-file=", "--cache-dir", str(tmp_path), "-c", PROGRAM]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

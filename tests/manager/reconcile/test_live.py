@@ -85,7 +85,7 @@ async def test_watched_object_is_not_read() -> None:
 
 
 async def test_an_object_of_another_parent_is_read() -> None:
-    """The index omits its origins, which may name this parent."""
+    """The index omits the object's origin annotations, which may name this parent."""
     reads = Reads({("v1", "manager"): stored()})
     assert await sight(reads, stored()).live(RESOURCE, WANT.key, None) == observe(stored())
     assert reads.asked == ["v1 metadata as manager"]

@@ -130,7 +130,7 @@ def test_a_loop_without_a_document_separator_is_explained() -> None:
 
 
 def test_a_short_name_of_a_request_field_gets_the_whole_name() -> None:
-    """`user` is not similar enough to `username` to count as a typing error."""
+    """`user` is not similar enough to `username` to count as a typo."""
     with pytest.raises(Invalid, match=r"did you mean `request\.username`"):
         render(group(targets=[config(a="{{ request.user }}")]), request={"username": "alice"})
 

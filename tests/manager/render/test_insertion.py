@@ -142,7 +142,7 @@ def test_a_plain_word_gives_the_same_result_as_pasting_it(value: str) -> None:
     ],
 )
 def test_a_block_keeps_the_indentation_beyond_its_own(source: str, result: str) -> None:
-    """With `indent`, the lines of the value are lines of the block, so its header decides about the last line breaks."""
+    """With `indent`, the value becomes part of the YAML block, whose header decides about trailing line breaks."""
     assert read(source, v="x\n\n y\n") == {"a": result}
 
 

@@ -58,7 +58,7 @@ async def single() -> AsyncIterator[Watched]:
 
 
 def test_the_default_limit_allows_eight_times_the_nested_loops_of_a_large_cluster() -> None:
-    """The steps of a small case, scaled to 300 tenants and 3,000 namespaces."""
+    """The test measures the steps of a small case, and scales them to 300 tenants and 3,000 namespaces."""
     budget = ExecutionBudget()
     gotexts.execute(gojob_as_sent(GoJob("t", TEMPLATE, {"parameters": parameters(30, 100)})), NOW, LIMITS, budget)
     assert 8 * (budget.limit - budget.steps) * TENANTS * NAMESPACES // (30 * 100) < wire.TEMPLATE_STEPS

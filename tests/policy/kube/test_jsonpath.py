@@ -100,7 +100,7 @@ def test_path_length_is_limited(path: str):
 
 @pytest.mark.parametrize("path", [".a[*]", ".a.*", "..a", ".a[?(@.b)]", ".a[0:1]", ".a[0,1]", "['a','b']", "{.a[ * ].b}"])
 def test_path_can_match_several_values(path: str):
-    """The form of the path decides this, not the number of matches."""
+    """The syntax of the path decides this, and not the number of matches."""
     assert parse(path).many
 
 

@@ -150,7 +150,7 @@ def test_the_signature_covers_the_time_and_the_restored_flag() -> None:
     ],
 )
 def test_a_manifest_with_an_earlier_signature_is_a_copy(sent: Manifest, expected: bool) -> None:
-    """The output of a dry run has a requester without a signature."""
+    """The output of a dry run is not a copy, because its requester has no signature."""
     assert arrives_as_copy(sent) is expected
 
 
@@ -184,7 +184,7 @@ def users(*names: str) -> list[Manifest]:
     ],
 )
 def test_a_request_is_refused_only_if_no_approval_is_possible(approvals: Manifest, of: Snapshot | None, possible: bool) -> None:
-    """What depends on the reviewer, on a reviewer's changes, or on grants that are not known yet, counts as possible."""
+    """An approval counts as possible if it depends on the reviewer, on adjustments, or on grants that are not known yet."""
     assert (refused(check_approvable, approvals, permit(of and requested(of)), "t") == "") is possible
 
 

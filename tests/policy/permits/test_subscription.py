@@ -35,7 +35,6 @@ def test_a_message_must_match_every_key(values: dict[str, str], kind: str, wante
 
 
 def test_an_entry_that_matches_nothing_is_reported_by_its_position() -> None:
-    """It may be misspelt, or name the wrong kind of template."""
     values = {"namespaces": "sol*, shopp", "templates": f"{GLOBAL}/pods, {LOCAL}/solar/pods"}
     template = {"kind": LOCAL, "metadata": {"namespace": "solar", "name": "pods"}}
     found = parse_subscription(values, Format.JSON).unmatched(["solar", "shop"], [template])

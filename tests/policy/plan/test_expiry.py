@@ -46,7 +46,7 @@ def test_the_next_call_is_due_at_the_first_end_that_this_call_has_not_handled(en
 
 
 def test_a_target_record_stores_the_end():
-    """A large inventory is not in the status."""
+    """A large inventory is stored in TargetRecords and not in the status."""
     assert decode(encode("name", 1, records(LATER))) == records(LATER)
 
 

@@ -34,7 +34,7 @@ NO_NAME = Invalid(Reason.INVALID, "'a/b' cannot be the name of an object")
 def test_only_the_record_of_a_target_that_was_never_created_is_dropped(
     fields: dict[str, Any], reading: bool | Problem, dropped: bool
 ) -> None:
-    """Any other record is the only trace of an object."""
+    """Any other record may be the only evidence that an object exists."""
     record = replace(RECORD, **fields)
     assert settle(decide(Item(record.key, None, None, record, reading, known=False), OWNER), OWNER) == (
         None if dropped else record

@@ -74,7 +74,7 @@ def test_a_removal_waits_for_the_failures_of_its_change(target, unit, change, wa
     ],
 )
 def test_a_claim_keeps_a_target_for_its_time(target, kind, claim, kept):
-    """`kept` are the seconds at which the target is still kept."""
+    """`kept` lists the seconds at which the target is still kept."""
     facts = {"parent": parent(kind=kind), "claims": {target.key: [claim]}}
     reasons = {at: verdict(target, now=NOW + timedelta(seconds=at), **facts) for at in (0, 30, 300)}
     assert [at for at, reason in reasons.items() if reason == Reason.HANDOVER_PENDING] == kept
@@ -153,7 +153,7 @@ def test_the_text_of_a_group_shows_whether_it_may_have_a_target(fields, mention)
     ],
 )
 def test_an_unrendered_target_is_orphaned_only_if_its_group_is_clear(orphan, other, state, deletion):
-    """None makes the removal wait."""
+    """The result None means that the removal waits."""
     assert guess(orphan, other, failed=state == "failed", left=state == "left") is deletion
 
 

@@ -40,7 +40,7 @@ def target(uid: str = "", applied: str = "", *, velero: bool = False, **metadata
     ],
 )
 def test_a_new_instance_keeps_only_restored_targets(found: Manifest, restored: bool) -> None:
-    """Deleting and creating an instance must still apply its Template."""
+    """A user who deletes and recreates an instance expects its Template to be applied again."""
     assert (earlier_instance(found, None, single(), "living".__eq__, NOW) is not None) == restored
 
 

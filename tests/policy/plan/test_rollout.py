@@ -67,7 +67,7 @@ def test_preferred_units_never_overtake_an_earlier_stage():
 
 
 def test_a_selector_without_effect_has_a_hint():
-    """Its namespaces would otherwise come last, and without the promotion."""
+    """Otherwise the intended namespaces would silently come last, and would not wait for a promotion."""
     hints = fleet(canary=selecting("typo"), stages=(Stage("production", selecting("typo")),)).hints
     assert [("canary" in hint, "production" in hint) for hint in hints] == [(True, False), (False, True)]
 

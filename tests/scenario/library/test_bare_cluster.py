@@ -68,6 +68,7 @@ def test_missing_protection_is_reported(shop: Shop) -> None:
 
 
 def test_the_owners_status_stays_even_if_it_is_written_during_the_call(shop: Shop) -> None:
+    """The owner has `size` and `records`, which are also status fields of a TenantResource."""
     owner = shop.owner()
     own = {"endpoint": "db:5432", "size": "10Gi", "records": 3}
     added: list[Manifest] = []
@@ -87,7 +88,6 @@ def test_the_owners_status_stays_even_if_it_is_written_during_the_call(shop: Sho
 
 
 def test_every_policy_applies(shop: Shop) -> None:
-    """An unmanaged object is adopted, forced and released; a list is merged; an immutable object is created again."""
     owner = shop.owner()
     shop.api.create(config_map("theirs", {"a": "0", "own": "x"}, shop.home)).expect(201)
     refused = shop.settled(owner, maps("theirs", "mine"))
@@ -146,6 +146,7 @@ def test_a_condition_that_withholds_new_content_is_reported(shop: Shop) -> None:
     ],
 )
 def test_nothing_is_pruned_while_a_group_is_invalid(shop: Shop, group: Group, says: str, retried: bool) -> None:
+    """Guarantee 3."""
     owner = shop.owner()
     shop.reconcile(owner, maps("old"))
     assert [change.action for change in shop.plan(owner, Group("empty"), group) if says in change.message] == ["Fail"]
@@ -185,6 +186,7 @@ def test_unsuitable_crd_is_refused_before_any_write(shop: Shop, crd: Manifest, s
 
 
 def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
+    """The schema prunes `observedGeneration` and `lastTransitionTime`, which must not cause a write at each call."""
     short = {"type": "object", "properties": {name: {"type": "string"} for name in ("type", "status", "reason", "message")}}
     status = {"type": "object", "properties": {"processedItems": LISTED, "conditions": {"type": "array", "items": short}}}
     define(shop.api, definition("Region", status, scope="Cluster"))
@@ -211,7 +213,6 @@ def test_more_than_200_targets_are_refused_and_200_can_be_replaced(shop: Shop, m
 
 
 def test_a_service_account_is_impersonated_without_the_extra(shop: Shop) -> None:
-    """The caller may only impersonate. A denial names the ServiceAccount and the remedy."""
     deployer = shop.stage.service_account("deployer")
     shop.log_in({"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]})
     owner, account = shop.owner(), f"{shop.home}/deployer"
@@ -227,6 +228,7 @@ def test_a_service_account_is_impersonated_without_the_extra(shop: Shop) -> None
 
 
 def test_a_deleted_owner_gives_up_after_its_service_account_is_deleted(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The grace period counts from the deletion of the owner, because a call keeps no state."""
     space = shop.stage.namespace("deployer")
     shop.stage.grant(shop.stage.service_account("deployer", space), TARGET_RULES, shop.home)
     binding, owner, account = shop.stage.made[-1], shop.owner(), f"{space}/deployer"
@@ -247,7 +249,6 @@ def test_a_deleted_owner_gives_up_after_its_service_account_is_deleted(shop: Sho
 
 
 def test_a_deleted_owner_waits_for_its_targets_and_outlives_the_cleanup(shop: Shop) -> None:
-    """The target and the owner each have another finalizer."""
     owner = shop.owner(finalizers=["example.com/operator"])
     shop.settled(owner, Group("held", [config_map("a", finalizers=["example.com/hold"])], OPEN))
     waiting = shop.reconcile(shop.delete(owner))
@@ -260,6 +261,7 @@ def test_a_deleted_owner_waits_for_its_targets_and_outlives_the_cleanup(shop: Sh
 
 
 def test_a_target_in_a_terminating_namespace_is_not_ready(shop: Shop) -> None:
+    """The controller would drop such a namespace from the scope, but here the caller has asked for the target."""
     owner, space = shop.owner(), shop.stage.namespace("ending")
     hold = shop.api.create(config_map("hold", namespace=space, finalizers=["example.com/hold"])).expect(201).body
     shop.api.delete(ref("v1", "Namespace", space)).expect(200, 202)
@@ -271,7 +273,6 @@ def test_a_target_in_a_terminating_namespace_is_not_ready(shop: Shop) -> None:
 
 @pytest.mark.parametrize("condition", [None, "object == null"])
 def test_a_lost_status_is_recovered_with_the_deletion_policy(shop: Shop, condition: str | None) -> None:
-    """The policy is also stored on the target. The caller may not list Secrets, but passes its Secret."""
     shop.log_in(*TARGET_RULES, {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]})
     owner, key = shop.owner(), Group("key", [secret("key", "1")], OPEN)
     remove, orphan = replace(OPEN, condition=condition), replace(OPEN, condition=condition, deletion="Orphan")
@@ -290,6 +291,7 @@ def test_a_lost_status_is_recovered_with_the_deletion_policy(shop: Shop, conditi
     ],
 )
 def test_a_refused_target_does_not_rewrite_the_status(shop: Shop, target: Manifest, says: str, delay: float | None) -> None:
+    """An operator that reacts to status changes would otherwise run in a loop."""
     owner = shop.owner()
     first = shop.reconcile(owner, Group("refused", [target], OPEN))
     assert (first.ready, says in first.message, first.requeue_after) == (False, True, delay)
@@ -300,7 +302,6 @@ def test_a_refused_target_does_not_rewrite_the_status(shop: Shop, target: Manife
 
 
 def test_a_target_that_cannot_be_read_for_pruning_is_a_failure(shop: Shop) -> None:
-    """An operator that reacts to status changes would otherwise run in a loop."""
     owner = shop.owner()
     shop.reconcile(owner, maps("a"))
     shop.log_in()
@@ -310,6 +311,7 @@ def test_a_target_that_cannot_be_read_for_pruning_is_a_failure(shop: Shop) -> No
 
 
 def test_an_owner_that_is_created_again_with_its_status_deletes_its_targets(shop: Shop) -> None:
+    """The metadata of the previous owner must not count as that of a second owner."""
     old = shop.owner()
     shop.reconcile(old, maps("a", "b"))
     status = shop.api.merge_patch(old, {"metadata": {"finalizers": None}}).expect(200).body["status"]
@@ -320,7 +322,6 @@ def test_an_owner_that_is_created_again_with_its_status_deletes_its_targets(shop
 
 
 def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
-    """A new object with the name of a deleted owner is another owner. It takes over the remaining targets."""
     old = shop.owner()
     new = shop.api.merge_patch(old, {"spec": {"version": 2}}).expect(200).body
     shop.reconcile(new, maps("new"))
@@ -350,6 +351,8 @@ def test_an_owner_that_the_caller_may_not_use_raises(shop: Shop) -> None:
 
 
 async def test_concurrent_calls_for_one_owner_wait_for_each_other(shop: Shop) -> None:
+    """kopf runs timers concurrently with handlers, and each may open its own connection."""
+
     async def call(name: str) -> copyhold.Result:
         async with copyhold.connect(shop.kubeconfig) as manager:
             return await manager.reconcile(owner, [maps(name)])

@@ -78,7 +78,7 @@ def _paths(schema: dict[str, Any], path: str = "") -> Iterator[str]:
 
 
 def test_each_command_exists_and_has_its_flags() -> None:
-    """A command follows a backtick or a colon."""
+    """The test finds commands after a backtick or a colon."""
     commands = named(r"(?:`|: |run )copyhold ([^`|;,()']*)")
     assert {line: file for line, file in commands.items() if not _exists(main, line.split())} == {}
 

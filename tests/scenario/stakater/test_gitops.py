@@ -38,7 +38,7 @@ def test_a_new_object_is_not_observed_until_the_controller_reports(stage: Templa
 
 
 def test_only_the_kinds_that_get_no_status_have_no_default() -> None:
-    """Flux would wait for them forever."""
+    """With a default status, Flux would wait forever for an object that never gets a real one."""
     schemas = {str(kind): crd(kind)["spec"]["versions"][0]["schema"]["openAPIV3Schema"] for kind in kinds(EVERY)}
     without = {name for name, schema in schemas.items() if "default" not in schema["properties"].get("status", {})}
     assert without == {"TargetRecord.copyhold.dev", f"Template.{V1}", f"Template.{LEGACY}"}

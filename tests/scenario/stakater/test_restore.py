@@ -85,7 +85,7 @@ def test_a_restore_in_veleros_order_keeps_the_password(stage: TemplateStage, kin
 @pytest.mark.parametrize("entries", [True, False])
 @pytest.mark.parametrize("kind", KINDS)
 def test_every_order_keeps_the_password(stage: TemplateStage, kind: str, entries: bool) -> None:
-    """The controller reacts to each object before the next one arrives, and to a Secret before its managedFields do."""
+    """The controller reacts to each object before the next one arrives, and to a Secret before its managedFields arrive."""
     backup = Backup(stage, kind)
     for order in permutations((backup.secret, backup.instance, backup.template)):
         backup.lose()

@@ -39,7 +39,7 @@ async def test_every_route_refuses_a_cross_origin_request(served, header: str, v
 
 
 async def test_a_write_needs_an_origin_and_no_other_user_can_be_selected(served) -> None:
-    """Only `copyhold up` has a switch between users."""
+    """Only `copyhold up` lets the browser switch between users."""
     assert "Origin" in (await served.client.post("/permits/shop/x")).text
     assert (await served.client.get("/?as=alice")).status_code == 403
 

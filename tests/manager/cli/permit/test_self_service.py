@@ -100,7 +100,6 @@ def test_templates_shows_parameters_durations_and_approvers(opened: Open) -> Non
     ],
 )
 def test_templates_and_show_explain_auto_if_and_max_start_delay(opened: Open, rules: Manifest, lines: list[str]) -> None:
-    """The default limit applies only to an automatic approval."""
     opened(requested(approvals=rules), keys(), offered=[DEBUG | {"spec": {"approvals": rules}}])
     for result in (call("templates"), call("show", "incident-1042")):
         assert "".join(f"  {line}\n" for line in lines) in result.stdout
@@ -273,7 +272,7 @@ def test_a_controller_that_does_not_record_the_transition_is_reported(opened: Op
 
 
 def test_a_refusal_by_the_webhook_is_not_repeated_by_annotation(opened: Open) -> None:
-    """Only RBAC causes the fallback."""
+    """Only an RBAC denial makes the command fall back to the annotation."""
     cluster = opened(requested(), keys())
     assert call("approve", "incident-1042", "--yes", "--as", "alice").exit_code == 1
     assert len(cluster.patches) == 1

@@ -42,7 +42,7 @@ def test_a_malformed_secret_is_reported_by_field_and_without_its_value(fields: d
 
 
 def test_slack_needs_only_a_url() -> None:
-    """A value from a file or from `echo` ends with a newline."""
+    """The value ends with a newline, as it does when it comes from a file or from `echo`."""
     receiver = parse_receiver(receiver_secret("hook", url=f"{URL}\n", format="slack\n"), "system/hook")
     assert (receiver.url, receiver.format, receiver.keys, TOKEN in repr(receiver)) == (URL, "slack", (), False)
 

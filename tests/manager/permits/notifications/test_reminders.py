@@ -77,7 +77,7 @@ async def test_a_forged_permit_gets_no_reminder_and_blocks_nothing(setup: Setup,
 
 @pytest.mark.usefixtures("life")
 async def test_a_reminder_that_cannot_be_stored_blocks_nothing(setup: Setup, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Only sending the other messages frees a ResourceQuota."""
+    """If a ResourceQuota refuses the reminder, only sending the other messages frees the quota."""
 
     async def refuse(*_: object) -> None:
         raise Forbidden("exceeded quota")

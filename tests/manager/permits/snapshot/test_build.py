@@ -456,7 +456,6 @@ async def test_each_step_that_fails_has_its_reason(stage: Stage, server: Access)
 
 
 async def test_a_context_that_the_runner_may_not_read_names_the_permission(stage: Stage, server: Access) -> None:
-    """The message has the verb and the resource to grant."""
     stage.service_account("powerless")
     template = local(stage.home, "powerless", PLAIN, context=reads("x"))
     async with bench(server) as at:
