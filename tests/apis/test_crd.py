@@ -130,7 +130,7 @@ def test_docstrings_are_descriptions_on_one_line() -> None:
     assert structural(Leaf)["properties"]["size"]["description"] == "Its size, in cm."
 
 
-def test_a_rule_in_cel_is_a_validation() -> None:
+def test_cel_rule_becomes_a_crd_validation() -> None:
     assert structural(Leaf)["x-kubernetes-validations"] == [
         {"rule": "self.size > 0", "message": "must grow: raise it", "reason": "FieldValueInvalid", "fieldPath": ".size"}
     ]

@@ -35,7 +35,7 @@ def test_a_go_duration_is_a_number_of_seconds(text: str, length: float) -> None:
 @pytest.mark.parametrize(
     "text", ["", "10", "-1s", "+1s", "1d", "1w", "1h 30m", " 1h", "1h\n", "1H", "s", ".s", "1..5h", "\uff11h"]
 )
-def test_anything_else_is_refused_with_the_remedy(text: str) -> None:
+def test_invalid_duration_is_refused_with_the_remedy(text: str) -> None:
     with pytest.raises(ValueError, match=r"such as 10m, 1h30m or 0s.*days and weeks as hours"):
         seconds(text)
 
@@ -46,5 +46,5 @@ def test_duration_beyond_64_bits_of_nanoseconds_is_refused() -> None:
 
 
 @given(st.integers(0, 1000), st.integers(0, 59), st.integers(0, 59))
-def test_the_parts_add_up(hours: int, minutes: int, rest: int) -> None:
+def test_duration_with_several_units_is_the_sum_of_its_parts(hours: int, minutes: int, rest: int) -> None:
     assert seconds(f"{hours}h{minutes}m{rest}s") == hours * 3600 + minutes * 60 + rest

@@ -119,7 +119,7 @@ def test_unnamed_groups_are_named_by_their_position() -> None:
     assert [each.name for each in groups] == ["resources[0]", "b"]
 
 
-def test_a_selector_is_labels_and_expressions() -> None:
+def test_selector_combines_labels_and_expressions() -> None:
     expressions = [{"key": "stage", "operator": "NotIn", "values": ["prod"]}, {"key": "team", "operator": "Exists"}]
     selector = group(
         targets=[CONFIG_MAP], namespaceSelector={"matchLabels": {"b": "2", "a": "1"}, "matchExpressions": expressions}

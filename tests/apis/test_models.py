@@ -85,7 +85,7 @@ def test_an_empty_policy_is_the_default_policy() -> None:
     assert _intent(changed(gtr(), "spec", "resources", 0, "policy", to=None)) == _intent(gtr())
 
 
-def test_a_status_of_another_version_does_not_spoil_a_spec() -> None:
+def test_status_of_another_version_does_not_invalidate_the_spec() -> None:
     assert _intent(gtr() | {"status": {"of": "another age"}}) == _intent(gtr())
 
 

@@ -126,7 +126,7 @@ def test_invalid_period_is_refused(api: Api, period: str) -> None:
     assert "resyncPeriod" in _tried(api, gtr(resyncPeriod=period)).expect(422).message
 
 
-def test_defaults_are_visible(api: Api) -> None:
+def test_server_stores_the_defaults(api: Api) -> None:
     bare = changed(
         gtr(), "spec", "resources", 0, "context", to={"resources": [{"index": "a", "apiVersion": "v1", "kind": "Secret"}]}
     )

@@ -47,5 +47,5 @@ def test_a_suggestion_is_a_question_or_empty() -> None:
         ("cert-manager.io/v1", "Certificate", ""),
     ],
 )
-def test_a_kind_is_corrected_unless_its_crd_may_be_missing(api_version: str, kind: str, fields: str) -> None:
+def test_misspelt_kind_gets_a_suggestion_unless_its_crd_may_be_missing(api_version: str, kind: str, fields: str) -> None:
     assert did_you_mean_kind(api_version, kind, SERVED) == (fields and f"did you mean {fields}?")

@@ -23,7 +23,9 @@ def test_a_series_is_found_by_its_whole_name() -> None:
         ("GET", "", "/readyz", "", None),
     ],
 )
-def test_a_request_is_a_read_or_a_write(verb: str, resource: str, subresource: str, dry_run: str, counted: object) -> None:
+def test_requests_are_counted_as_reads_or_writes(
+    verb: str, resource: str, subresource: str, dry_run: str, counted: object
+) -> None:
     labels = f'dry_run="{dry_run}",resource="{resource}",subresource="{subresource}",verb="{verb}"'
     metrics = "".join(f'apiserver_request_total{{code="{code}",{labels}}} 3\n' for code in (200, 201))
     assert requests(metrics) == ({counted: 6} if counted else {})

@@ -43,7 +43,7 @@ def old(path: str) -> Any:
     return load(path)[0]
 
 
-def test_every_old_name_warns_with_a_new_place_that_is_not_deprecated() -> None:
+def test_every_old_name_warns_and_names_a_replacement_that_is_not_deprecated() -> None:
     paths = {f"{module}:{name}" for module, name in RELEASED if module in TABLE}
     paths |= {path for path in TABLE if ":" in path and "." not in path.partition(":")[2]}
     wrong = []

@@ -108,7 +108,7 @@ def _fill(site: Site) -> None:
         stage.becomes(OBJECTS["departed"], lambda live: not live["status"]["size"])
 
 
-def test_an_upgrade_deletes_and_widens_nothing_until_an_edit(site: Site) -> None:
+def test_upgrade_neither_deletes_targets_nor_widens_a_scope_until_an_edit(site: Site) -> None:
     stage, first = site.stage, site.release.name == FIRST
     with site.running(site.release):
         _fill(site)

@@ -1041,7 +1041,7 @@ def test_server_side_apply_of_kubectl_is_accepted(api: Api, namespace: str) -> N
 KUBECTL_TABLE = f"{TABLE},application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json"
 
 
-def test_a_list_may_be_a_table(api: Api, namespace: str) -> None:
+def test_list_can_be_requested_as_a_table(api: Api, namespace: str) -> None:
     api.create(config_map(namespace, {"a": "1", "b": "2"})).expect(201)
     query = {"limit": 500, "fieldSelector": "metadata.name=subject"}
     table = api.list("v1", "ConfigMap", namespace, accept=KUBECTL_TABLE, **query).expect(200).body
@@ -1053,7 +1053,7 @@ def test_a_list_may_be_a_table(api: Api, namespace: str) -> None:
     assert row["object"]["metadata"]["name"] == "subject"
 
 
-def test_one_object_may_be_a_table(api: Api, namespace: str) -> None:
+def test_single_object_can_be_requested_as_a_table(api: Api, namespace: str) -> None:
     api.create(config_map(namespace)).expect(201)
     table = api.get(config_map(namespace), accept=KUBECTL_TABLE).expect(200).body
     assert table["kind"] == "Table"

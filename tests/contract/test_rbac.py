@@ -149,7 +149,7 @@ def _attributes(spec: Manifest) -> RequestAttributes:
     return RequestAttributes(user, **spec["resourceAttributes"])
 
 
-def test_random_roles_and_bindings_allow_the_same_on_both(mirror: Mirror, namespace: str, unique: Name) -> None:
+def test_random_roles_and_bindings_give_the_same_decisions_on_both_servers(mirror: Mirror, namespace: str, unique: Name) -> None:
     random = Random(1036)
     account = f"system:serviceaccount:{namespace}:robot"
     users = ["ann", "ben", account]

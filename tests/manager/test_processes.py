@@ -65,7 +65,7 @@ async def test_ending_is_finished_however_often_it_is_cancelled(cancellations: i
     assert not alive(process.pid)
 
 
-async def test_a_start_that_fails_while_it_is_cancelled_is_only_cancelled(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_start_that_fails_during_cancellation_raises_only_the_cancellation(monkeypatch: pytest.MonkeyPatch) -> None:
     asked = asyncio.Event()
 
     async def failing(*_command: str, **_options: object) -> asyncio.subprocess.Process:

@@ -35,7 +35,7 @@ def test_a_patch_changes_only_copyholds_part(stored: Manifest, patch: Manifest, 
     assert owner_patch(stored, patch) == expected
 
 
-def test_a_named_condition_is_ready_for_the_reconciler() -> None:
+def test_reconciler_treats_the_named_condition_as_ready() -> None:
     named, own = READY | {"type": "Applied", "lastTransitionTime": "then"}, READY | {"status": "False"}
     owner = {"apiVersion": "a.b/v1", "kind": "C", "metadata": {"creationTimestamp": ""}, "status": {"conditions": [own, named]}}
     seen = as_parent(owner, 2, "Applied")["status"]

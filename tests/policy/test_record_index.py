@@ -50,7 +50,7 @@ def test_each_lookup_equals_a_scan_of_all_records(changes) -> None:
 
 
 @given(CHANGES)
-def test_an_update_writes_what_a_comparison_of_all_records_would(changes) -> None:
+def test_incremental_update_writes_the_same_as_a_full_comparison(changes) -> None:
     records = RecordIndex({(one := record(want(namespace=f"n{number}"))).key: one for number in range(13)})
     with patch.multiple(inventory, INLINE=2, SHARD=4, FULL=12):
         stored, updates = plan_write("uid", StoredInventory(), records).stored, []

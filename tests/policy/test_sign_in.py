@@ -16,7 +16,7 @@ from policy.sign_in import displaced, local_path
         "/resources?q=a+b%2F%C3%A9",
     ],
 )
-def test_a_sign_in_returns_to_a_page(target: str) -> None:
+def test_sign_in_returns_to_the_requested_page(target: str) -> None:
     assert local_path(target) == target
 
 

@@ -262,7 +262,7 @@ def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migrati
     assert list(map(stage.read, before)) == before
 
 
-def test_replications_that_share_or_depend_move_together(stage: Stage, migration: Migration) -> None:
+def test_replications_with_shared_targets_or_dependencies_move_together(stage: Stage, migration: Migration) -> None:
     first = migration.replicate()
     sharing = migration.replicate(config_map("settings", {"more": "1"}, migration.namespace), word="sharing")
     later = migration.replicate(

@@ -96,6 +96,6 @@ def test_one_denial_in_five_namespaces_is_reported_once(stage: Stage) -> None:
         ),
     ],
 )
-def test_a_mistake_is_reported_at_its_field_path(stage: Stage, spec: Manifest, expected: str) -> None:
+def test_spec_error_is_reported_at_its_field_path(stage: Stage, spec: Manifest, expected: str) -> None:
     stage.manager()
     assert expected.replace("HOME", stage.home) in failure(stage, in_home(stage, spec))

@@ -47,7 +47,7 @@ def test_a_mounted_config_map_stays_until_the_deployment_is_healthy(stage):
 
 @pytest.mark.essential
 @pytest.mark.parametrize(("value", "kept"), [("1", False), ("2", True)])
-def test_a_tenants_conflict_keeps_no_access_alive(stage, value, kept):
+def test_conflict_caused_by_a_tenant_does_not_delay_the_revocation_of_access(stage, value, kept):
     it = Edits(stage)
     parent = it.parent("a", group(OLD, OTHER, BINDING, policy=OPEN))
     stage.api.merge_patch(it.at(OLD), {"data": {"v": "theirs"}}).expect(200)
@@ -133,7 +133,7 @@ def test_recreate_works_where_the_old_object_fills_a_quota(stage, server):
 
 @pytest.mark.essential
 @pytest.mark.parametrize("state", ["stopped", "conflict", "dependency", "unrendered", "deselected"])
-def test_a_change_to_orphan_counts_in_every_state(stage, state):
+def test_change_to_orphan_takes_effect_in_every_state(stage, state):
     it = Edits(stage)
     parent = it.parent("a", group(OLD, policy=OPEN), group(OTHER))
     if state == "stopped":

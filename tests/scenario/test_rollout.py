@@ -69,7 +69,7 @@ def test_the_first_apply_waits_for_health_and_the_interval(stage):
 
 
 @pytest.mark.usefixtures("_both_planners")
-def test_only_the_change_waits_during_a_halt(stage):
+def test_halt_blocks_only_the_change_that_is_rolled_out(stage):
     old = config_map("old", {"v": "1"})
     fleet, manager = running(stage, 4, version("1", OTHER, old), batchSize=1)
     fleet.change(version("bad", OTHER))

@@ -87,7 +87,7 @@ def test_an_adopted_object_is_taken_over_by_an_edit(stage):
 
 
 @pytest.mark.e2e
-def test_nothing_is_taken_from_another_parent(stage):
+def test_object_of_another_parent_is_not_taken_over(stage):
     first, second = config_map("x", {"a": "first"}, stage.home), config_map("x", {"a": "second"}, stage.home)
     uid = stage.create(first)["metadata"]["uid"]
     stage.manager()

@@ -40,7 +40,7 @@ def in_namespace(name: str, template: str) -> dict[str, Any]:
 
 
 @pytest.mark.essential
-def test_labels_arrive_as_text_and_a_zero_is_reported(stage: Stage) -> None:
+def test_labels_arrive_as_text_and_a_non_number_converted_to_zero_is_reported(stage: Stage) -> None:
     space = stage.namespace("dev", port="8080", size="10Gi")
     stage.manager(patience=0)
     parent = stage.global_resource("values", **in_namespace(space, SETTINGS))

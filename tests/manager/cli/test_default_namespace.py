@@ -50,7 +50,7 @@ def test_namespace_flag_overrides_the_context(
     assert (f"are in the namespace {expected}: to choose another, add -n" in result.stderr) == (not flags)
 
 
-def test_the_flag_must_agree_with_the_files() -> None:
+def test_namespace_flag_must_agree_with_the_files() -> None:
     text = f"{FILES}---\n{{apiVersion: v1, kind: Secret, metadata: {{name: db, namespace: vault}}}}"
     refused = call(text, "render", "-n", "shop")
     assert refused.exit_code == 1

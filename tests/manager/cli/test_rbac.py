@@ -178,7 +178,7 @@ PIECES = [*ROLE_TEXT.splitlines(True), "{{", "}}", "{%", "%}", "[", "'", ":", "#
 
 
 @given(st.lists(st.sampled_from(PIECES)))
-def test_any_template_can_be_read(pieces: list[str]) -> None:
+def test_template_that_does_not_render_causes_no_internal_error(pieces: list[str]) -> None:
     for engine in Engine:
         groups = (outlined(Group("", template="".join(pieces), engine=engine)),)
         needs(Outline(groups), dict.fromkeys(written_kinds(groups), ResourceName("roles", namespaced=True)))

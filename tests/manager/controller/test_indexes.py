@@ -104,7 +104,7 @@ async def test_an_edited_tenant_is_not_interleaved_with_a_running_reconcile() ->
     assert await there.woken() == {"gold": {ALL}}
 
 
-def test_a_younger_tenant_reports_a_new_namespace_that_it_does_not_get() -> None:
+def test_younger_tenant_reports_a_new_namespace_that_an_older_tenant_owns() -> None:
     there = scene()
     there.places(
         tenants={"young": tenant("young") | {"spec": {"namespaceSelector": {"matchLabels": {"copyhold.dev/tenant": "solar"}}}}}

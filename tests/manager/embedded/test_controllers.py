@@ -146,7 +146,7 @@ def test_policy_that_blocks_namespace_deletion_is_reported_in_the_status(call: C
 # Aggregated roles.
 
 
-def test_an_aggregated_role_has_the_rules_of_others(call: Caller) -> None:
+def test_aggregated_role_gets_the_rules_of_the_selected_roles(call: Caller) -> None:
     rule = {"apiGroups": ["core.example"], "resources": ["gadgets"], "verbs": ["get"]}
     label = {"rbac.authorization.k8s.io/aggregate-to-view": "true"}
     assert call("GET", f"{ROLES}/view").body["rules"]

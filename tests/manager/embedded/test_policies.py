@@ -142,7 +142,7 @@ def test_policies_do_not_apply_to_policies() -> None:
     assert stand.verdict(request(config_map(), kind=review, resource=reviews)) == 200
 
 
-def test_the_first_policy_by_name_is_named() -> None:
+def test_denial_names_the_first_policy_in_alphabetical_order() -> None:
     with pytest.raises(StatusError, match="ValidatingAdmissionPolicy 'a'"):
         Stand.build(*policy("b"), *policy("a")).engine.admit(request(config_map()))
 

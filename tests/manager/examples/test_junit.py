@@ -6,7 +6,7 @@ from manager.examples.junit import junit
 from manager.examples.runner import ExampleResult, StepResult
 
 
-def test_an_example_is_a_suite_and_a_step_a_case() -> None:
+def test_example_becomes_a_test_suite_and_each_step_a_test_case() -> None:
     steps = (
         StepResult("set up", 1.5),
         StepResult("it is <there>", 0.25, "ConfigMap a/x is not as expected:\n- a & b\n+ \x1b[31mc"),

@@ -35,7 +35,7 @@ def test_objects_are_ordered_and_skipped_files_are_reported(tmp_path: Path) -> N
     ]
 
 
-def test_an_example_brings_its_api_groups_and_its_service_account() -> None:
+def test_loading_an_example_enables_its_api_groups_and_its_service_account() -> None:
     loaded = load([str(catalog.root() / "template-migration")])
     assert ({Family.LEGACY, Family.V1} < loaded.families, loaded.accounts[Family.LEGACY]) == (
         True,

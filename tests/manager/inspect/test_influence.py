@@ -41,7 +41,7 @@ def test_probe_values_change_and_add_items(value: Any, tried: list[Any]) -> None
 
 
 @pytest.mark.parametrize("number", ["0", "8080", "1.5", "-3", "1e3"])
-def test_a_number_stays_a_number(number: str) -> None:
+def test_probe_value_for_a_number_is_a_number(number: str) -> None:
     assert is_float(next(others(number)))
 
 

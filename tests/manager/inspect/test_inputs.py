@@ -34,7 +34,7 @@ def found(api_version: str, kind: str, **fields: object) -> Found:
         ("v1", "namespace", "did you mean `kind: Namespace`?"),
     ],
 )
-def test_a_near_miss_is_an_error(api_version: str, kind: str, says: str) -> None:
+def test_misspelt_kind_or_api_group_is_an_error(api_version: str, kind: str, says: str) -> None:
     with pytest.raises(InputErrors) as raised:
         check_served([found(api_version, kind)])
     assert str(raised.value).startswith(f"a.yaml line 7 (document 3): {kind} a: ")

@@ -97,7 +97,7 @@ async def test_the_waves_show_their_stages_and_promotions(renderer: Renderer) ->
     assert document(reports)["parents"][0]["waves"][0] == {"wave": 1, "units": ["dev1"]}
 
 
-async def test_case_110_files_alone_are_enough(renderer: Renderer) -> None:
+async def test_case_110_plan_needs_no_cluster(renderer: Renderer) -> None:
     sheets = await planned(renderer, *CLUSTER, gtr())
     assert verbs(sheets) == [("Create", "Missing", "ConfigMap solar-dev/settings")]
     assert exit_code(sheets) == 2
@@ -370,7 +370,7 @@ def test_case_109_the_exit_code_follows_from_the_outcome_alone(outcome: PlanRepo
     assert {name: number for name, number in summary([outcome]).items() if number} == ({word: 1} if word else {})
 
 
-def test_an_error_outweighs_changes() -> None:
+def test_exit_code_for_an_error_takes_precedence_over_changes() -> None:
     good, bad = sheet(target(Verb.CREATE, Reason.MISSING)), sheet(target(Verb.CONFLICT, Reason.FOREIGN))
     assert exit_code([good, bad]) == exit_code([bad, good]) == 1
 

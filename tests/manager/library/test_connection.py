@@ -81,7 +81,7 @@ async def refusal(source: Any, error: type[copyhold.Error] = copyhold.ConfigErro
 
 
 @pytest.mark.essential
-async def test_an_api_client_is_a_connection(server: Access, api: Api, namespace: str, tmp_path: Path) -> None:
+async def test_api_client_can_be_used_to_connect(server: Access, api: Api, namespace: str, tmp_path: Path) -> None:
     define(api, definition())
     owner = api.create(ref(f"{GROUP}/v1", "Database", "orders", namespace) | {"spec": {}}).expect(201).body
     with config.new_client_from_config(str(server.kubeconfig(tmp_path / "config"))) as official:

@@ -177,7 +177,7 @@ def test_a_nested_model_has_its_json_names_and_values(make: Callable[[], Any], e
         (Custom, "shop.example.com/v1 Database"),
     ],
 )
-def test_the_class_gives_the_kind_unless_the_object_states_it(make: Callable[[], Any], expected: str) -> None:
+def test_kind_comes_from_the_class_unless_the_object_sets_it(make: Callable[[], Any], expected: str) -> None:
     target = make()
     before = deepcopy(target)
     assert "{apiVersion} {kind}".format_map(manifest_of(target, PLACE, "shop")) == expected

@@ -74,7 +74,7 @@ async def test_written_records_are_loaded(count):
     assert parent(objects).status["size"] == count
 
 
-async def test_shards_are_written_before_the_counts():
+async def test_shards_are_written_before_the_status_that_counts_them():
     objects, memory = await written({})
     await memory.write(many(1_500), {})
     assert objects.log == [
@@ -133,7 +133,7 @@ async def test_shard_names_its_parent_and_has_no_owner_reference():
 # Missing and damaged
 
 
-async def test_a_shard_that_is_counted_and_absent_is_unresolved():
+async def test_missing_shard_that_the_status_counts_is_unresolved():
     objects, _ = await written(many(1_500))
     del objects.stored[("targetrecords", "", f"{UID}-3")]
     with pytest.raises(Blocked, match="does not exist") as caught:

@@ -189,7 +189,7 @@ async def test_a_server_without_schemas_coerces_nothing() -> None:
     assert await server.schemas().coerce(CRONTAB, made(text=5), SCALARS) == made(text=5)
 
 
-async def test_a_document_that_cannot_be_read_is_a_problem_and_the_next_try_reads_the_index_again() -> None:
+async def test_unreadable_document_is_an_error_and_the_retry_reads_the_index_again() -> None:
     server = Server()
     schemas = server.schemas()
     pages = server.pages

@@ -67,7 +67,7 @@ def test_text_becomes_documents_with_positions_and_skips_non_objects() -> None:
     ]
 
 
-def test_lists_are_taken_apart_item_by_item() -> None:
+def test_lists_are_split_into_their_items() -> None:
     inner = {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": {"name": "y"}}]}
     target = {"apiVersion": "v1", "kind": "List", "items": [config(a="{{ 1 }}"), inner]}
     assert render(group(targets=[target])) == [

@@ -38,7 +38,7 @@ def rendered(text: str, **parts: Any) -> Any:
     [("%s", "%s"), ("{{ 1 }}%s", "1%s"), ("%s{# note #}", "%s"), ("{%% raw %%}%s{%% endraw %%}", "%s")],
     ids=["alone", "after an expression", "before a comment", "in a raw block"],
 )
-def test_text_is_kept(text: str, form: str, result: str) -> None:
+def test_script_text_is_kept_unchanged(text: str, form: str, result: str) -> None:
     assert rendered(form % text) == result % text
 
 

@@ -58,7 +58,7 @@ def read(yaml: str) -> list[Any]:
         ("._1", "._1"),
     ],
 )
-def test_a_scalar_means_what_it_means_to_kubectl(plain: str, value: Any) -> None:
+def test_scalar_is_parsed_as_by_kubectl(plain: str, value: Any) -> None:
     (found,) = read(f"a: {plain}")
     assert (found["a"], type(found["a"])) == (value, type(value))
 

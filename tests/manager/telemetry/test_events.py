@@ -220,7 +220,7 @@ async def test_parent_is_limited_to_a_burst_and_then_one_event_in_five_seconds(s
     assert [event["note"] for event in stage.server.created][-1] == "later"
 
 
-async def test_a_count_waits_for_a_token_and_is_not_lost(stage: Stage):
+async def test_rate_limited_count_is_written_later(stage: Stage):
     for number in range(BURST):
         await stage.tell(replace(FAILED, note=str(number)), times=2)
     stage.clock.advance(PATCH_GAP)
@@ -254,7 +254,7 @@ async def test_recording_never_waits_and_drops_what_does_not_fit(stage: Stage):
         pytest.param([Gone("namespace", what="namespace")], 0, [], 1, id="the namespace is gone"),
     ],
 )
-async def test_a_failing_server_costs_a_bounded_number_of_tries(
+async def test_failed_write_is_retried_a_limited_number_of_times(
     stage: Stage, problems: list[Problem], created: int, paused: list[float], failed: int
 ):
     stage.server.problems = list(problems)

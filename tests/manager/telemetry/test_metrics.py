@@ -55,7 +55,7 @@ def test_targets_of_all_parents_are_summed_by_kind_and_state():
     assert value(metrics, "copyhold_targets", kind="Secret", state="failed") is None
 
 
-def test_a_condition_is_one_while_it_is_true():
+def test_condition_gauge_is_one_while_the_condition_is_true():
     metrics = Metrics()
     metrics.parent(TENANT, Share(conditions={"Ready": True, "Stalled": False}))
     metrics.parent(TENANT, Share(conditions={"Ready": False}))
@@ -116,7 +116,7 @@ PERMIT = Ref("copyhold.dev", "v1alpha1", "ResourcePermit", "solar", "inc-1042")
 TEMPLATE = Ref("copyhold.dev", "v1alpha1", "GlobalResourcePermitTemplate", "", "pods")
 
 
-def test_a_permit_is_in_one_phase():
+def test_permit_has_a_series_for_only_its_current_phase():
     metrics = Metrics()
     where = {"namespace": "solar", "name": "inc-1042"}
     metrics.permit(PERMIT, "")

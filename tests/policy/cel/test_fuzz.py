@@ -86,7 +86,7 @@ TEXTS = (
 
 @given(TEXTS)
 @settings(max_examples=5 * EXAMPLES)
-def test_a_text_is_a_program_or_a_cel_error(text: str) -> None:
+def test_any_text_compiles_or_raises_a_cel_error(text: str) -> None:
     found = error_of(lambda: cel.compile(text, VARIABLES))
     if found is None:
         error_of(lambda: cel.compile(text, VARIABLES).evaluate(BINDINGS, cel.Budget(20_000)))

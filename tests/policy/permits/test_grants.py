@@ -90,7 +90,7 @@ def test_a_row_allows_what_its_rule_does(given_row: Manifest, question: tuple[st
     assert allows([given_row], *question) is expected
 
 
-def test_no_rows_allow_nothing() -> None:
+def test_empty_list_of_rows_allows_nothing() -> None:
     assert not allows([], "*", "*", "*")
 
 

@@ -102,7 +102,7 @@ def test_ending_a_permit_leaves_the_review_unchanged() -> None:
     assert result.status["keepUntil"] == "2026-09-30T10:07:00Z"
 
 
-def test_an_early_end_keeps_the_retention_that_was_fixed() -> None:
+def test_early_end_keeps_the_stored_retention() -> None:
     status = active()
     result = apply_request(permit(status), wish(status, "Expired"), ALICE, at(7)).status
     assert result["keepUntil"] == status["keepUntil"] == "2026-09-30T10:35:00Z"

@@ -207,7 +207,7 @@ def test_permit_returned_to_review_needs_new_approvals() -> None:
         pytest.param({"duration": "500ms"}, "2026-08-31T10:05:00Z", "2026-09-30T10:05:00Z", id="less than a second"),
     ],
 )
-def test_the_end_is_fixed_before_the_first_write(changes: dict[str, Any], until: str | None, kept: str | None) -> None:
+def test_end_time_is_stored_before_the_first_write(changes: dict[str, Any], until: str | None, kept: str | None) -> None:
     status, step = lifecycle.begin(approved(snapshot(**changes)), NOW.replace(microsecond=900_000))
     expected = {"from": "2026-08-31T10:05:00Z"} | ({"until": until} if until else {})
     assert (status["active"], status.get("keepUntil"), step.until) == (expected, kept, until or "")

@@ -99,7 +99,7 @@ def test_an_approved_follow_up_replaces_the_warning(other: Manifest, continues: 
 @pytest.mark.parametrize(
     ("minutes", "life", "name"), [(31, Life().approved(), "next"), (9, Life().approved(), None), (27, Life().active(), "next")]
 )
-def test_the_end_names_a_follow_up_that_continues_the_access(minutes: int, life: Life, name: str | None) -> None:
+def test_message_about_the_end_names_a_follow_up_that_continues_the_access(minutes: int, life: Life, name: str | None) -> None:
     ended = Life().active()
     ended.now = START + timedelta(minutes=minutes)
     found = continued_by(expire(ended, "ExpiredBySystem").permit, [follow_up(life)], ended.now)

@@ -65,7 +65,7 @@ def test_an_approval_needs_the_earlier_and_the_present_rules(frozen: Manifest, p
     assert ("must name" in caught.value.message) == (says == "must name it")
 
 
-def test_a_template_that_allows_self_approval_now_does_not_allow_it_for_earlier_requests() -> None:
+def test_allowing_self_approval_later_does_not_apply_to_earlier_requests() -> None:
     for frozen, present in (("Deny", "Allow"), ("Allow", "Deny")):
         with pytest.raises(Refused):
             approve(requested(snapshot(rules(selfApproval=frozen))), ALICE, spec(selfApproval=present))

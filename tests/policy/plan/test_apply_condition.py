@@ -109,7 +109,7 @@ def test_dependence_on_the_time_is_detected_from_the_tokens(text: str, answer: b
 
 
 @given(st.text(alphabet="now'\"\\r\n /.x", max_size=30))
-def test_a_text_that_reads_now_is_always_recognised(prefix: str) -> None:
+def test_condition_that_reads_now_is_always_recognised(prefix: str) -> None:
     literal = repr(prefix).replace("\n", "")
     assert uses_now(f"{literal} == 'a' || now == now")
 

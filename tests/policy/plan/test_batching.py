@@ -21,7 +21,7 @@ def batches(size):
 
 
 @pytest.mark.parametrize(("size", "fewest", "most"), [(1, 1, 1), (2, 2, 3), (50, 34, 75), (100, 67, 150)])
-def test_a_batch_has_about_its_size(size, fewest, most):
+def test_batch_has_about_the_requested_size(size, fewest, most):
     *full, last = map(len, batches(size))
     assert (min(full) >= fewest, max(*full, last) <= most, sum(full) + last) == (True, True, len(UNITS))
 

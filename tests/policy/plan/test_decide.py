@@ -904,7 +904,7 @@ def _ours(of: Item) -> bool:
 
 
 @given(items())
-def test_deciding_is_total_and_repeatable(of: Item) -> None:
+def test_every_item_has_a_deterministic_decision(of: Item) -> None:
     assert decide(of, OWNER) == decide(of, OWNER)
 
 
@@ -953,7 +953,7 @@ def test_false_or_failed_condition_writes_no_content(of: Item) -> None:
 
 
 @given(items())
-def test_unresolved_removes_nothing(of: Item) -> None:
+def test_nothing_is_removed_while_the_desired_state_is_unresolved(of: Item) -> None:
     unknown = replace(of, desired=None, known=False, record=of.record or record())
     decision = decide(unknown, OWNER)
     assert (decision.verb, decision.reason) == (Verb.SKIP, Reason.UNRESOLVED)

@@ -34,7 +34,7 @@ USER = 'User "system:serviceaccount:ops:deployer"'
         ('Pod a/x: pods "x" is forbidden: exceeded quota', None),
     ],
 )
-def test_only_a_missing_permission_for_the_object_is_rewritten(message: str, rewritten: str | None) -> None:
+def test_only_a_denial_for_the_object_itself_gets_a_rewritten_message(message: str, rewritten: str | None) -> None:
     denial = denial_in(Forbidden(message))
     assert (denial and denial.without_permission().message) == (rewritten and rewritten + SEE_RBAC)
 

@@ -149,5 +149,5 @@ def test_source_without_results_has_one_hint(findings: list[Finding], expected: 
 @pytest.mark.parametrize(
     "gap", [empty(BY_NAME, copied=False), copy_finding("p", "a", copies=False), template_finding("p", rendered=False)]
 )
-def test_some_gaps_are_normal_if_another_unit_has_a_result(gap: Finding) -> None:
+def test_some_empty_results_cause_no_hint_if_another_unit_has_a_result(gap: Finding) -> None:
     assert source_hints([gap, FOUND]) == ()

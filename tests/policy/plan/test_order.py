@@ -209,7 +209,7 @@ def test_merged_target_is_secret_if_one_rendering_read_a_secret(first: bool) -> 
     assert [target.write_options for target in chosen.values()] == [quiet]
 
 
-def test_one_source_that_disagrees_with_itself_names_the_units() -> None:
+def test_clash_between_units_of_one_source_names_the_units() -> None:
     first, second = rendered("one", {"a": "1"}, unit="solar-dev"), rendered("one", {"a": "2"}, unit="solar-prod")
     message = str(distinct([first, second])[1][first.key])
     assert "rendered by one for solar-dev and by one for solar-prod" in message

@@ -46,7 +46,7 @@ def test_builder_of_these_tests_makes_removals() -> None:
         pytest.param(1, 12, 10, True, "the eleventh of twenty-two is half", id="one by one, half"),
     ],
 )
-def test_more_than_half_and_more_than_ten_need_a_confirmation(
+def test_removing_more_than_half_and_more_than_ten_targets_needs_a_confirmation(
     planned: int, total: int, gone: int, allowed: bool, reason: str
 ) -> None:
     recent = [Pruned(NOW - 10, gone)] if gone else []

@@ -42,7 +42,7 @@ FAILED = Reason.PARAMETER_RESOLUTION_FAILED
         (".items[*].spec.ports[*]", [WEB, DB], [80, 443, 5432]),
     ],
 )
-def test_value_of_a_list_is_a_list(path: str, items: list[Any], expected: Any) -> None:
+def test_value_from_a_list_of_objects_is_always_a_list(path: str, items: list[Any], expected: Any) -> None:
     assert value_of_list(ObjectRef("v1", "Service", path), items) == expected
 
 

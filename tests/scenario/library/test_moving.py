@@ -47,7 +47,7 @@ def test_a_child_whose_condition_is_false_is_taken_over_without_its_content(shop
 
 
 @pytest.mark.e2e
-def test_only_a_reference_from_another_client_to_this_owner_proves_a_child(shop):
+def test_only_another_clients_reference_to_this_owner_makes_an_object_a_child(shop):
     owner, merging = shop.owner(), replace(OPEN, creation="Merge")
     shop.stage.create(adopted(config_map("other", namespace=shop.home), shop.owner("other")))
     shop.stage.create(adopted(config_map("dependent", namespace=shop.home), owner, controller=False))

@@ -18,7 +18,7 @@ def test_a_refused_replacement_keeps_the_old_target(shop):
 
 
 @pytest.mark.essential
-def test_orphan_counts_in_the_call_that_finalizes(shop):
+def test_change_to_orphan_takes_effect_in_the_call_that_finalizes(shop):
     owner, groups = shop.owner(), [Group("kept", [OLD], ORPHAN), Group("rest", [OTHER | {"data": {"a": b""}}], OPEN)]
     shop.reconcile(owner, Group("all", [OLD, OTHER], OPEN))
     owner = shop.delete(owner)

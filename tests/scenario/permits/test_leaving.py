@@ -47,7 +47,7 @@ def has_access(permits: Permits, user: str) -> bool:
     return permits.as_(user).get(ref("v1", "ConfigMap", "any", permits.home)).expect(403, 404).status == 404
 
 
-def test_users_of_kubectl_are_warned_of_an_equal_permit(permits: Permits) -> None:
+def test_kubectl_users_are_warned_about_a_permit_with_the_same_access(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     erin, reader = permits.bound("erin", "copyhold-permit-requester"), template(permits, "reader")
     first, second, third = (permits.asked(reader, "Active", by=erin, params={"user": erin}) for _ in range(3))

@@ -15,7 +15,7 @@ MAPS = {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}
 
 
 @pytest.mark.essential
-def test_a_template_follows_its_service_account(permits: Permits) -> None:
+def test_readiness_of_a_template_follows_its_service_account(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template(impersonation={"name": "late"}, ready="False")

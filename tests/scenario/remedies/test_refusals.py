@@ -72,7 +72,7 @@ def test_the_advised_policy_lets_the_request_pass(
 
 
 @SOAK
-def test_a_change_in_the_parent_has_the_effect_of_the_request(stage: Stage) -> None:
+def test_advised_change_of_the_parent_achieves_the_refused_edit(stage: Stage) -> None:
     scene = Scene(stage)
     scene.ready(group(X, Y))
     assert "make the change in the spec of the parent" in refused(change_key(scene), PROTECTION)

@@ -10,7 +10,7 @@ LAST = {"a": 29, "l": 4}
 NAMED = re.compile(r"^(?:async )?def test_case_([al])(\d+)_", re.MULTILINE)
 
 
-def test_each_case_is_one_test() -> None:
+def test_each_case_has_exactly_one_test() -> None:
     sources = (path.read_text() for path in Path(__file__).parent.rglob("test_*.py"))
     found = Counter((letter, int(number)) for source in sources for letter, number in NAMED.findall(source))
     assert found == {(letter, number): 1 for letter, last in LAST.items() for number in range(1, last + 1)}

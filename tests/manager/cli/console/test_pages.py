@@ -206,7 +206,7 @@ def waiting(served, monkeypatch) -> dict:
     ],
 )
 @pytest.mark.usefixtures("waiting")
-async def test_an_empty_list_says_what_was_read(served, monkeypatch, path: str, found: Found, title: str) -> None:
+async def test_empty_list_names_the_namespaces_that_were_read(served, monkeypatch, path: str, found: Found, title: str) -> None:
     served.viewer.find = AsyncMock(return_value=found)
     monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([], [found.gap] if found.gap else [])))
     text = (await served.client.get(path)).text

@@ -69,7 +69,7 @@ def test_empty_export_does_not_verify(opened: Open) -> None:
 
 
 @pytest.mark.parametrize("words", [["-A"], ["--since", "1d"]])
-def test_a_name_excludes_the_options_for_many_permits(words: list[str]) -> None:
+def test_permit_name_cannot_be_combined_with_the_options_for_many_permits(words: list[str]) -> None:
     assert call("export", "incident-1042", *words).exit_code == 2
 
 

@@ -104,7 +104,7 @@ def test_permit_created_during_the_prompt_needs_its_own_confirmation(opened: Ope
     assert ("late was not ended: it was not confirmed" in result.stderr) != second
 
 
-def test_another_permit_with_a_confirmed_name_is_not_ended(opened: Open, answering) -> None:
+def test_permit_that_replaced_a_confirmed_one_is_not_ended(opened: Open, answering) -> None:
     cluster, other = opened(named(active(), "a"), named(active(), "b")), granting("a", "User/carol")
     other["metadata"]["uid"] = "another"
     answering(lambda: not cluster.objects.__setitem__(slice(None), [other]))

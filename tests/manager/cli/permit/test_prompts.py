@@ -88,7 +88,7 @@ def test_string_is_not_parsed(text: str, name: str) -> None:
     assert parse_assignments([f"{name}={text}"], schema) == {name: text}
 
 
-def test_required_parameters_come_first_and_those_with_a_default_are_not_missing() -> None:
+def test_required_parameters_come_first_and_defaulted_ones_are_not_prompted_for() -> None:
     known = parameters(SCHEMA)
     assert [each.name for each in known] == ["name", "count", "size", "note"]
     lacking = missing(known, {"name": "a"})

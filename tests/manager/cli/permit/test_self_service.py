@@ -158,7 +158,7 @@ def test_escaped_yaml_reads_back_unchanged(opened: Open) -> None:
 
 
 @pytest.mark.parametrize("words", [["--global"], []])
-def test_a_global_template_that_the_user_cannot_read_types_the_parameters(opened: Open, words: list[str]) -> None:
+def test_parameters_get_their_types_from_a_global_template_that_the_user_cannot_read(opened: Open, words: list[str]) -> None:
     cluster = opened(offered=[DEBUG], refused=NO_GLOBALS)
     result = call("request", "debug", *words, "--param", "ticket=4711", "--param", "lines=5")
     assert (result.exit_code, result.stderr) == (0, "")

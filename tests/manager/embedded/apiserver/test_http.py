@@ -87,7 +87,7 @@ async def test_large_response_is_compressed_on_request() -> None:
         assert "content-encoding" not in (await http.get("/version")).headers
 
 
-async def test_warnings_are_headers() -> None:
+async def test_warnings_are_sent_as_headers() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         made = await http.post(CONFIG_MAPS, json=config_map("x") | {"x": 1})
         assert made.headers["warning"] == '299 - "unknown field \\"x\\""'

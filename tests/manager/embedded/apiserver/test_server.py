@@ -395,7 +395,7 @@ def deployment(name: str) -> dict[str, Any]:
     return {"metadata": {"name": name}, "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": pod}}
 
 
-def test_a_scale_is_read_and_written(call: Caller) -> None:
+def test_scale_subresource_is_read_and_written(call: Caller) -> None:
     call("POST", DEPLOYMENTS, deployment("d"))
     scale = call("GET", f"{DEPLOYMENTS}/d/scale")
     assert (scale.body["kind"], scale.body["spec"], scale.body["status"]["selector"]) == ("Scale", {"replicas": 2}, "app=d")

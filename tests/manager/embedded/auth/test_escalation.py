@@ -92,7 +92,7 @@ _RULES = st.builds(RbacRule, _WORDS, _WORDS, _WORDS, _NAMES)
 
 
 @given(_RULES)
-def test_a_rule_covers_its_own_parts(one: RbacRule) -> None:
+def test_rule_covers_its_own_subsets(one: RbacRule) -> None:
     assert all(one.covers(part) for part in one.parts())
 
 

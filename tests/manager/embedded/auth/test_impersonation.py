@@ -54,7 +54,7 @@ def test_service_account_gets_its_groups_from_the_server() -> None:
     assert acting.groups == ("system:serviceaccounts", "system:serviceaccounts:blue", AUTHENTICATED)
 
 
-def test_a_refusal_names_the_first_mode_that_fits() -> None:
+def test_refusal_names_the_first_applicable_impersonation_mode() -> None:
     said = refusal(impersonation(), ("Impersonate-User", "zoe"))
     assert said == (
         'configmaps is forbidden: User "alice" cannot impersonate-on:user-info:list resource "configmaps"'
@@ -62,7 +62,7 @@ def test_a_refusal_names_the_first_mode_that_fits() -> None:
     )
 
 
-def test_a_refusal_names_the_mode_that_worked_before() -> None:
+def test_refusal_names_the_impersonation_mode_that_worked_before() -> None:
     subject = impersonation(rule("users", "impersonate", resourceNames=["zoe"]))
     subject.acting(ASKED, [("Impersonate-User", "zoe")])
     said = refusal(subject, ("Impersonate-User", "zed"))
@@ -78,7 +78,7 @@ def test_parent_extra_needs_its_own_permission() -> None:
     assert 'cannot impersonate resource "userextras/copyhold.dev/parent" in API group "authentication.k8s.io"' in said
 
 
-def test_a_group_needs_a_user() -> None:
+def test_impersonating_a_group_needs_a_user() -> None:
     said = refusal(impersonation(), ("Impersonate-Group", "a"))
     assert said == (
         'requested &user.DefaultInfo{Name:"", UID:"", Groups:[]string{"a"}, Extra:map[string][]string(nil)}'

@@ -23,7 +23,7 @@ def same_text(one: Any, other: Any) -> bool:
     return orjson.dumps(one) == orjson.dumps(other)
 
 
-def test_a_set_is_written_as_it_was_read() -> None:
+def test_field_set_of_the_server_round_trips_exactly() -> None:
     fields = {
         "f:metadata": {"f:labels": {".": {}, "f:app": {}}},
         "f:spec": {"f:ports": {".": {}, 'k:{"port":80,"protocol":"TCP"}': {".": {}, "f:port": {}}}},
@@ -105,7 +105,7 @@ def test_contains_is_true_only_for_members() -> None:
         ("i:3", "[3]"),
     ],
 )
-def test_elements_are_readable(element: str, text: str) -> None:
+def test_path_elements_have_a_readable_form(element: str, text: str) -> None:
     assert readable(element) == text
 
 
@@ -121,7 +121,7 @@ def test_field_sets_obey_the_laws_of_sets(one: FieldSet, two: FieldSet, three: F
 
 
 @given(SETS, SETS)
-def test_nothing_stays_below_what_is_excluded(one: FieldSet, two: FieldSet) -> None:
+def test_without_removes_all_paths_below_the_excluded_ones(one: FieldSet, two: FieldSet) -> None:
     left = set(one.without(two).paths())
     assert left <= set(one.difference(two).paths())
     assert not any(path.startswith((f"{gone}.", f"{gone}[")) for path in left for gone in two.paths())

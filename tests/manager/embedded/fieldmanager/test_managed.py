@@ -132,7 +132,7 @@ def test_apply_without_fields_releases_all_fields() -> None:
     assert (result["metadata"]["uid"], result["metadata"]["name"]) == ("u", "a")
 
 
-def test_another_value_is_a_conflict() -> None:
+def test_different_value_of_another_manager_is_a_conflict() -> None:
     live = applied(None, config_map({"x": "1"}))
     with pytest.raises(StatusError) as refused:
         applied(live, config_map({"x": "2"}), "two")
@@ -399,7 +399,7 @@ def test_unusable_last_applied_annotation_does_not_avoid_a_conflict(last: str) -
         applied(live, config_map({"x": "2"}), "kubectl")
 
 
-def test_the_annotation_is_not_part_of_itself_and_is_left_out_when_it_is_too_long() -> None:
+def test_last_applied_annotation_excludes_itself_and_is_dropped_if_too_long() -> None:
     live = updated(None, config_map({}, annotations={LAST_APPLIED: "{}"}))
     small = applied(live, config_map({"x": "1"}, annotations={LAST_APPLIED: "{}", "a": "<"}), "kubectl")
     assert small["metadata"]["annotations"][LAST_APPLIED] == (

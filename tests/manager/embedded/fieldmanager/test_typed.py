@@ -376,7 +376,7 @@ def test_named_fields_above_members_are_members_too() -> None:
         pytest.param({"f:open": {"f:a": {"f:b": {}}}}, {"f:open": {"f:a": {"f:b": {}}}}, id="free maps have no types"),
     ],
 )
-def test_sets_follow_a_schema_that_became_atomic(before: Fields, after: Fields) -> None:
+def test_field_sets_follow_a_schema_that_became_atomic(before: Fields, after: Fields) -> None:
     fields = FieldSet.parse({"f:spec": before})
     assert reconcile(fields, TYPE).fields_v1() == {"f:spec": after}
 

@@ -50,7 +50,7 @@ def refusal(resource: str, obj: Manifest, **objects: list[Manifest]) -> str:
     return raised.value.message
 
 
-def test_a_container_gets_the_defaults_of_its_namespace():
+def test_container_gets_the_defaults_of_the_limit_range():
     found = admit("pods", pod(), among(limitranges=[LIMITS]))
     assert found["spec"]["containers"][0]["resources"] == {"limits": {"cpu": "1"}, "requests": {"cpu": "500m"}}
     said = "LimitRanger plugin set: cpu request for container c0; cpu limit for container c0"

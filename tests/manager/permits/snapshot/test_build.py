@@ -67,7 +67,7 @@ USER = {
 # The result.
 
 
-async def test_a_permit_becomes_a_snapshot_and_nothing_is_written(stage: Stage, server: Access) -> None:
+async def test_preparing_a_permit_builds_its_snapshot_and_writes_nothing(stage: Stage, server: Access) -> None:
     note = """
         apiVersion: v1
         kind: ConfigMap

@@ -91,7 +91,7 @@ def test_random_functions_fail_without_a_source(call: str) -> None:
     assert "random values are not available here" in refusal(f"{{{{ {call} }}}}")
 
 
-def test_every_number_of_a_range_is_drawn() -> None:
+def test_random_integers_cover_exactly_their_range() -> None:
     drawn = rendered("{{ range until 400 }}{{ randInt 3 7 }} {{ end }}", random=Random(1).randbytes).split()
     assert set(drawn) == {"3", "4", "5", "6"}
 

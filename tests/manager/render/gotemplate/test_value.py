@@ -71,7 +71,7 @@ def test_other_values_are_true(value: Any) -> None:
     assert truth(value)
 
 
-def test_nil_has_many_types() -> None:
+def test_typed_nil_values_are_nil() -> None:
     assert [is_nil(value) for value in (None, MISSING, zero("[]int"), zero("map[string]string"))] == [True] * 4
     assert [is_nil(value) for value in ([], {}, Slice(), "", 0)] == [False] * 5
 
@@ -129,7 +129,7 @@ def test_json_is_decoded_as_by_go_itself() -> None:
     assert gotype(decoded(1, integers=float)) == "float64"
 
 
-def test_a_string_is_bytes() -> None:
+def test_string_keeps_bytes_that_are_not_utf8() -> None:
     assert encoded(string(b"\xc3\xa9\xff")) == b"\xc3\xa9\xff"
 
 

@@ -49,7 +49,7 @@ INDEXES = {
 
 
 @pytest.mark.parametrize("name", INDEXES)
-def test_an_index_that_helm_reads_is_read(name: str) -> None:
+def test_every_index_that_helm_accepts_is_parsed(name: str) -> None:
     assert entries(INDEXES[name], "hello") == [IndexEntry("1.0.0", "a.tgz", "")]
 
 

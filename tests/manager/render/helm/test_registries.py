@@ -24,7 +24,7 @@ async def test_a_chart_comes_from_a_registry(charts: Charts, registry_host: Serv
 
 
 @pytest.mark.parametrize("scope", ["localhost:{port}", "https://localhost:{port}", "localhost:{port}/team"])
-async def test_a_dockerconfigjson_is_a_login(charts: Charts, registry_host: Serve, scope: str) -> None:
+async def test_dockerconfigjson_can_provide_the_login(charts: Charts, registry_host: Serve, scope: str) -> None:
     registry = Registry(RIGHT, bearer=True)
     registry.add(chart())
     with registry_host(registry) as host:
@@ -49,7 +49,7 @@ async def test_wrong_login_for_a_registry_is_reported(charts: Charts, registry_h
         pytest.param('Bearer realm="{realm}",service="registry"\r\nWWW-Authenticate: Basic realm="registry"', id="two of them"),
     ],
 )
-async def test_a_challenge_is_read_in_every_form(charts: Charts, registry_host: Serve, challenge: str) -> None:
+async def test_authentication_challenge_is_parsed_in_every_form(charts: Charts, registry_host: Serve, challenge: str) -> None:
     registry = Registry(RIGHT, bearer=True)
     registry.add(chart())
 
@@ -72,7 +72,7 @@ async def test_public_registry_issues_an_anonymous_token(charts: Charts, registr
 
 
 @pytest.mark.parametrize(("version", "tag"), [("", "1.10.0"), ("^1.2", "1.10.0"), ("1.3.0+build.7", "1.3.0_build.7")])
-async def test_a_version_is_a_tag(charts: Charts, registry_host: Serve, version: str, tag: str) -> None:
+async def test_version_is_resolved_to_a_tag(charts: Charts, registry_host: Serve, version: str, tag: str) -> None:
     registry = Registry()
     for each in ("1.2.0", "1.10.0", "1.3.0_build.7", "2.0.0-rc.1", "latest"):
         registry.add(chart(version=each.replace("_", "+")), tag=each)

@@ -47,7 +47,7 @@ async def test_a_release_is_what_helm_template_prints(
 
 
 @pytest.mark.parametrize("as_string", [False, True])
-async def test_a_set_is_a_string_only_when_that_is_forced(
+async def test_set_value_is_a_string_only_with_set_string(
     charts: Charts, repository: Repository, hello: Hello, as_string: bool
 ) -> None:
     repository.add(chart(templates={"a.yaml": 'kind: A\nmetadata: {name: "{{ kindOf .Values.port }}"}\n'}))

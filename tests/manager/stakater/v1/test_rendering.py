@@ -103,7 +103,7 @@ async def test_manifest_made_invalid_by_a_parameter_fails_the_whole_template(ben
     )
 
 
-async def test_a_chart_that_prints_no_objects_fails_as_a_chart(bench: Bench) -> None:
+async def test_chart_output_without_objects_fails_with_the_chart_reason(bench: Bench) -> None:
     bench.helm.text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, labels: 5}\n"
     bench.template(helm={"chart": {"repository": {"name": "redis", "repoUrl": "https://charts.example.com"}}})
     problem = await bench.problem()

@@ -131,7 +131,7 @@ def test_value_counts_as_seen_if_an_equal_one_was_seen(items: list[Any], wanted:
 
 
 @given(st.one_of(st.lists(st.integers(-9, 9)), st.lists(st.text(max_size=3)), st.lists(st.floats(allow_nan=False))))
-def test_a_sorted_list_is_sorted(items: list[Any]) -> None:
+def test_sort_orders_a_list_from_its_minimum_to_its_maximum(items: list[Any]) -> None:
     budget = Budget(10**9)
     found = lists.sort(budget, items)
     assert found == sorted(items)
