@@ -1,6 +1,6 @@
 """`python -m tests.realserver.facts` exports the data that the embedded cluster needs into manager/apimachinery/data.
 
-Descriptions are omitted. `manager.apimachinery.kinds.openapi` defines the file names and reads the files. The output is reproducible.
+Descriptions are omitted. `manager.apimachinery.kinds.openapi` defines the file names and reads the files.
 """
 
 import json
