@@ -27,7 +27,7 @@ RUN python -m venv --without-pip /opt/copyhold \
 
 FROM python:3.13-slim
 COPY --from=build /opt/copyhold /opt/copyhold
-COPY --from=helm /helm /opt/copyhold/bin/helm
+COPY --from=helm /helm /usr/local/bin/helm
 # The controller writes only to /tmp, so the root file system can be read-only. pip has compiled the bytecode.
 ENV PATH=/opt/copyhold/bin:$PATH \
     HOME=/tmp \

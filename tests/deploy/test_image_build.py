@@ -34,12 +34,12 @@ class Buildah:
     def __call__(self, *words: str | Path) -> str:
         return output(*self.words, *words)
 
-    def base_image(self, name: str, variables: dict[str, str]) -> None:
+    def base_image(self, name: str, variables: dict[str, str], mounted: list[str]) -> None:
         container = self("from", "scratch")
         root = Path(self("mount", container))
-        (root / "tmp").mkdir()
+        for path in ("/tmp", "/base", *mounted):  # buildah would create the mount points for root only
+            (root / path[1:]).mkdir(parents=True, exist_ok=True)
         (root / "tmp").chmod(0o1777)
-        (root / "base").mkdir()
         (root / "base/python").symlink_to(PYTHON)
         (root / "base/pip").write_text('#!/bin/sh\nexec python -m pip "$@"\n')
         (root / "base/pip").chmod(0o755)
@@ -59,11 +59,12 @@ def test_the_image_has_the_controller_and_helm_but_no_development_tools(pytestco
     wheels, buildah = found(pytestconfig, downloads.find), Buildah(tmp_path)
     go = json.loads(output("go", "env", "-json", "GOROOT", "GOMODCACHE", "GOCACHE"))
     offline = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": "/downloads", "GOPROXY": "off", "GOTOOLCHAIN": "local"}
-    paths = {"PATH": f"/base:{go['GOROOT']}/bin:/usr/bin", "GOMODCACHE": "/modules", "GOCACHE": "/cache"}
+    paths = {"PATH": f"/base:{go['GOROOT']}/bin:/usr/local/bin:/usr/bin", "GOMODCACHE": "/modules", "GOCACHE": "/cache"}
+    host = list(filter(os.path.exists, ["/usr/bin", "/usr/lib", "/usr/lib64", sys.base_prefix, go["GOROOT"]]))
     stages = [words for instruction, words in instructions() if instruction == "FROM"]
     for name in {next(word for word in words if not word.startswith("--")) for words in stages}:
-        buildah.base_image(name, offline | paths)
-    mounts = ["--isolation=chroot", *(f"--volume={path}:{path}:ro" for path in sorted({"/usr", sys.base_prefix, go["GOROOT"]}))]
+        buildah.base_image(name, offline | paths, host)
+    mounts = ["--isolation=chroot", *(f"--volume={path}:{path}:ro" for path in host)]
     caches = [f"--volume={wheels}:/downloads:ro", f"--volume={go['GOMODCACHE']}:/modules", f"--volume={go['GOCACHE']}:/cache"]
 
     output("make", "image", f"ENGINE={' '.join(buildah.words)}", f"ARGS={' '.join(['--pull-never', *mounts, *caches])}")
