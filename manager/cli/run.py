@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
 
 def _listen(context: click.Context, param: click.Parameter, text: str) -> str:
-    """ADDRESS:PORT, :PORT for all IPv4 and IPv6 addresses, or nothing for no server."""
+    """Accept ADDRESS:PORT, :PORT for all IPv4 and IPv6 addresses, or an empty string for no server."""
     _, colon, port = text.rpartition(":")
     if text and not (colon and port.isdigit() and int(port) < 1 << 16):
         raise click.BadParameter(f"{text!r} is not ADDRESS:PORT", context, param)
@@ -275,7 +275,7 @@ def run(
 
 
 def _import_structlog() -> None:
-    """Hide rich meanwhile. structlog would load it for tracebacks that the controller never prints, which costs 3 MB."""
+    """Import structlog without rich, which costs 3 MB and is only needed for tracebacks that the controller never prints."""
     if "rich" not in sys.modules:
         sys.modules["rich"] = None  # type: ignore[assignment]
         try:

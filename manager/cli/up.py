@@ -34,7 +34,7 @@ from policy.tenancy import TenantSource
 
 @dataclass(frozen=True, slots=True)
 class UpSettings:
-    """How it runs; see `copyhold up --help`. `port` 0 is a free one, `data` None keeps everything in memory."""
+    """The options of `copyhold up`. If `port` is 0, a free port is chosen. If `data` is None, everything is kept in memory."""
 
     load: tuple[str, ...] = ()
     data: Path | None = None
@@ -53,13 +53,13 @@ class UpSettings:
 
     @property
     def accounts(self) -> Accounts:
-        """What policy wants to know of accounts."""
+        """The ServiceAccount settings."""
         families = by_family(self.template_account, self.template_v2_account)
         return Accounts(self.default_account, self.namespace, families=families)
 
 
 async def up(settings: UpSettings) -> int:
-    """Run until SIGINT or SIGTERM; answers the exit code. Raises problems that keep it from starting."""
+    """Run until SIGINT or SIGTERM, and return the exit code. Raises a Problem if the cluster cannot start."""
     loaded = load(settings.load)
     place = settings.kubeconfig or kubeconfig.default()
     kubeconfig.check(place)
@@ -68,7 +68,7 @@ async def up(settings: UpSettings) -> int:
 
 
 async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
-    async with _served(settings) as cluster, _pointed(settings, cluster, place):
+    async with _embedded_cluster(settings) as cluster, _kubeconfig_file(settings, cluster, place):
         for note in loaded.notes:
             say(f"copyhold: {note}")
         for family in sorted(loaded.families - settings.families):
@@ -112,8 +112,8 @@ async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> Async
 
 
 @asynccontextmanager
-async def _served(settings: UpSettings) -> AsyncIterator[Embedded]:
-    """The cluster. Raises Invalid, with the remedy, when the port or the folder cannot be had."""
+async def _embedded_cluster(settings: UpSettings) -> AsyncIterator[Embedded]:
+    """Start the cluster. Raises Invalid if the port or the data folder is not available."""
     cluster = Embedded(data=settings.data, port=settings.port)
     async with AsyncExitStack() as stack:
         try:
@@ -129,8 +129,8 @@ async def _served(settings: UpSettings) -> AsyncIterator[Embedded]:
 
 
 @asynccontextmanager
-async def _pointed(settings: UpSettings, cluster: Embedded, place: Path) -> AsyncIterator[None]:
-    """A kubeconfig for the cluster, which goes with it unless the cluster can come back."""
+async def _kubeconfig_file(settings: UpSettings, cluster: Embedded, place: Path) -> AsyncIterator[None]:
+    """Write a kubeconfig for the cluster. It is removed on exit, unless the cluster keeps its data in a folder."""
     config = kubeconfig.document(cluster.url, cluster.ca, cluster.token)
     kubeconfig.write(place, config)
     try:

@@ -1,4 +1,4 @@
-"""Names the object of a request: in its path, and in its errors."""
+"""Builds the URL path of a request, and the description of its object for error messages."""
 
 import re
 from urllib.parse import quote
@@ -20,7 +20,7 @@ def request_info(
     )
 
 
-# Paths. A name comes from templates: it must not reach beyond its place in the path.
+# Names come from templates, so a name must not be able to change other segments of the path.
 
 _PLAIN = re.compile(r"[A-Za-z0-9_:.-]+")
 

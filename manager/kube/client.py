@@ -32,19 +32,19 @@ from manager.transport.connections import NoHeaders
 from manager.transport.endpoint import Response
 
 PAGE = 500
-"""Objects asked for in one page of a list."""
+"""The number of objects in one page of a list."""
 
 OBJECTS_PAGE = 100
-"""Whole objects in one page of `pages`. A parent takes ten times the memory of its metadata."""
+"""The number of full objects in one page of `pages`. A full parent needs ten times the memory of its metadata."""
 
 WATCH_SECONDS = 300.0
-"""Seconds after which the server is asked to end a watch, and up to a third more, so that they do not all end together."""
+"""The timeout of a watch, in seconds. Up to a third is added at random, so that the watches do not all end together."""
 
 HEADER_SECONDS = 3.0
-"""Seconds after which the headers of a watch count as withheld. The API server sends them at once."""
+"""Seconds to wait for the headers of a watch. The API server sends them at once, but a proxy may delay them."""
 
 RESTARTS = 5
-"""Times that a list begins anew because its pages expired, before it counts as Unavailable."""
+"""How often a list restarts after its continue token has expired. After that, it fails with Unavailable."""
 
 _JSON = "Accept: application/json\r\n"
 _METADATA = "Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1\r\n"
@@ -59,22 +59,22 @@ _DOCUMENTS = {"/version": b'"major"', "/openapi/v3": b'"paths"', "/apis/apiregis
 """For paths with these prefixes, a key that the API server's JSON document contains."""
 
 Operations = list[Manifest]
-"""The operations of a JSON patch (RFC 6902), each an object with `op`, `path` and what belongs to it."""
+"""The operations of a JSON patch (RFC 6902)."""
 
 Observer = Callable[[str, str, int, float], None]
-"""Told about each request: method, path, status (0 when there was no answer), seconds until the answer was there."""
+"""Called for each request with the method, the path, the status (0 without a response) and the duration in seconds."""
 
 Heard = Callable[[str, float, float], None]
-"""Told the `Date` header of each answer, and when the request was begun and answered, by the cluster's `clock`."""
+"""Called with the `Date` header of each response, and the start and end times of its request according to `clock`."""
 
 
 class ApiCluster:
-    """The Cluster behind a Client.
+    """The `Cluster` that sends its requests through a `Client`.
 
-    Objects always carry their own `apiVersion` and `kind`, also in lists and where only metadata was asked for, although the
-    server leaves them out there or writes `PartialObjectMetadata`. `timeout` is in seconds, for each request; `silence` is the
-    time in seconds after which a watch without any data is closed, so that the caller opens a new one. `patience` is the time in
-    seconds in which a request may be retried. `warn` receives each warning of the API server once.
+    Returned objects always have their real `apiVersion` and `kind`, although the server omits them in lists and writes
+    `PartialObjectMetadata` for metadata. `timeout` limits each request. A watch that receives no data for `silence` seconds is
+    closed, so that the caller opens a new one. A request may be retried for `patience` seconds. `warn` receives each warning of
+    the API server once.
     """
 
     def __init__(
@@ -100,16 +100,19 @@ class ApiCluster:
         self._patience = patience
         self._sleep = sleep
         self._warnings = Warnings(warn) if warn is not None else None
-        self._itself: Manifest | None = None
+        self._user_info: Manifest | None = None
 
     # Reading.
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The served kind; Blocked(KindUnknown), or Unavailable while its group does not answer."""
+        """Look up a kind. Raises Blocked(KindUnknown), or Unavailable if its API group does not respond."""
         return await self.discovery.resource(api_version, kind)
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """Any served version of a kind; Blocked(KindUnknown) only when it is provably gone, else Unavailable."""
+        """Look up any served version of a kind.
+
+        Raises Blocked(KindUnknown) if the kind certainly does not exist, or Unavailable.
+        """
         try:
             return await self.discovery.any_version(group, kind)
         except Blocked:
@@ -122,13 +125,13 @@ class ApiCluster:
         return await self.discovery.served()
 
     def doubt(self) -> None:
-        """Kinds may have come or gone: the next question about one reads discovery again."""
+        """Mark the discovery cache as outdated, so that the next lookup reloads it."""
         self.discovery.doubt()
 
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
-        """The object, or None when it is not there. Raises Gone when its kind is not, Forbidden, Unavailable."""
+        """The object, or None if it does not exist. Raises Gone if its kind is not served, Forbidden, Unavailable."""
         request = request_info("GET", resource, namespace, name)
         headers = (_METADATA if metadata else _JSON) + self.acting(actor)
         try:
@@ -149,11 +152,11 @@ class ApiCluster:
         actor: Actor | None = None,
         metadata: bool = False,
     ) -> Listing:
-        """All objects over all pages, from one moment: when a page expires, the list begins anew, without what it had."""
+        """A consistent list of all objects. If the continue token expires, the list starts again from the first page."""
         headers = (_METADATA_LIST if metadata else _JSON) + self.acting(actor)
         for _ in range(RESTARTS):
             try:
-                pages = [page async for page in self._pages(resource, namespace, _selected(labels, fields), headers, PAGE)]
+                pages = [page async for page in self._pages(resource, namespace, _selectors(labels, fields), headers, PAGE)]
             except Expired:
                 continue
             return Listing([item for page in pages for item in page.items], pages[-1].resource_version)
@@ -164,7 +167,7 @@ class ApiCluster:
     ) -> AsyncGenerator[Listing, None]:
         """The pages of one list. Raises Expired if the list must start again."""
         headers, usual = (_METADATA_LIST, PAGE) if metadata else (_JSON, OBJECTS_PAGE)
-        return self._pages(resource, namespace, _selected(labels, fields), headers, size or usual)
+        return self._pages(resource, namespace, _selectors(labels, fields), headers, size or usual)
 
     async def _pages(
         self, resource: Resource, namespace: str, selected: dict[str, str], headers: str, size: int
@@ -209,8 +212,8 @@ class ApiCluster:
 
         Raises Expired when `since` is too old (410 as status or as event), Unavailable when the stream is cut or silent.
         """
-        send = partial(self._watch, resource, namespace, _selected(labels, fields), metadata=metadata)
-        seconds = int(WATCH_SECONDS * (1 + random.random() / 3))  # noqa: S311 - spreads load, guards nothing
+        send = partial(self._watch, resource, namespace, _selectors(labels, fields), metadata=metadata)
+        seconds = int(WATCH_SECONDS * (1 + random.random() / 3))  # noqa: S311 - the jitter only spreads load
         with suppress(NoHeaders):
             async with aclosing(send(since, seconds, min(HEADER_SECONDS, self._timeout), accepted)) as events:
                 async for event in events:
@@ -240,7 +243,7 @@ class ApiCluster:
             selected | {"watch": "1", "allowWatchBookmarks": "true", "resourceVersion": since, "timeoutSeconds": str(seconds)}
         )
         path = collection_path(resource, namespace)
-        headers = _METADATA if metadata else _JSON  # a watch asked for as a list ends at once, with no event
+        headers = _METADATA if metadata else _JSON  # with the Accept header of a list, a watch ends at once
         started = self._clock()
         stream = self.client.stream(
             path, query=query, headers=headers, timeout=self._timeout, read_timeout=self._silence, header_timeout=header_timeout
@@ -249,7 +252,7 @@ class ApiCluster:
             self._observe("WATCH", path, stream.status, started)
             if stream.status != 200:
                 found = problem(request, stream.status, await stream.read(), retry_after=stream.header("Retry-After"))
-                raise await self._confirmed(found, request, path)
+                raise await self._confirm_missing_kind(found, request, path)
             empty_page = stream.header("Content-Length") == "0" and self._clock() - started < seconds / 2
             if "json" not in (stream.header("Content-Type") or "json") or empty_page:
                 raise unexpected(request, stream.status, b"")
@@ -259,7 +262,7 @@ class ApiCluster:
                     yield parse_event(request, resource, line)
 
     async def get_raw(self, path: str, *, accept: str = "application/json", headers: str = "") -> bytes:
-        """The body of a GET on any path (with its query), such as discovery, OpenAPI or health. `headers` are whole lines."""
+        """The body of a GET on any path and query, such as discovery, OpenAPI or health. `headers` are complete lines."""
         return await self._fetch(path, accept, headers)
 
     async def version(self) -> tuple[int, int]:
@@ -312,7 +315,7 @@ class ApiCluster:
         subresource: str = "",
         proof: str = "",
     ) -> Manifest:
-        """A JSON patch; a failed `test` operation is Stale. Answers metadata only, except for a subresource."""
+        """Send a JSON patch. Returns only metadata, except for a subresource. Raises Stale if a `test` operation fails."""
         headers = _JSON_PATCH + (_JSON if subresource else _METADATA) + self.acting(actor) + await self.proving(proof)
         return await self._patch(resource, namespace, name, operations, manager, subresource, headers)
 
@@ -328,9 +331,9 @@ class ApiCluster:
         proof: str = "",
         dry_run: bool = False,
     ) -> Manifest:
-        """A JSON merge patch as the manager itself; a resourceVersion in it makes it conditional (Stale).
+        """Send a JSON merge patch as the controller, and return the full object.
 
-        Answers the whole object.
+        Raises Stale if the patch contains an outdated resourceVersion.
         """
         headers = _MERGE_PATCH + _JSON + await self.proving(proof)
         return await self._patch(resource, namespace, name, patch, manager, subresource, headers, dry_run=dry_run)
@@ -354,7 +357,7 @@ class ApiCluster:
         return with_kind(resource, parse_object(request, response))
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
-        """POST as the manager itself; Stale when the object exists."""
+        """Create an object as the controller. Raises Stale if it exists."""
         metadata = manifest.get("metadata") or {}
         generated = f"{metadata['generateName']}*" if metadata.get("generateName") else ""
         request = request_info("POST", resource, namespace, metadata.get("name") or generated)
@@ -363,7 +366,7 @@ class ApiCluster:
         return with_kind(resource, parse_object(request, response))
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
-        """A server-side dry run of a create. Raises its problems, except that the name is taken: the server checks that last."""
+        """A server-side dry run of a create. Raises its errors except AlreadyExists, which the server checks last."""
         namespace, name = manifest["metadata"].get("namespace") or "", manifest["metadata"]["name"]
         request = request_info("POST", resource, namespace, name, sensitive=sensitive)
         headers = _BODY + _METADATA + self.acting(actor)
@@ -372,7 +375,7 @@ class ApiCluster:
             await self.send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(manifest))
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """PUT as the manager itself; Stale when the resourceVersion is not the live one."""
+        """Replace an object as the controller. Raises Stale if the resourceVersion is outdated."""
         metadata = manifest.get("metadata") or {}
         namespace, name = metadata.get("namespace") or "", metadata.get("name") or ""
         request = request_info("PUT", resource, namespace, name)
@@ -393,10 +396,11 @@ class ApiCluster:
         late: bool = False,
         orphan: bool = False,
     ) -> bool:
-        """DELETE with preconditions (an empty one is not asked for), background propagation. `late` passes the client's gate.
+        """Delete an object with background propagation. Returns True if it is deleted at once, and False if it is terminating.
 
-        With `orphan` garbage collection takes the object's owner references off its dependents, and it goes after that.
-        True when the object is gone at once, False when it is terminating. Raises Stale when a precondition does not hold, Gone.
+        `uid` and `resource_version` are preconditions, unless they are empty. `late` bypasses the client's gate. With `orphan`,
+        the garbage collector first removes the object's owner references from its dependents. Raises Stale if a precondition
+        fails, Gone.
         """
         request = request_info("DELETE", resource, namespace, name)
         wanted = {"uid": uid, "resourceVersion": resource_version}
@@ -417,32 +421,35 @@ class ApiCluster:
     async def send(
         self, request: RequestInfo, path: str, *, query: str = "", headers: str, body: bytes | None = None
     ) -> Manifest:
-        """Send any request that is answered with an object, with the same retries and checks as the other methods."""
+        """Send any request whose response is an object, with the same retries and checks as the other methods."""
         return parse_object(request, await self._send(request, path, query=query, headers=headers, body=body))
 
     def acting(self, actor: Actor | None) -> str:
         """The headers that impersonate a parent's ServiceAccount, with the parent's UID as the extra."""
-        return _impersonating(actor.identity.user, actor.parent) if actor is not None else ""
+        return _impersonation_headers(actor.identity.user, actor.parent) if actor is not None else ""
 
     async def proving(self, proof: str) -> str:
-        """The headers with which the manager acts as itself for a parent. Only who may `impersonate` the extra can send them."""
+        """The headers with which the controller impersonates itself and adds a parent's UID as the extra.
+
+        Only a user with the permission to `impersonate` that extra can send them.
+        """
         if not proof:
             return ""
         me = await self.user_info()
         user = me.get("username") or ""
-        # The server knows the groups of an account by itself, and naming them would ask for rights of their own.
+        # The server adds the groups of a ServiceAccount itself. Naming them would require more permissions.
         named = [] if user.startswith("system:serviceaccount:") else me.get("groups") or []
         groups = "".join(f"Impersonate-Group: {group}\r\n" for group in named if group != "system:authenticated")
-        return _impersonating(user, proof) + groups
+        return _impersonation_headers(user, proof) + groups
 
     async def user_info(self) -> Manifest:
         """The authenticated user, from a SelfSubjectReview that is sent once."""
-        if self._itself is None:
+        if self._user_info is None:
             request, path = RequestInfo("POST", "SelfSubjectReview"), "/apis/authentication.k8s.io/v1/selfsubjectreviews"
             body = orjson.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
             answer = await self._send(request, path, headers=_BODY + _JSON, body=body)
-            self._itself = (parse_object(request, answer).get("status") or {}).get("userInfo") or {}
-        return self._itself
+            self._user_info = (parse_object(request, answer).get("status") or {}).get("userInfo") or {}
+        return self._user_info
 
     async def _send(
         self,
@@ -454,7 +461,7 @@ class ApiCluster:
         body: bytes | None = None,
         late: bool = False,
     ) -> Response:
-        """The successful response. Each attempt passes the client's gate again."""
+        """Send a request with retries, and return the successful response. The client's gate is checked for each attempt."""
         began, maybe_done = self._clock(), False
         for retried in count():
             started = self._clock() if retried else began
@@ -475,7 +482,7 @@ class ApiCluster:
             if wait is None or retried == retries.RETRIES or self._clock() + wait - began >= self._patience:
                 break
             await self._sleep(wait)
-        found = await self._confirmed(found, request, path)
+        found = await self._confirm_missing_kind(found, request, path)
         found.maybe_done = found.maybe_done or maybe_done
         raise found
 
@@ -496,7 +503,7 @@ class ApiCluster:
             raise unexpected(request, response.status, response.body)
         return response.body
 
-    async def _confirmed(self, found: Problem, request: RequestInfo, path: str) -> Problem:
+    async def _confirm_missing_kind(self, found: Problem, request: RequestInfo, path: str) -> Problem:
         """A 404 for a kind counts only if discovery confirms it, because a proxy may send the same 404 for every path."""
         if not isinstance(found, Gone) or found.what != "kind":
             return found
@@ -516,7 +523,7 @@ class ApiCluster:
 # Queries and headers.
 
 
-def _selected(labels: str, fields: str) -> dict[str, str]:
+def _selectors(labels: str, fields: str) -> dict[str, str]:
     return {key: value for key, value in (("labelSelector", labels), ("fieldSelector", fields)) if value}
 
 
@@ -528,7 +535,7 @@ def _patch_query(manager: str, force: str, *, dry_run: bool) -> str:
 
 
 @lru_cache(maxsize=128)
-def _impersonating(user: str, parent: str) -> str:
+def _impersonation_headers(user: str, parent: str) -> str:
     if not (user + parent).isascii() or not (user + parent).isprintable():
         raise Invalid(Reason.INVALID, f"{user[:80]!r} cannot be the name of a ServiceAccount")
     return f"Impersonate-User: {user}\r\nImpersonate-Extra-{quote(PARENT_EXTRA, safe='')}: {parent}\r\n"

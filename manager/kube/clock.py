@@ -16,10 +16,10 @@ from functools import lru_cache
 from apis.values import value_class
 
 DRIFT = 0.001
-"""Seconds per second that two clocks may go apart: each may be slewed by 500 ppm."""
+"""The largest drift between two clocks, in seconds per second. Each clock may be slewed by 500 ppm."""
 
 RESOLUTION = 1.0
-"""Seconds in which a `Date` header counts."""
+"""The resolution of a `Date` header, in seconds."""
 
 SAME = 0.01
 """Seconds within which a further response with the same `Date` is ignored. It would narrow the bounds by no more than that."""
@@ -27,27 +27,27 @@ SAME = 0.01
 
 @value_class
 class Bounds:
-    """The server's clock minus our monotonic one, in seconds since 1970, as it was at the monotonic time `at`."""
+    """Bounds for the server's time (seconds since 1970) minus the local monotonic time. They were valid at `at`."""
 
     low: float
     high: float
     at: float
 
     def aged(self, at: float) -> "Bounds":
-        """The bounds later, when the clocks may have gone apart."""
+        """The bounds at a later time, widened by the possible drift."""
         apart = DRIFT * max(at - self.at, 0.0)
         return Bounds(self.low - apart, self.high + apart, at)
 
     def within(self, other: "Bounds") -> "Bounds | None":
-        """What both allow; None when they do not meet."""
+        """The intersection of two bounds, or None if they do not overlap."""
         low, high = max(self.low, other.low), min(self.high, other.high)
         return Bounds(low, high, other.at) if low <= high else None
 
 
 class ServerTime:
-    """The API server's clock: `time()` is its time in UTC, and the host's until the server has been heard.
+    """The API server's clock. A call returns its time in UTC, or the host's time before the first response.
 
-    `now` is the host's time in UTC and `monotonic` seconds that never go back, on which `heard` is told.
+    `now` returns the host's time in UTC. `monotonic` must be the clock from which the times for `heard` are taken.
     """
 
     def __init__(self, now: Callable[[], datetime], monotonic: Callable[[], float]) -> None:
@@ -63,20 +63,20 @@ class ServerTime:
         return datetime.fromtimestamp((self._bounds.low + self._bounds.high) / 2 + self._monotonic(), UTC)
 
     def heard(self, date: str, sent_at: float, received_at: float) -> None:
-        """An answer with this `Date` header; the two times are monotonic. What is not an HTTP date says nothing."""
+        """Record the `Date` header of a response. Both times are monotonic. An invalid date is ignored."""
         if date == self._date and self._bounds is not None and 0 <= received_at - self._bounds.at < SAME:
             return
         self._date, second = date, _seconds(date)
         if second is None or received_at < sent_at:
             return
-        # At the moment m of sent_at <= m <= received_at, the clock stood at `second` or less than a second after it.
+        # At some moment between `sent_at` and `received_at`, the server's clock was in [second, second + 1).
         said = Bounds(second - received_at, second + RESOLUTION - sent_at, received_at)
         kept = None if self._bounds is None else self._bounds.aged(received_at).within(said)
         self._bounds = kept or said
 
     @property
     def uncertainty(self) -> timedelta | None:
-        """How far the estimate may be off, either way; None while the server has not been heard."""
+        """The largest possible error of the estimate, or None before the first response."""
         if self._bounds is None:
             return None
         bounds = self._bounds.aged(self._monotonic())
@@ -84,13 +84,13 @@ class ServerTime:
 
     @property
     def skew(self) -> timedelta | None:
-        """How far the host's clock is ahead of the server's; None while the server has not been heard."""
+        """How far the host's clock is ahead of the server's, or None before the first response."""
         return None if self._bounds is None else self._now() - self()
 
 
 @lru_cache(maxsize=8)
 def _seconds(date: str) -> float | None:
-    """Seconds since 1970; None for what is no HTTP date (RFC 9110, 5.6.7). Answers of one second share one header."""
+    """Seconds since 1970, or None for an invalid date (RFC 9110, 5.6.7). Cached, because many responses have the same date."""
     try:
         moment = parsedate_to_datetime(date)
     except (ValueError, TypeError, IndexError):

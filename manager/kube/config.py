@@ -26,7 +26,7 @@ __all__ = ["EXEC_TIMEOUT", "PACE", "RENEW_MARGIN", "REREAD", "Kubeconfig", "Toke
 __all__ += ["from_kubeconfig", "in_cluster", "load", "main", "read"]
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
-"""Where a Pod finds its token and the cluster's CA."""
+"""The folder in a Pod that contains its token and the cluster's CA."""
 
 DEFAULT = "~/.kube/config"
 
@@ -47,18 +47,18 @@ async def load(
     Raises Invalid, or Unavailable if an exec plugin or an OIDC issuer fails.
     """
     named = kubeconfig or os.environ.get("KUBECONFIG")
-    return _of_pod(named, context) or await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as, warn=warn)
+    return _pod_endpoint(named, context) or await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as, warn=warn)
 
 
 def load_server(kubeconfig: str | None, context: str | None) -> Endpoint:
     """The API server as in `load`, without any credentials. It presents no client certificate either. Raises Invalid."""
     named = kubeconfig or os.environ.get("KUBECONFIG")
-    if pod := _of_pod(named, context):
+    if pod := _pod_endpoint(named, context):
         return replace(pod, credentials=Anonymous())
     return _endpoint(named or DEFAULT, resolve_server(named or DEFAULT, context), lambda _: Anonymous())
 
 
-def _of_pod(named: str | None, context: str | None) -> Endpoint | None:
+def _pod_endpoint(named: str | None, context: str | None) -> Endpoint | None:
     host = os.environ.get("KUBERNETES_SERVICE_HOST")
     if not named and context is None and host and (ACCOUNT / "token").exists():
         return in_cluster(host, int(os.environ.get("KUBERNETES_SERVICE_PORT") or 443))

@@ -19,18 +19,18 @@ from apis.suggest import did_you_mean_kind
 from manager.kube.interfaces import Resource
 
 REFRESH_INTERVAL = 3.0
-"""Seconds between two readings that were caused by misses."""
+"""The minimum number of seconds between two reloads that cache misses cause."""
 
 ACCEPT = ",".join(f"application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList" for version in ("v2", "v2beta1"))
 _APISERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 
 Fetch = Callable[[str, str], Awaitable[bytes]]
-"""`await fetch(path, accept)` answers the body of a GET, or raises a problem."""
+"""`await fetch(path, accept)` returns the body of a GET, or raises a Problem."""
 
 
 @dataclass(frozen=True, slots=True)
 class Catalogue:
-    """What one reading found: the kinds in the server's order of preference, and the groups whose server does not answer."""
+    """The result of discovery: the kinds in the server's order of preference, and the API groups that do not respond."""
 
     kinds: dict[tuple[str, str], tuple[Resource, ...]] = field(default_factory=dict)
     stale: frozenset[str] = frozenset()
@@ -45,7 +45,7 @@ class Catalogue:
 
 
 def catalogue(documents: Iterable[bytes]) -> Catalogue:
-    """Read APIGroupDiscoveryLists (`/api` and `/apis`). Pure. Raises Unavailable when a document is something else."""
+    """Parse the APIGroupDiscoveryLists of `/api` and `/apis`. Raises Unavailable for any other document."""
     kinds: dict[tuple[str, str], tuple[Resource, ...]] = {}
     stale: set[str] = set()
     verbs: dict[tuple[str, ...], frozenset[str]] = {}
@@ -92,24 +92,24 @@ def _resource(group: str, version: str, entry: dict[str, Any], verbs: dict[tuple
 
 
 def _singular(entry: dict[str, Any], kind: str) -> tuple[str, ...]:
-    """The singular, where it is another word than the kind."""
+    """The singular name, if it differs from the kind."""
     singular = entry.get("singularResource") or ""
     return () if singular in ("", kind.lower()) else (singular,)
 
 
 class Discovery:
-    """The kinds of one server. `clock` gives monotonic seconds."""
+    """The discovery cache of one server. `clock` returns monotonic seconds."""
 
     def __init__(self, fetch: Fetch, clock: Callable[[], float]) -> None:
         self._fetch = fetch
         self._clock = clock
         self._known: Catalogue | None = None
         self._read_at = float("-inf")
-        self._doubted = False
+        self._outdated = False
         self._reading: asyncio.Task[Catalogue] | None = None
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The served kind in that version. Raises Blocked(KindUnknown), or Unavailable when the group does not answer."""
+        """Look up a kind in this version. Raises Blocked(KindUnknown), or Unavailable if its API group does not respond."""
         group, version = split_api_version(api_version)
 
         def find(known: Catalogue) -> Resource | None:
@@ -118,11 +118,11 @@ class Discovery:
         return await self._find(find, group, f"{api_version} {kind}", (api_version, kind))
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """The kind in the preferred one of its served versions. Raises as `resource`."""
+        """Look up a kind in its preferred version. Raises the same errors as `resource`."""
         return await self._find(lambda known: next(iter(known.versions(group, kind)), None), group, f"{kind}.{group}".rstrip("."))
 
     async def by_plural(self, group: str, plural: str, version: str = "") -> Resource:
-        """The resource in `version` if that is served, else in the preferred one. Raises as `resource`."""
+        """Look up a resource in `version` if that is served, or else in its preferred version. Raises like `resource`."""
 
         def find(known: Catalogue) -> Resource | None:
             versions = known.plural(group, plural)
@@ -136,9 +136,9 @@ class Discovery:
         return tuple(versions[0] for versions in known.kinds.values())
 
     async def gone(self, group: str, kind: str) -> bool:
-        """True only when discovery of the group succeeded just now, no version serves the kind, and no APIService of it is down.
+        """Whether the kind certainly does not exist. Raises Unavailable if discovery fails.
 
-        Raises Unavailable when that cannot be found out.
+        That requires a recent discovery result without the kind, and that all APIServices of its group are available.
         """
         known = await self._recent()
         if known.versions(group, kind):
@@ -156,22 +156,22 @@ class Discovery:
         return lacking(known) or (known is before and lacking(await self.refresh()))
 
     async def refresh(self) -> Catalogue:
-        """Read now. Whoever asks while a reading is under way shares it. Raises Unavailable."""
+        """Reload discovery now. Concurrent callers share one reload. Raises Unavailable."""
         if self._reading is None:
             self._reading = asyncio.create_task(self._read(), name="discovery")
             self._reading.add_done_callback(self._done)
-        # shield: one that gives up waiting does not take the reading away from the others.
+        # A caller that is cancelled must not cancel the reload for the others.
         return await asyncio.shield(self._reading)
 
     def doubt(self) -> None:
-        """A discovered path was not served: read discovery again, at most every `REFRESH_INTERVAL` seconds."""
-        self._doubted = True
+        """Mark the cache as outdated. The next lookup reloads it, but at most every `REFRESH_INTERVAL` seconds."""
+        self._outdated = True
 
     async def _find(
         self, find: Callable[[Catalogue], Resource | None], group: str, name: str, written: tuple[str, str] | None = None
     ) -> Resource:
         known = self._known
-        if known is None or self._doubted:
+        if known is None or self._outdated:
             known = await self._recent()
         found = find(known)
         if found is None:
@@ -189,7 +189,7 @@ class Discovery:
         raise Blocked(Reason.KIND_UNKNOWN, f"{name}: the server has no such kind; {remedy}")
 
     async def _recent(self) -> Catalogue:
-        """What is known, if it was read within the last `REFRESH_INTERVAL` seconds; else read again."""
+        """The cached catalogue, reloaded if it is older than `REFRESH_INTERVAL` seconds."""
         if self._known is not None and self._clock() - self._read_at < REFRESH_INTERVAL:
             return self._known
         return await self.refresh()
@@ -198,20 +198,20 @@ class Discovery:
         at = self._clock()
         try:
             core, groups = await asyncio.gather(self._fetch("/api", ACCEPT), self._fetch("/apis", ACCEPT))
-        except Gone as problem:  # every API server has these paths, and callers would take Gone for a fact about their object
+        except Gone as problem:  # every API server has these paths, and callers would conclude that their object is deleted
             raise Unavailable(f"discovery: {problem}") from problem
         self._known = catalogue((core, groups))
         self._read_at = at
-        self._doubted = False
+        self._outdated = False
         return self._known
 
     def _done(self, reading: asyncio.Task[Catalogue]) -> None:
         self._reading = None
         if not reading.cancelled():
-            reading.exception()  # seen here too, should everybody have stopped waiting
+            reading.exception()  # mark it as retrieved, because all callers may have been cancelled
 
     async def _service_down(self, group: str) -> bool:
-        """Is an APIService of the group unavailable? When we may not read them, the freshness in discovery must do."""
+        """Whether an APIService of the group is unavailable. False if they cannot be listed, so that only discovery decides."""
         try:
             services = orjson.loads(await self._fetch(_APISERVICES, "application/json")).get("items") or ()
         except (Forbidden, Gone):

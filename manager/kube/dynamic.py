@@ -16,10 +16,10 @@ from manager.kube.errors import RequestInfo
 from manager.kube.interfaces import Resource
 
 MANAGER = "copyhold-hands"
-"""The field manager of what is applied and edited, unless another is named."""
+"""The default field manager for applies and edits."""
 
 RETRY_TIMEOUT = 20.0
-"""Seconds for which a request is repeated that may succeed by itself."""
+"""Seconds for which a request is retried after a temporary error."""
 
 RETRY_INTERVAL = 0.1
 
@@ -30,9 +30,9 @@ _MERGE = "Accept: application/json\r\nContent-Type: application/merge-patch+json
 
 @dataclass(frozen=True, slots=True)
 class DynamicClient:
-    """One person at a cluster. `user` "" is whoever the connection's credentials are; another is impersonated.
+    """A client for one user. `user` is impersonated. If it is empty, the connection's own credentials are used.
 
-    Each method is one request, beside discovery when a kind is not known yet, and raises the problems of `apis.problems`.
+    Each method sends one request, plus discovery if the kind is not cached. It raises the errors of `apis.problems`.
     """
 
     cluster: ApiCluster
@@ -40,11 +40,11 @@ class DynamicClient:
     groups: tuple[str, ...] = ()
 
     def of(self, user: str, groups: Iterable[str] = ()) -> "DynamicClient":
-        """The editor of somebody else."""
+        """A client for another user."""
         return replace(self, user=user, groups=tuple(groups))
 
     async def read(self, ref: Ref) -> Manifest | None:
-        """The object as it is, or None. Raises Invalid when a namespaced kind is asked for without a namespace."""
+        """The live object, or None. Raises Invalid if the kind is namespaced and `ref` has no namespace."""
         try:
             return await self._send("GET", ref, _JSON)
         except Gone as gone:
@@ -53,22 +53,22 @@ class DynamicClient:
             return None
 
     async def apply(self, manifest: Manifest, *, manager: str = "", force: bool = False) -> Manifest:
-        """Server-side apply; answers the object as stored."""
+        """Server-side apply. Returns the stored object."""
         query = {"fieldManager": manager or MANAGER, "force": "true" if force else "false"}
         return await self._send("PATCH", Ref.of(manifest), _APPLY, query, orjson.dumps(manifest))
 
     async def edit(self, patch: Manifest, *, manager: str = "", subresource: str = "") -> Manifest:
-        """A JSON merge patch that names its object by apiVersion, kind and metadata; answers the object as stored."""
+        """Send a JSON merge patch to the object that its apiVersion, kind and metadata name. Returns the stored object."""
         query = {"fieldManager": manager or MANAGER}
         return await self._send("PATCH", Ref.of(patch), _MERGE, query, orjson.dumps(patch), subresource)
 
     async def create(self, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
-        """POST; with `dry_run` everything is judged and nothing stored."""
+        """Create an object. With `dry_run`, the server validates it but does not store it."""
         query = {"fieldManager": MANAGER} | ({"dryRun": "All"} if dry_run else {})
         return await self._send("POST", Ref.of(manifest), _JSON, query, orjson.dumps(manifest))
 
     async def delete(self, ref: Ref) -> None:
-        """DELETE with background propagation. Raises Gone when nothing is there."""
+        """Delete an object with background propagation. Raises Gone if it does not exist."""
         options = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background"}
         await self._send("DELETE", ref, _JSON, body=orjson.dumps(options))
 
@@ -86,10 +86,10 @@ class DynamicClient:
         sensitive = (resource.group, resource.plural) == ("", "secrets")
         request = RequestInfo(method, str(ref), resource.plural, sensitive=sensitive, apply=headers is _APPLY)
         return await self.cluster.send(
-            request, path, query=urlencode(query or {}), headers=headers + self._impersonating(), body=body
+            request, path, query=urlencode(query or {}), headers=headers + self._impersonation_headers(), body=body
         )
 
-    def _impersonating(self) -> str:
+    def _impersonation_headers(self) -> str:
         if not self.user:
             return ""
         lines = [("Impersonate-User", self.user), *(("Impersonate-Group", group) for group in self.groups)]
@@ -97,9 +97,9 @@ class DynamicClient:
 
 
 async def with_retries(attempt: Callable[[], Awaitable[object]], patience: float = RETRY_TIMEOUT) -> None:
-    """Try until it succeeds, for `patience` seconds: what was written before (rights, kinds) comes into force a moment later.
+    """Retry for up to `patience` seconds, because new permissions and CRDs take effect with a delay.
 
-    Raises Invalid and Conflict at once, since only another request helps, and in the end the last problem.
+    Raises Invalid and Conflict at once, because a retry cannot fix them. After the timeout, it raises the last error.
     """
     deadline = monotonic() + patience
     while True:

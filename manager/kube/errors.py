@@ -46,7 +46,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 
 LIMIT = 600
-"""Characters of a message that are kept."""
+"""The maximum length of a message, in characters."""
 
 PAGE_DELAY = 60.0
 """The longest Retry-After of a proxy's page that is honoured. A maintenance page may ask for hours."""
@@ -63,7 +63,7 @@ _SENTENCE = re.compile(rb"(?!.*(?:bearer|token|authoriz|secret))(?:[a-z]{1,15}[.
 
 @value_class
 class RequestInfo:
-    """What was asked: the method, what it was about in words, the plural of the resource, and whether its content is secret."""
+    """Describes a request for error messages. `subject` names the object. If `sensitive` is set, its content is secret."""
 
     method: str
     subject: str
@@ -91,19 +91,19 @@ class _Answer:
 
     @property
     def message(self) -> str:
-        """What users read: the subject, and the server's words as far as they may be repeated."""
+        """The message for users: the subject, and the part of the server's message that is safe to show."""
         words = _without_content(self) if self.request.sensitive else self.text
-        return _bounded(f"{self.request.subject}: {words or f'the server answered {self.code}'}")
+        return _truncate(f"{self.request.subject}: {words or f'the server answered {self.code}'}")
 
 
 def problem(request: RequestInfo, code: int, body: bytes, *, retry_after: str | None = None) -> Problem:
-    """The problem that an answer with a status code of 400 or more means. `retry_after` is the header of that name."""
+    """The Problem for a response with a status code of 400 or more. `retry_after` is its Retry-After header."""
     status = _status(body)
     if status is None:
         if code == 404 and body.strip() == NOT_SERVED:
             return Gone(f"{request.subject}: {NOT_SERVED.decode()}", what="kind")
         return unexpected(request, code, body, retry_after=retry_after)
-    answer = _parsed(request, code, status, retry_after)
+    answer = _parse_answer(request, code, status, retry_after)
     for recognised in (_refused, _typed_patch, _too_large, _version_gone, _version_ahead):
         found = recognised(answer)
         if found is not None:
@@ -144,7 +144,7 @@ def _status(body: bytes) -> dict[str, Any] | None:
     return found if isinstance(found, dict) and found.get("kind") == "Status" else None
 
 
-def _parsed(request: RequestInfo, code: int, status: dict[str, Any], retry_after: str | None) -> _Answer:
+def _parse_answer(request: RequestInfo, code: int, status: dict[str, Any], retry_after: str | None) -> _Answer:
     details = _mapping(status.get("details"))
     causes = details.get("causes") or ()
     return _Answer(
@@ -166,7 +166,7 @@ def _text(value: Any) -> str:
 
 
 def _seconds(value: Any) -> float | None:
-    """Seconds of a Retry-After; its date form, which API servers do not send, counts as absent."""
+    """The seconds of a Retry-After header. The date form is ignored, because API servers do not send it."""
     try:
         seconds = float(value)
     except (TypeError, ValueError):
@@ -174,11 +174,11 @@ def _seconds(value: Any) -> float | None:
     return seconds if 0 < seconds < 86400 else None
 
 
-def _bounded(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= LIMIT else text[: LIMIT - 1] + "…"
 
 
-# Recognised by what the server says, whatever the code.
+# Errors that are recognized by the server's message.
 
 _POLICY = re.compile(r"ValidatingAdmissionPolicy '([^']*)' with binding '([^']*)' denied request")
 _WEBHOOK = re.compile(r'admission webhook "([^"]*)" denied the request')
@@ -206,12 +206,12 @@ def _typed_patch(answer: _Answer) -> Problem | None:
     if start is None:
         return None
     found = _FAULT.match(answer.text, start.end())
-    words = _fault(found[1], found[2], answer.request) if found else "the manifest does not fit the schema of its kind"
-    return Invalid(Reason.INVALID, _bounded(f"{answer.request.subject}: {words}"))
+    words = _describe_fault(found[1], found[2], answer.request) if found else "the manifest does not fit the schema of its kind"
+    return Invalid(Reason.INVALID, _truncate(f"{answer.request.subject}: {words}"))
 
 
-def _fault(path: str, fault: str, request: RequestInfo) -> str:
-    """Field and fault of a typed patch. After `expected <type>` stands a value of the manifest, and other words may quote one."""
+def _describe_fault(path: str, fault: str, request: RequestInfo) -> str:
+    """Describe a schema error in an apply. The text after `expected <type>` is dropped, because it quotes the manifest."""
     if request.sensitive and not _FIELD.fullmatch(path):
         return "a field does not fit the schema"
     if fault == "field not declared in schema":
@@ -228,7 +228,7 @@ def _too_large(answer: _Answer) -> Problem | None:
 
 
 def _version_gone(answer: _Answer) -> Problem | None:
-    """An apply to a custom object whose managedFields name a version that is not served: 500, and for ever."""
+    """An apply to a custom resource whose managedFields name a version that is not served. It always fails with 500."""
     if answer.code == 500 and answer.request.apply and "request to convert CR to an invalid group/version" in answer.text:
         return Stale(answer.message, reason=Reason.VERSION_GONE)
     return None
@@ -252,20 +252,20 @@ def _conflict(answer: _Answer) -> Problem:
     if not fields:
         return (AlreadyExists if answer.text.endswith("already exists") else Stale)(answer.message)
     listed = "; ".join(f"{field} is owned by {manager}" for field, manager in fields.items())
-    return Conflict(_bounded(f"{answer.request.subject}: {listed}"), fields)
+    return Conflict(_truncate(f"{answer.request.subject}: {listed}"), fields)
 
 
 _MANAGER = re.compile(r'conflict with ("(?:[^"\\]|\\.)*")')
 
 
 def _manager(message: str) -> str:
-    """`conflict with "a" with subresource "status" using v1 at <time>` -> `a`. The server quotes as Go does."""
+    """The field manager `a` in `conflict with "a" with subresource "status" using v1 at <time>`. The name has Go's quoting."""
     found = _MANAGER.match(message)
     if found is None:
         return "an unnamed manager"
     try:
         return str(json.loads(found[1]))
-    except json.JSONDecodeError:  # an escape that only Go knows: good enough to be read
+    except json.JSONDecodeError:  # an escape that only Go has; the name is readable without decoding it
         return found[1][1:-1]
 
 
@@ -273,7 +273,7 @@ _IMMUTABLE = re.compile(
     r"\bimmutable\b|\b(?:cannot|can not|may not) (?:be )?(?:change|update|modif)|\bupdates to .* forbidden|self == oldSelf",
     re.IGNORECASE,
 )
-"""The API server has no reason code for an immutable field, and each kind has its own words."""
+"""The API server has no reason code for an immutable field, and the message differs between kinds."""
 
 ANEW = "it cannot be changed on the live object: revert the change, or give the target another name"
 """The remedy for an immutable field that works for every target."""
@@ -281,21 +281,21 @@ ANEW = "it cannot be changed on the live object: revert the change, or give the 
 
 def _unprocessable(answer: _Answer) -> Problem:
     if answer.text.startswith("the server rejected our request due to an error in our request"):
-        return Stale(answer.message)  # the `test` of a JSON patch did not hold
+        return Stale(answer.message)  # the `test` operation of a JSON patch failed
     fields = frozenset(_text(cause.get("field")) for cause in answer.causes)
     if fields == {"metadata.uid"}:
-        return Stale(answer.message)  # another object has the name by now
+        return Stale(answer.message)  # the object was replaced by another one with the same name
     if answer.request.apply and any(_IMMUTABLE.search(_text(cause.get("message"))) for cause in answer.causes):
         return Rejected(f"{answer.message}; {ANEW}", fields, immutable=True)
     return Rejected(answer.message, fields)
 
 
-_KIND_GOES = "create not allowed while custom resource definition is terminating"
+_CRD_TERMINATING = "create not allowed while custom resource definition is terminating"
 _QUOTA = re.compile(r"is forbidden: exceeded quota: \S+, requested: (\S+), used: (\S+), limited: (\S+)$")
 
 
 def _forbidden(answer: _Answer) -> Problem:
-    if answer.text.endswith(_KIND_GOES):
+    if answer.text.endswith(_CRD_TERMINATING):
         why = "install the CustomResourceDefinition again after its deletion, or remove the target"
         return Blocked(Reason.KIND_UNKNOWN, f"{answer.message}: {why}")
     if quota := _QUOTA.search(answer.text):
@@ -343,7 +343,7 @@ def _expired(answer: _Answer) -> Problem:
 
 
 def _unavailable(answer: _Answer) -> Problem:
-    # A webhook that could not be called stands before the storage; after any other 5xx the write may have been carried out.
+    # A failed webhook call happens before the object is stored. After any other 5xx, the write may have been executed.
     untouched = answer.code < 500 or "failed calling webhook" in answer.text
     return Unavailable(answer.message, retry_after=answer.retry_after, maybe_done=answer.request.write and not untouched)
 
@@ -400,7 +400,7 @@ _FIELD = re.compile(r"[A-Za-z0-9.\[\]_-]+")
 
 
 def _without_content(answer: _Answer) -> str:
-    """The server's words about what is sensitive, as far as their shape proves that they hold none of its content."""
+    """The parts of the server's message that are known not to contain any content of a sensitive object."""
     for known, words in ((_POLICY, "denied by the ValidatingAdmissionPolicy"), (_WEBHOOK, "denied by the admission webhook")):
         found = known.search(answer.text)
         if found and re.fullmatch(_NAME, found[1]):

@@ -14,10 +14,7 @@ WRITE_TIMEOUT = 10.0
 
 @dataclass(frozen=True, slots=True)
 class Resource:
-    """A served kind: where its objects live. `verbs` are those of discovery (get, list, watch, patch, delete ...).
-
-    `short_names` are what people type; they tell no kind from another.
-    """
+    """A kind that the server serves, with the `verbs` from discovery. `short_names` are ignored in comparisons."""
 
     group: str
     version: str
@@ -42,7 +39,7 @@ class Resource:
 
 @dataclass(frozen=True, slots=True)
 class Actor:
-    """On whose behalf a request is sent: the ServiceAccount of a parent, and the parent's UID as proof of the manager."""
+    """The ServiceAccount that a request impersonates, and its parent's UID, by which admission recognizes the controller."""
 
     identity: Identity
     parent: str
@@ -65,21 +62,21 @@ class Listing:
 
 
 class ClusterReader(Protocol):
-    """Reads.
+    """Read access to a cluster.
 
-    `actor` None reads as the manager itself, which is only done with metadata, with kinds that are ours, and with roles and
-    bindings: what rights a permit gives is found out from all of them.
+    If `actor` is None, the controller reads with its own permissions. It does so only for metadata, for Copyhold's own kinds, and
+    for roles and bindings, from which it computes the permissions that a permit grants.
     """
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The served kind; Blocked(KindUnknown) when discovery of its group succeeded without it, Unavailable when it failed."""
+        """Look up a kind. Raises Blocked(KindUnknown) if discovery does not list it, and Unavailable if discovery fails."""
         ...
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """Any served version of a kind, the preferred one first.
+        """Look up any served version of a kind, if possible the preferred one.
 
-        Blocked(KindUnknown) only when the kind is provably gone: discovery of its group succeeded, no version serves it and no
-        APIService of the group is unavailable. Unavailable when that cannot be said.
+        Raises Blocked(KindUnknown) only if the kind certainly does not exist: discovery of its group succeeded, no version serves
+        the kind, and all APIServices of the group are available. Raises Unavailable if that is uncertain.
         """
         ...
 
@@ -88,13 +85,13 @@ class ClusterReader(Protocol):
         ...
 
     def doubt(self) -> None:
-        """Kinds may have come or gone: the next question about one reads discovery again."""
+        """Mark the discovery cache as outdated, so that the next lookup reloads it."""
         ...
 
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
-        """The object, or None when it is not there. A refused read is Forbidden, never None."""
+        """The object, or None if it does not exist. A denied read raises Forbidden."""
         ...
 
     async def list(
@@ -107,7 +104,7 @@ class ClusterReader(Protocol):
         actor: Actor | None = None,
         metadata: bool = False,
     ) -> Listing:
-        """All objects, over all pages; a 410 on a later page starts anew. `namespace` empty: all namespaces."""
+        """All objects of all pages. A 410 on a later page restarts the list. An empty `namespace` means all namespaces."""
         ...
 
 
@@ -124,17 +121,17 @@ class Pager(Protocol):
 
 @value_class
 class Applied:
-    """The answer to an apply: created (201) or not (200), and the object (metadata only unless it was asked for)."""
+    """The result of an apply. `object` has only metadata, unless the full object was requested."""
 
     created: bool
     object: Manifest
 
 
 class Cluster(ClusterReader, Protocol):
-    """Writes. Bodies are JSON bytes; each method is one request.
+    """Read and write access to a cluster. Bodies are JSON bytes, and each method sends one request.
 
-    `proof` is the UID of the parent for which the manager writes as itself: it goes along as the extra by which admission knows
-    the manager.
+    `proof` is the UID of a parent for which the controller writes with its own permissions. It is sent as the impersonation
+    extra, by which admission recognizes the controller.
     """
 
     async def apply(
@@ -154,7 +151,7 @@ class Cluster(ClusterReader, Protocol):
     ) -> Applied:
         """Server-side apply. Raises Conflict, Stale (uid, resourceVersion), Invalid, Forbidden, Gone, Unavailable.
 
-        `sensitive`: the server's words may hold what the body does, so that they are not repeated; for a Secret they never are.
+        With `sensitive`, errors omit the server's message, because it may quote the body. A Secret is always sensitive.
         """
         ...
 
@@ -170,7 +167,7 @@ class Cluster(ClusterReader, Protocol):
         subresource: str = "",
         proof: str = "",
     ) -> Manifest:
-        """A JSON patch; a failed `test` operation is Stale. Answers metadata only, except for a subresource."""
+        """Send a JSON patch. Returns only metadata, except for a subresource. Raises Stale if a `test` operation fails."""
         ...
 
     async def merge_patch(
@@ -184,19 +181,19 @@ class Cluster(ClusterReader, Protocol):
         subresource: str = "",
         proof: str = "",
     ) -> Manifest:
-        """A JSON merge patch as the manager itself; a resourceVersion in it makes it conditional (Stale)."""
+        """Send a JSON merge patch as the controller. Raises Stale if the patch contains an outdated resourceVersion."""
         ...
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """POST as the manager itself; Stale when the object exists."""
+        """Create an object as the controller. Raises Stale if it exists."""
         ...
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
-        """A server-side dry run of a create. Raises its problems, except that the name is taken: the server checks that last."""
+        """A server-side dry run of a create. Raises its errors except AlreadyExists, which the server checks last."""
         ...
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """PUT as the manager itself; Stale when the resourceVersion is not the live one."""
+        """Replace an object as the controller. Raises Stale if the resourceVersion is outdated."""
         ...
 
     async def delete(
@@ -211,9 +208,9 @@ class Cluster(ClusterReader, Protocol):
         proof: str = "",
         late: bool = False,
     ) -> bool:
-        """DELETE with preconditions, background propagation. True when the object is gone at once, False when it is terminating.
+        """Delete an object with preconditions and background propagation. Returns False if the object is still terminating.
 
-        `late` sends it although the lease has run out: only to take back what was made too late.
+        `late` sends the request even if the Lease has expired. Use it only to delete an object that was created too late.
         """
         ...
 
@@ -230,6 +227,6 @@ class Cluster(ClusterReader, Protocol):
     ) -> AsyncIterator[Event]:
         """One watch request, with bookmarks, until the server ends it. `accepted` is called when the server has accepted it.
 
-        Raises Expired for 410 in either form, Unavailable for a stream that is cut or silent.
+        Raises Expired for a 410 response or event, and Unavailable if the stream is cut or silent.
         """
         ...

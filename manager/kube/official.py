@@ -67,14 +67,14 @@ async def from_official(configuration: Any, client: Any = None) -> Endpoint:
         tls_renewal=tls,
         server_name=_server_name(settings),
         prefix=url.path.rstrip("/"),
-        credentials=_Current(configuration, client, settings, first, tls),
+        credentials=_OfficialCredentials(configuration, client, settings, first, tls),
     ).through(proxy)
-    return replace(endpoint, credentials=_impersonating(endpoint.credentials, first.impersonation))
+    return replace(endpoint, credentials=_with_impersonation(endpoint.credentials, first.impersonation))
 
 
 @dataclass(frozen=True, slots=True, repr=False)
 class _Identity:
-    """Where the official client would send a request now, and as which user."""
+    """The server and the user that the official client would currently use."""
 
     host: str
     lines: str
@@ -84,9 +84,9 @@ class _Identity:
     @classmethod
     def read(cls, configuration: Any, client: Any) -> "_Identity":
         """Runs the hook, which may block. Raises Invalid, Unavailable."""
-        token = _checked("api_key", {"authorization": key} if (key := _api_key(configuration)) else {})
+        token = _validate_headers("api_key", {"authorization": key} if (key := _api_key(configuration)) else {})
         cookie = {"cookie": client.cookie} if client and client.cookie else {}
-        given = _checked("default_headers", {**client.default_headers, **cookie} if client else {})
+        given = _validate_headers("default_headers", {**client.default_headers, **cookie} if client else {})
         for name, value in given:
             if name == "host":
                 raise _invalid("default_headers", "has Host, which Copyhold cannot send; remove the header, and set `host`")
@@ -98,7 +98,7 @@ class _Identity:
         return cls(str(configuration.host or ""), lines, impersonation, (configuration.cert_file, configuration.key_file))
 
 
-class _Current:
+class _OfficialCredentials:
     """Implements `Credentials`. Each request asks the official client in a thread, and concurrent requests share the result."""
 
     def __init__(self, configuration: Any, client: Any, settings: Any, first: _Identity, tls: ClusterTls | None) -> None:
@@ -166,7 +166,7 @@ def _api_key(configuration: Any) -> str:
     raise Unavailable(f"Configuration: `refresh_api_key_hook` raised {kind}; call auth_settings() on it to see the error")
 
 
-def _impersonating(credentials: Credentials, headers: Headers) -> Credentials:
+def _with_impersonation(credentials: Credentials, headers: Headers) -> Credentials:
     if not headers:
         return credentials
     values = dict(headers)
@@ -229,7 +229,7 @@ def _proxy(settings: Any, url: Url) -> Proxy | None:
         return None
     proxy = parse_proxy(settings.proxy, "the Configuration's `proxy`")
     tls = getattr(settings, "proxy_ssl_context", None) if proxy.url.scheme == "https" else None
-    return replace(proxy, tls=tls, lines=_lines(_checked("proxy_headers", settings.proxy_headers or {})))
+    return replace(proxy, tls=tls, lines=_lines(_validate_headers("proxy_headers", settings.proxy_headers or {})))
 
 
 def _read(settings: Any, field: str) -> str:
@@ -241,7 +241,7 @@ def _read(settings: Any, field: str) -> str:
     raise _invalid(field, f"names a file that cannot be read ({why}); set it to the path of a PEM file")
 
 
-def _checked(field: str, headers: Mapping[str, object]) -> Headers:
+def _validate_headers(field: str, headers: Mapping[str, object]) -> Headers:
     """The headers, with names in lower case."""
     valid = [
         (name.lower(), value)

@@ -7,6 +7,6 @@ REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "self
 
 
 async def is_allowed(cluster: Cluster, attributes: Manifest) -> bool:
-    """The answer of a SelfSubjectAccessReview with these `resourceAttributes`. Raises the problems of the cluster."""
+    """The result of a SelfSubjectAccessReview with these `resourceAttributes`. Raises a Problem if the request fails."""
     review = {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "spec": {"resourceAttributes": attributes}}
     return bool(((await cluster.create(REVIEW, "", review)).get("status") or {}).get("allowed"))

@@ -25,7 +25,7 @@ def parse_object(request: RequestInfo, response: Response) -> Manifest:
 
 
 def with_kind(resource: Resource, manifest: Manifest) -> Manifest:
-    """Fill in what the server left out; the object is fresh from the wire and nobody else has it yet."""
+    """Set `apiVersion` and `kind`, which the server may omit. This modifies `manifest`, so it must not be shared yet."""
     manifest["apiVersion"] = resource.api_version
     manifest["kind"] = resource.kind
     return manifest

@@ -30,17 +30,19 @@ from manager.transport.connections import Interrupted
 from policy.kube.history import continues, mark_of, marks_of, place_of, rewound
 
 FIRST, LAST = 0.5, 10.0
-"""Seconds between the first two attempts, and at most, after failures: doubled each time, then taken by half to whole."""
+"""The first and the longest delay after a failure, in seconds. It doubles each time, and jitter removes up to half."""
 
 FORBIDDEN = 30.0
-"""Seconds between attempts while RBAC refuses, after 1, 2, 4 ... at first: there is no event for a new right, and a server that
-has just started refuses everybody for a moment."""
+"""The longest delay in seconds while RBAC denies the watch. No event announces a new permission, so the watch must retry.
+
+The first delays are 1, 2, 4 ... seconds, because a server that has just started denies all requests for a moment.
+"""
 
 NOT_INSTALLED = 300.0
 """Seconds between attempts for an optional kind that the server does not serve."""
 
 SHORT = 1.0
-"""A watch that ends in fewer seconds than this counts as a failure, so that a server that ends each at once is not hammered."""
+"""A watch that ends in fewer seconds counts as a failure. This prevents a busy loop if the server ends every watch at once."""
 
 RESUMES = 3
 """Failed watch requests after which the collection is listed again, unless one of them has delivered a change."""
@@ -53,12 +55,12 @@ BURST = 0.02
 
 
 class WatchState(StrEnum):
-    """What `on_state` is told, once for each change."""
+    """The state of a watch. `on_state` is called once for each change."""
 
-    SYNCED = "synced"  # the list was delivered, and changes since then are
-    UNAVAILABLE = "unavailable"  # tried again soon
-    FORBIDDEN = "forbidden"  # tried again, more and more slowly
-    GONE = "gone"  # the kind is not served: tried again, more and more slowly
+    SYNCED = "synced"  # the list was delivered, and the watch is running
+    UNAVAILABLE = "unavailable"  # retried soon
+    FORBIDDEN = "forbidden"  # retried with a growing delay
+    GONE = "gone"  # the kind is not served; retried with a growing delay
 
 
 @dataclass(slots=True)
@@ -85,13 +87,13 @@ class Outage:
 
 @dataclass(frozen=True, slots=True)
 class Replace:
-    """Everything there is, once at the beginning."""
+    """The initial list of all objects."""
 
     listing: Listing
 
 
 @dataclass(frozen=True, slots=True)
-class _Delivered(Listing):
+class _DeliveredListing(Listing):
     """A list whose items are no longer in memory."""
 
     places: Container[str]
@@ -99,14 +101,14 @@ class _Delivered(Listing):
 
 def places_of(listing: Listing) -> Container[str]:
     """The `<namespace>/<name>` of each object in a list that `on_list` has received."""
-    return listing.places if isinstance(listing, _Delivered) else set(map(place_of, listing.items))
+    return listing.places if isinstance(listing, _DeliveredListing) else set(map(place_of, listing.items))
 
 
 Handler = Callable[[Replace | Event], None]
-"""Called for each change, in order, from the event loop: it must be quick. See `follow` for what it raises."""
+"""Called from the event loop for each change, in order, so it must not block. `follow` describes how exceptions are handled."""
 
 OnState = Callable[[WatchState, Problem | None], None]
-"""Told about a new state, with the problem that made it."""
+"""Called with each new state, and with the problem that caused it."""
 
 
 async def follow(
@@ -133,22 +135,22 @@ async def follow(
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
     jitter: Callable[[], float] = random.random,
 ) -> NoReturn:
-    """Follow a collection until cancelled. All namespaces when `namespace` is empty.
+    """List and watch a collection until cancelled. An empty `namespace` means all namespaces.
 
-    `on_list` sees every list before the handler does: for who knows of objects in other ways, too.
+    `on_list` receives every list before the handler does. It is for callers that also learn of objects from other sources.
     With `paged`, a `Pager` delivers each list as events while its pages arrive, and `on_list` then gets it without items.
     `atomic` limits that to the first list, for objects whose mixed versions would mislead the handler.
     `start` replaces the first list, so that no change after its resourceVersion is missed.
-    Setting `again` cuts any pause short; it is cleared when it was seen. An `optional` kind that is not served is retried rarely.
+    Setting `again` ends the current delay, and the event is then cleared. A missing `optional` kind is retried rarely.
     An unexpected exception ends `follow`. With `on_error`, it is passed to that function and retried like a problem.
     With `any_version`, it continues in another version of the kind if the server stops serving this one.
     `on_rewound` is called before a list is delivered that contradicts the earlier events, as after a restore of etcd.
     With `on_confirmed`, the known objects are compared with a list before each new watch request, because the server accepts a
     resourceVersion from before a restore. That function receives False when a watch ends, and True after the comparison.
-    `clock` gives seconds, `jitter` a number from 0 to 1. Problems go to `on_state`, they are not raised.
+    `clock` returns seconds, and `jitter` a number from 0 to 1. Problems are passed to `on_state`, and are not raised.
     """
     view = _View(resource, handler, on_list, on_rewound)
-    told = _Told(on_state)
+    told = _StateReporter(on_state)
     pauses = _Pauses(again or asyncio.Event(), sleep, jitter, optional, FORBIDDEN if on_confirmed is None else LAST)
     confirm = on_confirmed or (lambda _confirmed: None)
     since = None if start is None else view.replace(start)
@@ -166,7 +168,7 @@ async def follow(
             if since is None and paged and not (atomic and view.known) and isinstance(cluster, Pager):
                 since = await view.turn(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if since is None:
-                # No name for the list: it would be held for as long as the watch lasts.
+                # A variable for the list would keep it in memory for as long as the watch runs.
                 since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if told.last is None:  # after a failure, only an accepted watch request counts
                 told.state(WatchState.SYNCED, None)
@@ -189,7 +191,7 @@ async def follow(
                 if attempt.established:
                     failures = 0
                 if isinstance(events, AsyncGenerator):
-                    await events.aclose()  # now, not when the collector comes by: it holds a connection
+                    await events.aclose()  # close its connection now, without waiting for the garbage collector
             failures = failures + 1 if clock() - (attempt.accepted or began) < SHORT else 0
             if failures > 1:
                 told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: the server ends every watch at once"))
@@ -197,7 +199,7 @@ async def follow(
                 await pauses.back_off(failures)
             resumes = 0
         except Expired:
-            # The first time at once: versions expire in the ordinary course of things.
+            # It is normal for a resourceVersion to expire, so the first retry has no delay.
             since = None
             if failures:
                 await pauses.back_off(failures)
@@ -214,7 +216,7 @@ async def follow(
             if isinstance(problem, Gone):
                 confirm(True)  # a kind that is not served has no objects to compare
                 missed = ""
-                view.resource = await _served(cluster, resource) if any_version else resource
+                view.resource = await _served_version(cluster, resource) if any_version else resource
             if view.resource.version == resource.version:
                 await pauses.after(problem, failures)
         except Exception as error:
@@ -226,7 +228,7 @@ async def follow(
             await pauses.back_off(failures)
 
 
-async def _served(cluster: Cluster, resource: Resource) -> Resource:
+async def _served_version(cluster: Cluster, resource: Resource) -> Resource:
     """The kind in a version that is served, if there is one."""
     with suppress(Problem):  # the watch has reported that the kind is not served, and asks again after its pause
         return await cluster.any_version(resource.group, resource.kind)
@@ -245,10 +247,10 @@ async def _metadata_pages(
 
 
 async def _expect_event(events: AsyncIterator[Event], resource: Resource) -> None:
-    """Raise Unavailable unless a watch from before a known change delivers it. That tells a stalled watch from a quiet one."""
+    """Raise Unavailable unless a watch that starts before a known change delivers it. This detects a stalled watch."""
     try:
         async with asyncio.timeout(OVERDUE):
-            with suppress(Expired):  # this response has also come through
+            with suppress(Expired):  # a 410 also shows that the watch is not stalled
                 await anext(events)
     except (TimeoutError, StopAsyncIteration) as error:
         remedy = "check any proxy in front of the API server; after a restore of etcd, restart the API servers"
@@ -269,8 +271,8 @@ def _state(problem: Problem) -> WatchState:
 
 
 @dataclass(slots=True)
-class _Told:
-    """The last state that was told."""
+class _StateReporter:
+    """Calls `on_state` when the state changes."""
 
     on_state: OnState
     last: WatchState | None = None
@@ -285,7 +287,7 @@ class _Told:
 class _Attempt:
     """One watch request."""
 
-    told: _Told
+    told: _StateReporter
     clock: Callable[[], float]
     accepted: float | None = None
 
@@ -300,7 +302,7 @@ class _Attempt:
 
 @dataclass(slots=True)
 class _View:
-    """What the handler knows: for each object its place, and its uid and resourceVersion, each as one string to stay small."""
+    """The objects that the handler has seen. To save memory, `known` maps "namespace/name" to "uid resourceVersion"."""
 
     resource: Resource
     handler: Handler
@@ -327,7 +329,7 @@ class _View:
         return version, False
 
     def replace(self, listing: Listing) -> str:
-        """Deliver a list: whole the first time, as differences after that. Its resourceVersion."""
+        """Deliver the first list as a whole, and a later list as differences. Returns its resourceVersion."""
         self._check(listing)
         self.on_list(listing)
         before = self.known
@@ -337,8 +339,8 @@ class _View:
             return listing.resource_version
         for place, mark in before.items():
             now = self.known.get(place)
-            if now is None or not continues(mark, now):  # it may be another object by now, or a restored one
-                self.handler(Event("DELETED", self._remains(place, mark)))
+            if now is None or not continues(mark, now):  # the object may have been recreated or restored
+                self.handler(Event("DELETED", self._tombstone(place, mark)))
         for item in listing.items:
             was = before.get(place_of(item))
             if was is None or not continues(was, mark_of(item)):
@@ -358,19 +360,19 @@ class _View:
                 async for item in paced(page.items):
                     was, mark = missing.pop(place_of(item), None), mark_of(item)
                     if was is not None and not continues(was, mark):
-                        self._deliver(Event("DELETED", self._remains(place_of(item), was)))
+                        self._deliver(Event("DELETED", self._tombstone(place_of(item), was)))
                         was = None
                     if was != mark:
                         self._deliver(Event("MODIFIED" if was else "ADDED", item))
                 del page  # its memory is needed for the next one
         async for place, mark in paced(missing.items()):
-            self._deliver(Event("DELETED", self._remains(place, mark)))
+            self._deliver(Event("DELETED", self._tombstone(place, mark)))
         self.version = version
-        self.on_list(_Delivered([], version, known))
+        self.on_list(_DeliveredListing([], version, known))
         return version
 
     def event(self, event: Event) -> str:
-        """Deliver an event; the resourceVersion from which a new watch goes on."""
+        """Deliver an event, and return the resourceVersion from which a new watch continues."""
         version: str = (event.object.get("metadata") or {}).get("resourceVersion") or ""
         self._deliver(event)
         self.version = version or self.version
@@ -386,7 +388,7 @@ class _View:
             self.known[place_of(item)] = mark_of(item)
         self.handler(event)
 
-    def _remains(self, place: str, mark: str) -> Manifest:
+    def _tombstone(self, place: str, mark: str) -> Manifest:
         namespace, _, name = place.partition("/")
         uid, _, version = mark.partition(" ")
         metadata = {"name": name, "uid": uid, "resourceVersion": version} | ({"namespace": namespace} if namespace else {})
@@ -395,7 +397,7 @@ class _View:
 
 @dataclass(slots=True)
 class _Pauses:
-    """How long to wait before the next attempt."""
+    """The delays between attempts."""
 
     again: asyncio.Event
     sleep: Callable[[float], Awaitable[None]]

@@ -46,20 +46,25 @@ URGENT: ContextVar[bool] = ContextVar("urgent", default=False)
 
 READ_TIMEOUT = 90.0
 IDLE = 50.0
-"""Seconds after which a kept-alive connection is not used again: servers and load balancers drop them after 60 s and more,
-and a write that meets such a drop cannot be repeated."""
+"""Seconds after which an idle connection is not reused.
+
+Servers and load balancers drop idle connections after 60 s or more, and a write that fails in this way cannot be repeated.
+"""
 
 _LINES = re.compile(r"(?:[!-9;-~]+: [ -~]*\r\n)*")
 
 Gate = Callable[[], float | None]
-"""Seconds that remain for writes, None for no bound; a renewal of the Lease extends them. It may raise a Problem."""
+"""Returns the seconds for which writes are still allowed, or None for no limit. It may raise a Problem.
+
+A renewal of the Lease extends the time.
+"""
 
 
 class Client:
     """Sends requests to one endpoint over `connections` connections. Each stream has its own connection.
 
-    Up to `spare` more are opened for requests that wait behind slow ones. A long line of fast requests opens none, because
-    that would only add load to a busy server.
+    Up to `spare` more are opened for requests that wait behind slow ones. A long queue of fast requests opens none, because that
+    would only add load to a busy server.
     """
 
     def __init__(self, endpoint: Endpoint, *, connections: int = CONNECTIONS, spare: int = 0, gate: Gate | None = None) -> None:
@@ -90,14 +95,13 @@ class Client:
         query: str = "",
         headers: str = "",
         body: bytes | None = None,
-        timeout: float = TIMEOUT,  # noqa: ASYNC109 - a scope around the call could not tell whether a write was sent
+        timeout: float = TIMEOUT,  # noqa: ASYNC109 - an outer timeout could not tell whether a write was sent
         late: bool = False,
     ) -> Response:
-        """Send one request and read its answer.
+        """Send one request, and return its response, whatever the status.
 
-        `path` and `query` are already percent-encoded; `headers` are whole lines, each ended by CRLF; `timeout` is in seconds.
-        `late` sends a write without asking the gate.
-        Any status is an answer. Raises Unavailable, and Invalid when the request cannot be written as HTTP.
+        `path` and `query` must be percent-encoded. `headers` are complete lines that end with CRLF. `timeout` is in seconds.
+        `late` sends a write without checking the gate. Raises Unavailable, or Invalid if the request is not valid HTTP.
         """
         if URGENT.get() and not self._closing and (other := self._urgent_client()) is not self:
             return await other.request(method, path, query=query, headers=headers, body=body, timeout=timeout, late=late)
@@ -112,10 +116,10 @@ class Client:
         while True:
             proof = self._credentials.header()
             if proof is None:
-                proof = await self._prove(None, label, deadline)
+                proof = await self._renewed_header(None, label, deadline)
             connection = await self._acquire(loop, label, deadline, fresh=fresh)
             try:
-                gated = write and not late and self._pass(label)
+                gated = write and not late and self._check_gate(label)
             except BaseException:
                 self.free(connection)
                 raise
@@ -148,17 +152,17 @@ class Client:
         read_timeout: float = READ_TIMEOUT,
         header_timeout: float | None = None,
     ) -> "Stream":
-        """A GET whose answer is read line by line, as `async with client.stream(...) as stream: async for line in stream`.
+        """A GET whose response is read line by line: `async with client.stream(...) as stream: async for line in stream`.
 
-        `timeout` bounds the time until the answer's headers are there, `read_timeout` the silence between two pieces of it; both
-        are in seconds. With `header_timeout`, the headers have that time instead, from when the request is sent.
+        `timeout` limits the seconds until the headers arrive, and `read_timeout` the seconds between two reads. `header_timeout`
+        replaces `timeout` once the request is sent.
         """
         target = f"{self.endpoint.prefix}{path}?{query}" if query else f"{self.endpoint.prefix}{path}"
         _check(target, headers)
         return Stream(self, path, target, headers, timeout, read_timeout, header_timeout)
 
     async def close(self, grace: float = 5.0) -> None:
-        """Refuse new requests, wait `grace` seconds for those under way, and close every connection."""
+        """Refuse new requests, wait up to `grace` seconds for the running ones, and close every connection."""
         self._closing = True
         self._bursts.deliver()
         if self._urgent is not None and self._urgent is not self:
@@ -202,8 +206,8 @@ class Client:
             self._urgent._urgent = self._urgent
         return self._urgent
 
-    def _pass(self, label: str) -> bool:
-        """Raise Unavailable if the gate is closed. Returns whether it limits this write."""
+    def _check_gate(self, label: str) -> bool:
+        """Raise Unavailable if the gate is closed. Returns whether the gate has a time limit."""
         remaining = self._gate() if self._gate is not None else None
         if remaining is not None and remaining <= 0:
             raise Unavailable(f"{label}: not sent, this replica's Lease has expired")
@@ -230,12 +234,12 @@ class Client:
 
     def _is_open(self) -> bool:
         try:
-            self._pass("")
+            self._check_gate("")
         except Problem:
             return False  # `cut_off` reports it
         return True
 
-    async def _prove(self, refused: str | None, label: str, deadline: float) -> str:
+    async def _renewed_header(self, refused: str | None, label: str, deadline: float) -> str:
         await self._renew(refused, label, deadline)
         proof = self._credentials.header()
         if proof is None:
@@ -256,7 +260,7 @@ class Client:
     # The pool.
 
     async def _acquire(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float, *, fresh: bool) -> Connection:
-        """A connection that is ours alone; a new one when `fresh`."""
+        """Get a connection for exclusive use. With `fresh`, it is a new one."""
         if fresh:
             self.forget_idle()
         while True:
@@ -282,7 +286,7 @@ class Client:
         return connection.alive and connection.generation == self.endpoint.generation
 
     async def _wait(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> Connection | None:
-        """The next connection that comes free, or None for the right to open one."""
+        """Wait for a free connection. None means that the caller has a slot and may open a new one."""
         waiter: asyncio.Future[Connection | None] = loop.create_future()
         self._waiters.append(waiter)
         if self._spare and self._sparing is None:
@@ -292,7 +296,7 @@ class Client:
                 return await waiter
         except BaseException as error:
             if waiter.done() and not waiter.cancelled() and waiter.exception() is None:
-                connection = waiter.result()  # it came while we were being cancelled: pass it on
+                connection = waiter.result()  # it arrived during the cancellation, so pass it on
                 if connection is None:
                     self._pass_slot()
                 else:
@@ -310,14 +314,17 @@ class Client:
         self._sparing = loop.call_later(SPARE_AFTER / 5, self._grant_spares, loop) if self._waiters else None
 
     async def _open(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> Connection:
-        """Open a connection in a place that the caller has counted. Once made, the connection gives the place back itself."""
+        """Open a connection in a slot that the caller has reserved.
+
+        An established connection releases the slot when it closes.
+        """
         connection = Connection(self, loop, self.endpoint.generation)
         try:
             await dial(self.endpoint, connection, label, deadline)
         except BaseException:
             if connection.made:
                 connection.abort()
-                self.lost(connection)  # uvloop does not tell of a plain connection that it closes while it opens
+                self.lost(connection)  # uvloop does not report a plain connection that it closes while opening it
             else:
                 self._pass_slot()
             raise
@@ -326,16 +333,16 @@ class Client:
         return connection
 
     def joined(self, connection: Connection) -> None:
-        """A connection is open."""
+        """Register an open connection."""
         self._all.add(connection)
 
     def answered(self, connection: Connection, future: asyncio.Future[Response], response: Response) -> None:
-        """A response has arrived."""
+        """Queue a response for delivery."""
         unanswered = 0 if self._closing else len(self._all) - len(self._idle) - (not connection.alive)
         self._bursts.add(future, response, future.get_loop().time() - connection.sent_at, unanswered)
 
     def free(self, connection: Connection) -> None:
-        """A connection came back whole: to the next in line, or to rest."""
+        """Pass a reusable connection to the next waiting request, or keep it as idle."""
         if self._closing or not self._usable(connection):
             connection.abort()
             return
@@ -348,7 +355,7 @@ class Client:
         self._idle.append(connection)
 
     def lost(self, connection: Connection) -> None:
-        """A connection is closed: its place is free."""
+        """Release the slot of a closed connection."""
         if connection not in self._all:
             return
         self._all.remove(connection)
@@ -366,7 +373,7 @@ class Client:
         self._slots -= 1
 
     def forget_idle(self) -> None:
-        """No idle connection is used again."""
+        """Close all idle connections."""
         for connection in self._idle:
             connection.abort()
         self._idle.clear()
@@ -377,9 +384,9 @@ class Client:
 
 
 class Stream:
-    """One streamed answer: `status`, and its body line by line. The iteration ends when the server ends the answer.
+    """A streamed response. Iterating over it yields the lines of the body until the server ends it.
 
-    Raises Unavailable when the connection is cut or silent; the beginning of a line that was cut is never given out.
+    Raises Unavailable if the connection is cut or silent. An incomplete line is then dropped.
     """
 
     def __init__(
@@ -403,7 +410,7 @@ class Stream:
 
     @property
     def status(self) -> int:
-        """The status code of the answer."""
+        """The status code of the response."""
         return self._opened.status
 
     def header(self, name: str) -> str | None:
@@ -411,7 +418,7 @@ class Stream:
         return header(self._opened.headers, name)
 
     async def read(self) -> bytes:
-        """The rest of the answer at once, lines joined; meant for answers that say why there is no stream."""
+        """The rest of the body. Use it for error responses."""
         return b"\n".join([line async for line in self])
 
     async def __aenter__(self) -> Self:
@@ -454,7 +461,7 @@ class Stream:
             await wire.change()
 
     def abort(self) -> None:
-        """End the stream from outside: its reader gets Unavailable."""
+        """End the stream. Its reader gets Unavailable."""
         if self._wire is not None:
             self._wire._end(Unavailable(f"{self._label}: the client is closing"))
 
@@ -465,17 +472,17 @@ class Stream:
         return self._wire
 
     async def _send(self, loop: asyncio.AbstractEventLoop, deadline: float) -> str:
-        """Open the connection, send the request, wait for the headers of the answer. Returns what we proved ourselves with."""
+        """Connect, send the request, and wait for the response headers. Returns the credential lines that were sent."""
         client = self._client
         proof = client._credentials.header()
         if proof is None:
-            proof = await client._prove(None, self._label, deadline)
+            proof = await client._renewed_header(None, self._label, deadline)
         wire = Lines(loop, self._label, self._read_timeout)
         try:
             await dial(client.endpoint, wire, self._label, deadline)
         except BaseException:
             if wire.made:
-                wire.transport.abort()  # the loop's own way to close waits for the server to end TLS
+                wire.transport.abort()  # a normal close would wait for the server to end TLS
             raise
         self._wire = wire
         wire.transport.write(client._bytes("GET", self._target, self._headers, proof, None))
@@ -498,7 +505,7 @@ class Stream:
 
 
 def _check(target: str, headers: str) -> None:
-    """Nothing may end a header line early: a name with a line break in it would become a header of its own choosing."""
+    """Raise Invalid for characters that would allow header injection, such as a line break in a name."""
     if not target.isascii() or not target.isprintable() or " " in target:
         raise Invalid(Reason.INVALID, "a request path contains invalid characters")
     if not _LINES.fullmatch(headers):

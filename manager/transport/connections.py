@@ -14,38 +14,38 @@ HELD_BYTES = 1 << 20
 """Bytes of unread lines at which a stream stops reading from its socket."""
 
 BUSY_LINES, BUSY_RATE = 10, 50.0
-"""A stream is busy when it is this many lines ahead of this many lines a second."""
+"""A stream is busy if it has delivered `BUSY_LINES` more lines than a rate of `BUSY_RATE` lines per second allows."""
 
 REST, REST_BYTES = 0.1, 1 << 17
-"""Seconds for which a busy stream is not read, so that its lines come in bursts. A read of this size is a burst already."""
+"""A busy stream is not read for `REST` seconds, so that its lines arrive in bursts. A read of `REST_BYTES` needs no pause."""
 
 
 class Pool(Protocol):
-    """What a connection tells its pool."""
+    """The callbacks with which a connection reports to its pool."""
 
     def joined(self, connection: "Connection") -> None:
-        """It is open."""
+        """The connection is open."""
         ...
 
     def answered(self, connection: "Connection", future: asyncio.Future[Response], response: Response) -> None:
-        """The response to a request is complete. The pool gives it to the future."""
+        """The response to a request is complete. The pool sets it as the result of the future."""
         ...
 
     def free(self, connection: "Connection") -> None:
-        """Its answer is there: it can take the next request."""
+        """The connection can take the next request."""
         ...
 
     def lost(self, connection: "Connection") -> None:
-        """It is closed."""
+        """The connection is closed."""
         ...
 
     def forget_idle(self) -> None:
-        """What silenced it may have silenced the others: none that is idle is used again."""
+        """Close all idle connections, because the cause of a timeout may affect them too."""
         ...
 
 
 class Dropped(Exception):
-    """The connection was closed before a byte of the answer came."""
+    """The connection was closed before the first byte of the response arrived."""
 
 
 class Interrupted(Unavailable):
@@ -57,7 +57,7 @@ class NoHeaders(Interrupted):
 
 
 class Connection(asyncio.Protocol):
-    """One kept-alive connection: at most one request is under way on it."""
+    """A keep-alive connection. It carries at most one request at a time."""
 
     __slots__ = (
         "_answered",
@@ -100,7 +100,7 @@ class Connection(asyncio.Protocol):
         self.gated: Context | None = None  # the context of a write that ends when its gate closes
 
     def send(self, data: bytes, label: str, deadline: float, *, write: bool) -> asyncio.Future[Response]:
-        """Send one request; the future gives its Response, or `Dropped` or Unavailable. The pool enforces the deadline."""
+        """Send one request. The future returns the Response, or raises Dropped or Unavailable. The pool enforces the deadline."""
         future: asyncio.Future[Response] = self._loop.create_future()
         self._future = future
         self._label = label
@@ -124,10 +124,10 @@ class Connection(asyncio.Protocol):
     def expire(self) -> None:
         """Fail the request, because its deadline has passed."""
         self._fail(self._broken(self._late))
-        self._pool.forget_idle()  # what silenced this connection may have silenced the others
+        self._pool.forget_idle()  # the cause of the timeout may affect the other connections too
 
     def give_up(self, future: asyncio.Future[Response]) -> None:
-        """Nobody waits for this answer any more. If it has already come, the connection may serve others and stays."""
+        """Abandon a request. The connection is closed, unless the response has already arrived."""
         if self._future is future:
             self.abort()
 
@@ -136,7 +136,7 @@ class Connection(asyncio.Protocol):
         self.alive = False
         self.transport.abort()
 
-    # What the event loop calls.
+    # Callbacks of the event loop.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)  # not asserted: uvloop's TLS transport is no subclass
@@ -145,7 +145,7 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         if self._future is None:
-            self.abort()  # an answer that nobody asked for
+            self.abort()  # a response without a request
             return
         self._answered = True
         try:
@@ -155,14 +155,14 @@ class Connection(asyncio.Protocol):
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.alive = False
-        self._parser = None  # the parser holds this object: do not leave the circle to the collector
+        self._parser = None  # break the reference cycle with the parser
         if self._answered:
             self._fail(Interrupted(f"{self._label}: the connection was cut in the middle of the answer", maybe_done=self._write))
         else:
             self._fail(Dropped(str(exc) if exc else "closed by the server"))
         self._pool.lost(self)
 
-    # What the parser calls.
+    # Callbacks of the parser.
 
     def on_header(self, name: bytes, value: bytes) -> None:
         self._headers.append((name, value))
@@ -175,7 +175,7 @@ class Connection(asyncio.Protocol):
         headers, self._headers = self._headers, []
         parts, self._body = self._body, []
         if status < 200:
-            return  # informational: the answer is still to come
+            return  # an informational response; the final one follows
         future, self._future = self._future, None
         if future is None:
             self.abort()
@@ -200,7 +200,7 @@ class Connection(asyncio.Protocol):
 
 
 class Lines(asyncio.Protocol):
-    """The connection of a stream: splits what arrives into lines, and stops reading while too many of them wait."""
+    """The connection of a stream. It splits the body into lines, and pauses reading while too many lines are unread."""
 
     transport: asyncio.Transport
 
@@ -208,12 +208,12 @@ class Lines(asyncio.Protocol):
         self._loop = loop
         self._parser: Any = HttpResponseParser(self)
         self._partial: list[bytes] = []
-        self._held = 0
+        self._unread_bytes = 0
         self._paused = False
         self._ahead = 0.0  # see BUSY_LINES
         self._resting = False
         self._silence = silence
-        self._heard = loop.time()
+        self._last_data_at = loop.time()
         self._timer: asyncio.TimerHandle | None = None
         self._wake: asyncio.Future[None] | None = None
         self.what = label
@@ -225,7 +225,7 @@ class Lines(asyncio.Protocol):
         self.closed: asyncio.Future[None] = loop.create_future()
 
     async def change(self) -> None:
-        """Wait until something new arrived."""
+        """Wait for new data, or for the end of the stream."""
         self._wake = self._loop.create_future()
         try:
             await self._wake
@@ -233,40 +233,42 @@ class Lines(asyncio.Protocol):
             self._wake = None
 
     def take(self) -> bytes:
-        """The next line that waits."""
+        """Remove and return the next unread line."""
         line = self.lines.popleft()
-        self._held -= len(line)
+        self._unread_bytes -= len(line)
         if self._paused and not self._resting:
             self._resume()
         return line
 
     def _resume(self) -> None:
         self._resting = False
-        if self._held < HELD_BYTES // 2 and self.problem is None and not self.complete:
+        if self._unread_bytes < HELD_BYTES // 2 and self.problem is None and not self.complete:
             self._paused = False
-            self._heard = self._loop.time()
+            self._last_data_at = self._loop.time()
             self.transport.resume_reading()
 
     def watch_silence(self) -> None:
-        """From now on, too long a silence ends the stream."""
-        self._heard = self._loop.time()
-        self._timer = self._loop.call_later(self._silence, self._look)
+        """Start the timer that ends the stream if it is silent for too long."""
+        self._last_data_at = self._loop.time()
+        self._timer = self._loop.call_later(self._silence, self._check_silence)
 
-    # What the event loop calls.
+    # Callbacks of the event loop.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)  # not asserted: uvloop's TLS transport is no subclass
         self.made = True
 
     def data_received(self, data: bytes) -> None:
-        before, self._heard, lines = self._heard, self._loop.time(), len(self.lines)
+        before, self._last_data_at, lines = self._last_data_at, self._loop.time(), len(self.lines)
         try:
             self._parser.feed_data(data)
         except (HttpParserError, HttpParserUpgrade) as error:
             self._end(Unavailable(f"{self.what}: the answer is not HTTP/1.1: {error}"))
-        self._ahead = min(max(self._ahead - (self._heard - before) * BUSY_RATE, 0) + len(self.lines) - lines, 2 * BUSY_LINES)
+        self._ahead = min(
+            max(self._ahead - (self._last_data_at - before) * BUSY_RATE, 0) + len(self.lines) - lines, 2 * BUSY_LINES
+        )
         rests = self._ahead > BUSY_LINES and len(data) < REST_BYTES and not self._partial
-        if (rests or self._held > HELD_BYTES) and not self._paused and self.problem is None and not self.complete:
+        if (rests or self._unread_bytes > HELD_BYTES) and not self._paused and self.problem is None and not self.complete:
             self._paused, self._resting = True, rests
             self.transport.pause_reading()
             if rests:
@@ -274,11 +276,11 @@ class Lines(asyncio.Protocol):
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - the protocol's signature
         self._end(None if self.complete else Interrupted(f"{self.what}: the connection was cut"))
-        self._parser = None  # the parser holds this object: do not leave the circle to the collector
+        self._parser = None  # break the reference cycle with the parser
         if not self.closed.done():
             self.closed.set_result(None)
 
-    # What the parser calls.
+    # Callbacks of the parser.
 
     def on_header(self, name: bytes, value: bytes) -> None:
         self.headers.append((name, value))
@@ -289,7 +291,7 @@ class Lines(asyncio.Protocol):
             self.headers = []
             return
         self.status = status
-        self._poke()
+        self._wake_reader()
 
     def on_body(self, body: bytes) -> None:
         if b"\n" not in body:
@@ -300,23 +302,23 @@ class Lines(asyncio.Protocol):
         lines = [b"".join(self._partial), *rest[:-1]]
         self._partial = [rest[-1]] if rest[-1] else []
         self.lines.extend(lines)
-        self._held += sum(map(len, lines))  # whole lines only: reading must go on until a long one is whole
-        self._poke()
+        self._unread_bytes += sum(map(len, lines))  # count only complete lines, so that a long line can be read to its end
+        self._wake_reader()
 
     def on_message_complete(self) -> None:
         if self.status < 200:
             return
         if self._partial:
             self.lines.append(b"".join(self._partial))
-            self._held += len(self.lines[-1])
+            self._unread_bytes += len(self.lines[-1])
             self._partial = []
         self.complete = True
         self._end(None)
 
-    def _look(self) -> None:
-        quiet = self._loop.time() - self._heard
+    def _check_silence(self) -> None:
+        quiet = self._loop.time() - self._last_data_at
         if self._paused or quiet < self._silence:
-            self._timer = self._loop.call_later(self._silence if self._paused else self._silence - quiet, self._look)
+            self._timer = self._loop.call_later(self._silence if self._paused else self._silence - quiet, self._check_silence)
             return
         self._end(Interrupted(f"{self.what}: silent for {self._silence:g} s"))
 
@@ -327,8 +329,8 @@ class Lines(asyncio.Protocol):
         if self.problem is None and not (self.complete and problem):
             self.problem = problem
         self.transport.abort()
-        self._poke()
+        self._wake_reader()
 
-    def _poke(self) -> None:
+    def _wake_reader(self) -> None:
         if self._wake is not None and not self._wake.done():
             self._wake.set_result(None)

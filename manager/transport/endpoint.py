@@ -12,7 +12,7 @@ from manager.transport.tls import client_context
 
 
 class Credentials(Protocol):
-    """Who we are, as header lines; renewed when the server refuses them."""
+    """Provides the header lines that authenticate a request, and renews them if the server refuses them."""
 
     def header(self) -> str | None:
         """Header lines, each ended by CRLF (`Authorization: Bearer ...`); None when `renew` must be awaited first.
@@ -22,9 +22,9 @@ class Credentials(Protocol):
         ...
 
     async def renew(self, refused: str | None) -> bool:
-        """Get new ones. `refused` are the lines that met a 401, None when `header` had none.
+        """Renew the credentials, and return True if a retry can succeed. Raises Invalid, Unavailable.
 
-        True when another try makes sense. Raises Invalid or Unavailable when they cannot be had.
+        `refused` are the lines that got a 401, or None if `header` returned None.
         """
         ...
 
@@ -42,7 +42,7 @@ class TlsRenewal(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Anonymous:
-    """No credentials in headers: open servers, and client certificates that never change."""
+    """No credentials in headers. For servers without authentication, and for a client certificate that never changes."""
 
     def header(self) -> str | None:
         """No lines."""
@@ -168,7 +168,7 @@ class Endpoint:
 
 
 class Response(NamedTuple):
-    """A whole answer. `headers` are as received: names and values as bytes, in order."""
+    """A complete response. `headers` are the names and values as received, in order."""
 
     status: int
     headers: list[tuple[bytes, bytes]]

@@ -14,31 +14,31 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 BACKDATED = timedelta(days=1)
-"""By how much a certificate is older than it is: whoever checks it may have another clock."""
+"""How far a certificate is backdated, because a client's clock may be behind."""
 
 END = "-----END CERTIFICATE-----\n"
 
 
 @dataclass(frozen=True, slots=True)
 class Pair:
-    """A certificate, which everybody may see, and its key, as PEM."""
+    """A certificate and its private key, as PEM."""
 
     certificate: str
     key: str = field(repr=False)
 
     def dump(self) -> bytes:
-        """Both, as they are kept."""
+        """The certificate followed by the key, for storage."""
         return (self.certificate + self.key).encode()
 
     @classmethod
     def load(cls, kept: bytes) -> "Pair":
-        """Read what `dump` wrote."""
+        """Parse the output of `dump`."""
         certificate, mark, rest = kept.decode().partition(END)
         return cls(certificate + mark, rest)
 
 
 def authority(name: str, now: datetime, lifetime: timedelta) -> Pair:
-    """Make a CA: a fresh P-256 key and its own signature."""
+    """Create a self-signed CA with a new P-256 key."""
     key = ec.generate_private_key(ec.SECP256R1())
     subject = _name(name)
     usage = x509.KeyUsage(
@@ -53,7 +53,7 @@ def authority(name: str, now: datetime, lifetime: timedelta) -> Pair:
         decipher_only=False,
     )
     made = (
-        _valid(now, lifetime)
+        _builder(now, lifetime)
         .subject_name(subject)
         .issuer_name(subject)
         .public_key(key.public_key())
@@ -66,16 +66,16 @@ def authority(name: str, now: datetime, lifetime: timedelta) -> Pair:
 
 
 def issue(ca: Pair, name: str, hosts: Sequence[str], now: datetime, lifetime: timedelta) -> Pair:
-    """Make what a server needs: a fresh P-256 key, and a certificate of this CA for these DNS names and IP addresses."""
+    """Issue a server certificate with a new P-256 key, for these DNS names and IP addresses."""
     signer = serialization.load_pem_private_key(ca.key.encode(), None)
     issuer = x509.load_pem_x509_certificate(ca.certificate.encode())
     key = ec.generate_private_key(ec.SECP256R1())
     made = (
-        _valid(now, lifetime)
+        _builder(now, lifetime)
         .subject_name(_name(name))
         .issuer_name(issuer.subject)
         .public_key(key.public_key())
-        .add_extension(x509.SubjectAlternativeName([_alternative(host) for host in hosts]), critical=False)
+        .add_extension(x509.SubjectAlternativeName([_alternative_name(host) for host in hosts]), critical=False)
         .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
         .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer.public_key()), critical=False)  # type: ignore[arg-type]
         .sign(signer, hashes.SHA256())  # type: ignore[arg-type]
@@ -84,10 +84,10 @@ def issue(ca: Pair, name: str, hosts: Sequence[str], now: datetime, lifetime: ti
 
 
 def serving(chain: str, key: str) -> ssl.SSLContext:
-    """The context of a server that shows this chain. Raises ssl.SSLError when the key is not that of the first certificate."""
+    """The TLS context of a server with this chain. Raises ssl.SSLError if the key does not match the first certificate."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
-    # The ssl module reads keys from files only; this one is gone before anybody else could open it.
+    # The ssl module reads keys only from files. The folder is private, and exists only for this call.
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder) / "chain.pem"
         file.touch(mode=0o600)
@@ -96,14 +96,14 @@ def serving(chain: str, key: str) -> ssl.SSLContext:
     return context
 
 
-def _alternative(host: str) -> x509.GeneralName:
+def _alternative_name(host: str) -> x509.GeneralName:
     try:
         return x509.IPAddress(ip_address(host))
     except ValueError:
         return x509.DNSName(host)
 
 
-def _valid(now: datetime, lifetime: timedelta) -> x509.CertificateBuilder:
+def _builder(now: datetime, lifetime: timedelta) -> x509.CertificateBuilder:
     builder = x509.CertificateBuilder().serial_number(x509.random_serial_number())
     return builder.not_valid_before(now - BACKDATED).not_valid_after(now + lifetime)
 

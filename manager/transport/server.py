@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import httptools
 
 LONGEST_HEADERS = 1 << 20
-"""Bytes of the first line and the headers together."""
+"""The maximum size of the request line and the headers together, in bytes."""
 
 TEXT = "text/plain; charset=utf-8"
 PROCEED = b"HTTP/1.1 100 Continue\r\n\r\n"
@@ -16,7 +16,7 @@ REFUSAL = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r
 
 
 class Received(NamedTuple):
-    """One request as it came. `target` is what the first line names, `keep` whether the client goes on afterwards."""
+    """A received request. `target` is the path and query. `keep` is True if the client wants to reuse the connection."""
 
     method: str
     target: bytes
@@ -26,10 +26,10 @@ class Received(NamedTuple):
 
 
 class Receiver:
-    """Takes bytes, and hands over each request that is whole, in the step in which its last byte comes.
+    """Parses bytes into requests, and calls `whole` as soon as a request is complete.
 
-    A body longer than `longest` bytes is cut off one byte behind that, which is enough to know that it is too long. `proceed` is
-    called when a client waits for the word to send its body.
+    A body that is too long is cut to `longest` + 1 bytes, so that the caller can detect it. `proceed` is called when a client
+    waits for `100 Continue`.
     """
 
     def __init__(self, whole: Callable[[Received], None], proceed: Callable[[], None], *, longest: int) -> None:
@@ -40,7 +40,7 @@ class Receiver:
         self._begin()
 
     def feed(self, data: bytes) -> bool:
-        """Read on. False when that is no request of HTTP/1.1, or one for another protocol: answer REFUSAL, and close."""
+        """Parse more data. Returns False for invalid HTTP/1.1 or an upgrade; the caller must then send REFUSAL and close."""
         try:
             self._parser.feed_data(data)
         except (httptools.HttpParserUpgrade, httptools.HttpParserError):
@@ -50,35 +50,33 @@ class Receiver:
     # The parser's callbacks.
 
     def on_message_begin(self) -> None:
-        """Start anew."""
+        """Start a new request."""
         self._begin()
 
     def on_url(self, url: bytes) -> None:
-        """A piece of the first line."""
+        """Add a piece of the request target."""
         self._target += url
         self._count(len(url))
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        """One header."""
+        """Add a header."""
         self._headers.append((name.decode("latin-1"), value.decode("latin-1")))
         self._count(len(name) + len(value))
 
     def on_headers_complete(self) -> None:
-        """The body follows."""
+        """Handle `Expect: 100-continue`."""
         if any(name.lower() == "expect" and value.lower() == "100-continue" for name, value in self._headers):
             self._proceed()
 
     def on_body(self, piece: bytes) -> None:
-        """A piece of the body."""
+        """Add a piece of the body."""
         if len(self._body) <= self._longest:
             self._body += piece[: self._longest + 1 - len(self._body)]
 
     def on_message_complete(self) -> None:
-        """A request is whole."""
+        """Pass on the complete request."""
         method, keep = self._parser.get_method().decode("latin-1"), self._parser.should_keep_alive()
         self._whole(Received(method, self._target, tuple(self._headers), bytes(self._body), keep))
-
-    # Parts.
 
     def _begin(self) -> None:
         self._target = b""
@@ -94,7 +92,7 @@ class Receiver:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """A whole HTTP answer."""
+    """A complete HTTP response."""
 
     status: HTTPStatus
     body: bytes
@@ -102,7 +100,7 @@ class Answer:
     allow: str = ""
 
     def wire(self, *, head: bool = False, keep: bool = False) -> bytes:
-        """The bytes to send; `head` leaves the body out and keeps its length (RFC 9110, 9.3.2), `keep` the connection open."""
+        """The bytes to send. `head` omits the body but keeps its length (RFC 9110, 9.3.2). `keep` keeps the connection open."""
         lines = [
             f"HTTP/1.1 {self.status.value} {self.status.phrase}",
             f"Content-Type: {self.content_type}",
@@ -114,5 +112,5 @@ class Answer:
 
 
 def plain(status: HTTPStatus, text: str, *, allow: str = "") -> Answer:
-    """One line of text."""
+    """A response with one line of text."""
     return Answer(status, f"{text}\n".encode(), allow=allow)

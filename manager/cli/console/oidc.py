@@ -24,10 +24,10 @@ from manager.transport.proxy import basic
 from manager.transport.tls import client_context
 
 CONFIGURATION_SECONDS = 60.0
-"""How long the provider's configuration is kept. Its keys are read for each sign-in, so a rotation needs no care."""
+"""How long the provider's configuration is cached. Its keys are read for each sign-in, so a key rotation works at once."""
 
 LEEWAY_SECONDS = 120
-"""How far the provider's clock may be ahead. A token never counts after its expiry."""
+"""How far the provider's clock may be ahead. An expired token is never accepted."""
 
 ENDPOINTS = ("authorization_endpoint", "token_endpoint", "jwks_uri")
 _ALGORITHMS = [family + size for family in ("RS", "PS", "ES") for size in ("256", "384", "512")]  # as in kube-apiserver
@@ -105,7 +105,7 @@ class Provider:
         return found
 
     async def address(self, state: str, attempt: Attempt) -> str:
-        """Where the browser signs in. Raises Invalid, Unavailable."""
+        """The URL at which the browser signs in. Raises Invalid, Unavailable."""
         challenge = urlsafe_b64encode(hashlib.sha256(attempt.verifier.encode()).digest()).decode().rstrip("=")
         query = {
             "response_type": "code",
@@ -128,7 +128,7 @@ class Provider:
             raise Forbidden(f"the provider refused the sign-in{code}; check that the user may use the client, and --oidc-scope")
         configuration = await self.configuration()
         tokens = await self._exchange(configuration["token_endpoint"], answer["code"], attempt.verifier)
-        claims = self._verified(str(tokens.get("id_token")), await self._keys(configuration["jwks_uri"]), attempt.nonce)
+        claims = self._verify(str(tokens.get("id_token")), await self._keys(configuration["jwks_uri"]), attempt.nonce)
         text, expires = tokens.get(f"{self._client.forward}_token"), claims["exp"]
         if not isinstance(text, str) or not re.fullmatch("[!-~]+", text):
             raise _invalid("the provider sent no valid access token; check --oidc-token and --oidc-scope")
@@ -164,7 +164,7 @@ class Provider:
         except (JoseError, KeyError, TypeError, ValueError):
             raise _failure(response, "the provider sent no valid signing keys", "check its jwks_uri") from None
 
-    def _verified(self, token: str, keys: KeySet, nonce: str) -> dict[str, Any]:
+    def _verify(self, token: str, keys: KeySet, nonce: str) -> dict[str, Any]:
         expected = jwt.JWTClaimsRegistry(
             now=int(self._now()),
             leeway=LEEWAY_SECONDS,

@@ -23,7 +23,7 @@ ERRORS = ("invalid_request", "invalid_client", "invalid_grant", "unauthorized_cl
 
 
 async def refresh(settings: Entry) -> dict[str, str]:
-    """The `id-token` and the `refresh-token`, as far as the issuer returns them. Raises Invalid, Unavailable."""
+    """The `id-token` and the `refresh-token`, if the issuer returns them. Raises Invalid, Unavailable."""
     address = settings.required(ISSUER)
     try:
         tls = client_context(settings.pem(AUTHORITY))
@@ -52,9 +52,10 @@ async def refresh(settings: Entry) -> dict[str, str]:
 
 
 class Issuer:
-    """Sends requests with the issuer's own TLS settings. Those of the cluster and its `proxy-url` do not apply.
+    """Sends requests with the issuer's own TLS settings. The cluster's TLS settings and `proxy-url` do not apply.
 
-    An outage is reported after `label`. `invalid` makes the error about the issuer's URL. `authority` names the CA's setting.
+    `label` starts the message of an outage. `invalid` builds the error for a wrong URL. `authority` is the name of the CA
+    setting.
     """
 
     def __init__(self, address: str, tls: ssl.SSLContext, label: str, invalid: Callable[[str], Problem], authority: str) -> None:

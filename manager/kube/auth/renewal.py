@@ -84,7 +84,7 @@ class ClusterTls:
         self.generation += 1
 
     def _reread(self, read: Callable[[], str]) -> str:
-        """Take the current CA, or return why that fails."""
+        """Load the current CA. Returns an error message, or an empty string on success."""
         try:
             if (authority := read()) != (self._authority or ""):
                 self._build(authority, self._pair)
@@ -122,7 +122,7 @@ class TokenFile:
         return self._header
 
     async def renew(self, refused: str | None) -> bool:
-        """Read the file now. True when it holds another token than the one that was refused."""
+        """Read the file now. Returns True if its token differs from the refused one."""
         self._read()
         return self._header != refused
 
@@ -169,7 +169,7 @@ class Kubeconfig:
         self._take(found)
 
     def header(self) -> str | None:
-        """The Authorization line (empty with a client certificate alone); None once it has expired."""
+        """The Authorization line. It is empty if there is only a client certificate, and None if the credentials have expired."""
         if self._renew_at is not None and self._now() >= self._renew_at:
             self._start()  # in the background, as long as the old credentials are valid
             if self._expires is not None and self._now() >= self._expires:
