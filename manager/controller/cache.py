@@ -18,7 +18,7 @@ from policy.tenancy_index import TenancyIndex
 
 @dataclass(slots=True)
 class Cache:
-    """The watched objects. Namespaces are cached as metadata only. The indexes catch up when they are read."""
+    """The watched objects. Namespaces are cached as metadata only. The indexes are updated when they are read."""
 
     parents: dict[str, Parent] = field(default_factory=dict)  # by UID
     tenants: dict[str, Manifest] = field(default_factory=dict)  # by name
@@ -31,7 +31,7 @@ class Cache:
     _intents: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
     _outlines: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
     _tenancy: TenancyIndex = field(default_factory=TenancyIndex)
-    _by_reference: Index[Hashable] = field(default_factory=Index)  # parents by their name and by what they refer to
+    _by_reference: Index[Hashable] = field(default_factory=Index)  # parents by their name and by their references
     _by_home: Index[str] = field(default_factory=Index)
     _by_tenant_selector: Index[Label] = field(default_factory=Index)
     _by_namespace_selector: Index[Label] = field(default_factory=Index)
@@ -40,12 +40,12 @@ class Cache:
         self._tenancy = TenancyIndex(self.tenant_source)
 
     def changed(self) -> None:
-        """Compute the tenancy anew. That is needed only after `tenants` or `namespaces` was replaced as a whole."""
+        """Recompute the tenancy. This is needed only after `tenants` or `namespaces` was replaced as a whole."""
         self.tenants, self.namespaces, self._tenancy = dict(self.tenants), dict(self.namespaces), TenancyIndex(self.tenant_source)
 
     @property
     def tenancy(self) -> Tenancy:
-        """Which Tenant owns which namespace."""
+        """The current assignment of namespaces to Tenants."""
         self.tenants, self.namespaces = tenants, namespaces = tracked(self.tenants), tracked(self.namespaces)
         for name in tenants.drain():
             self._tenancy.put_tenant(name, tenants.get(name), _selector(tenants.get(name), self.tenant_source))
@@ -53,13 +53,13 @@ class Cache:
             self._tenancy.put_namespace(name, namespaces.get(name))
         return self._tenancy.snapshot(self.tenants_unknown)
 
-    def _catch_up(self) -> None:
+    def _update_indexes(self) -> None:
         self.parents = parents = tracked(self.parents)
         while parents.changed:
             uid = parents.changed.pop()
-            self._file(uid, parents.get(uid))
+            self._index_parent(uid, parents.get(uid))
 
-    def _file(self, uid: str, parent: Parent | None) -> None:
+    def _index_parent(self, uid: str, parent: Parent | None) -> None:
         intent = self.outline(parent) if parent else None
         scope = intent.scope if intent else Scope(ScopeKind.NONE)
         self._by_reference.put(uid, _references(parent, intent) if parent else ())
@@ -70,13 +70,13 @@ class Cache:
         ):
             index.put(uid, selector_terms(selector, index) if selects and not scope.home else ())
 
-    def _referring(self, reference: Hashable) -> Iterator[Parent]:
-        self._catch_up()
+    def _parents_referring_to(self, reference: Hashable) -> Iterator[Parent]:
+        self._update_indexes()
         return (self.parents[uid] for uid in sorted(self._by_reference.get(reference)))
 
     def selecting(self, namespaces: Iterable[str], tenants: Iterable[str], world: Tenancy) -> set[str]:
         """The UIDs of the parents whose scope may select one of these namespaces or Tenants."""
-        self._catch_up()
+        self._update_indexes()
         found, owners = set[str](), set(tenants)
         for name in namespaces:
             found |= self._by_home.get(name)
@@ -91,19 +91,19 @@ class Cache:
     def reaching(self, namespaces: set[str]) -> list[Parent]:
         """The parents that may have targets in these namespaces. "" stands for cluster-scoped targets."""
         selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), self.tenancy))
-        return [*selecting, *self._referring("cluster-scoped" if "" in namespaces else "any namespace")]
+        return [*selecting, *self._parents_referring_to("cluster-scoped" if "" in namespaces else "any namespace")]
 
     def awaiting(self, heir: Parent) -> Iterator[Parent]:
-        """The parents that keep targets for this one."""
-        return self._referring(("heir", heir.uid))
+        """The parents that wait to hand over targets to `heir`."""
+        return self._parents_referring_to(("heir", heir.uid))
 
     def intent(self, parent: Parent) -> Intent | None:
         """The intent of a parent, or None if its spec is invalid. It is cached by generation; for a permit, by version."""
-        return _cached(self._intents, parent, lambda intent: intent)
+        return _cached_intent(self._intents, parent, lambda intent: intent)
 
     def outline(self, parent: Parent) -> Intent | None:
         """Like `intent`, but the groups have only their namespace filters. That takes far less memory."""
-        return _cached(self._outlines, parent, _outline)
+        return _cached_intent(self._outlines, parent, _outline)
 
     def template(self, ref: Ref) -> Manifest | None:
         """The cached Template, or None."""
@@ -111,19 +111,19 @@ class Cache:
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""
-        return self._referring(key)
+        return self._parents_referring_to(key)
 
     def permits(self, kind: str, name: str) -> Iterator[Parent]:
         """The permits that name a permit template."""
-        return self._referring(("template", kind, name))
+        return self._parents_referring_to(("template", kind, name))
 
     def permits_in(self, namespace: str) -> Iterator[Parent]:
         """The permits of a namespace."""
-        return self._referring(("permits", namespace))
+        return self._parents_referring_to(("permits", namespace))
 
     def dependants(self, parent: Parent) -> Iterator[Parent]:
         """The parents that name this one in `dependsOn`."""
-        return self._referring(("dependsOn", parent.ref.key))
+        return self._parents_referring_to(("dependsOn", parent.ref.key))
 
     def named(self, parent: Parent) -> frozenset[Key]:
         """The Templates that a parent refers to, even if the rest of its spec is invalid."""
@@ -151,14 +151,14 @@ class Cache:
                 yield other
 
     def dependencies(self, parent: Parent) -> tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]:
-        """For a parent and its direct and indirect dependencies: what they depend on, and whether they are Ready."""
+        """The dependency graph of a parent, including indirect dependencies, and whether each parent in it is Ready."""
         graph: dict[str, tuple[str, ...]] = {}
         ready: dict[str, bool] = {}
         own = self.outline(parent)
         waiting, key = [parent.name, *(own.depends_on if own else ())], parent.ref.key
         while waiting:
             name = waiting.pop()
-            for other in () if name in graph else self._referring(key._replace(name=name)):
+            for other in () if name in graph else self._parents_referring_to(key._replace(name=name)):
                 intent = self.outline(other)
                 graph[name], ready[name] = intent.depends_on if intent else (), is_ready(other)
                 waiting += graph[name]
@@ -174,7 +174,9 @@ def _selector(tenant: Manifest | None, source: TenantSource) -> Selector | None:
         return None  # the Tenant's status reports the error; nothing is pruned until it is fixed
 
 
-def _cached(known: dict[str, tuple[int | str, Intent | None]], parent: Parent, form: Callable[[Intent], Intent]) -> Intent | None:
+def _cached_intent(
+    known: dict[str, tuple[int | str, Intent | None]], parent: Parent, form: Callable[[Intent], Intent]
+) -> Intent | None:
     version = parent.resource_version if parent.kind.gated else parent.generation
     if parent.uid not in known or known[parent.uid][0] != version:
         try:

@@ -21,10 +21,10 @@ async def catch_up(reader: ClusterReader, cache: Cache, template: Ref) -> None:
         except Invalid:
             stored = None  # no object can have this name: rendering reports the Template as missing
         shown = cache.template(template)
-        if stored is None or (shown is not None and _edition(shown) == _edition(stored)):
+        if stored is None or (shown is not None and _uid_and_generation(shown) == _uid_and_generation(stored)):
             return
     raise Unavailable(f"{template}: the controller has not received the latest version of the Template yet, and retries")
 
 
-def _edition(template: Manifest) -> tuple[str, int]:
+def _uid_and_generation(template: Manifest) -> tuple[str, int]:
     return template["metadata"]["uid"], template["metadata"]["generation"]

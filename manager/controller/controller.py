@@ -54,28 +54,28 @@ from policy.tenancy import TenantSource
 log = structlog.get_logger("copyhold")
 
 URGENT = "urgent"
-"""The queue line of urgent parents. Each API group has a line of its own, so that a slow group delays no other."""
+"""The name of the subqueue for urgent parents. Each API group also has its own, so that a slow group delays no other."""
 
 URGENT_WORKERS = 16
-"""Urgent parents that are reconciled concurrently. They mostly wait for the API server."""
+"""The number of urgent parents that are reconciled concurrently. They mostly wait for the API server."""
 
 TENANTS = "tenants"
-"""The queue line of TenantResources, so that they do not wait behind the fan-out of GlobalTenantResources."""
+"""The name of the subqueue for TenantResources, so that they do not wait behind large GlobalTenantResources."""
 
 TENANT_WORKERS = 4
-"""Workers of that line for each of `Options.workers`. A small parent sends few requests at a time."""
+"""That subqueue has this many times `Options.workers` workers, because a small parent sends few requests at a time."""
 
 LONG_RENDERS = 8
-"""Reconciles that can wait for a long render at the same time. Each keeps its inputs in memory, so further ones are postponed."""
+"""How many reconciles can wait for a long render at a time. Each keeps its inputs in memory, so further ones are postponed."""
 
 SILENT_ATTEMPTS = 3
-"""Transient failures in a row that are only logged."""
+"""The number of consecutive transient failures that are only logged, and not reported in the status."""
 
 FAILURE_DELAY = 30.0
 """Seconds until a parent is reconciled again after a failure that has no back-off."""
 
 Standby = Callable[[ReconcileContext, str, Parent | None], Awaitable[float | None]]
-"""Acts without a Lease on the parent with this UID, and returns the seconds until the next call.
+"""Runs for a parent that another replica reconciles, and returns the seconds until the next call.
 
 The parent is None if it is deleted, or if this replica reconciles it.
 """
@@ -168,7 +168,7 @@ class Controller:
         await self.informers.stop()
 
     def gained(self, belongs: Callable[[str], bool] = lambda _uid: True) -> None:
-        """This replica has acquired a shard: queue its objects."""
+        """Queue the objects of a shard that this replica has acquired."""
         self.informers.hurry()
         self.informers.repair_policies()  # the previous holder may be an older version, which has restored its own policies
         self.triggers.resync(belongs)
@@ -179,7 +179,7 @@ class Controller:
         await self.queue.ended(belongs)
 
     def lost(self, shard: int, belongs: Callable[[str], bool]) -> None:
-        """This replica has lost a shard: discard the state of its parents, which another replica may now change."""
+        """Discard the state of the parents in a shard that this replica has lost, because another replica may now change them."""
         self._draining.pop(shard, None)
         for uid in [uid for uid in self.states if belongs(uid)]:
             self._drop(uid)
@@ -210,7 +210,7 @@ class Controller:
     async def _work(self, line: str) -> None:
         client.URGENT.set(line == URGENT)
         worker = asyncio.current_task()
-        BEFORE_LONG_RENDER.set(partial(self._replace, worker, line))
+        BEFORE_LONG_RENDER.set(partial(self._replace_worker, worker, line))
         while worker not in self._replaced:
             uid, work = await self.queue.take(line)
             try:
@@ -222,19 +222,19 @@ class Controller:
                 log.exception("reconcile failed with an internal error", parent=self._name(uid))
                 self.queue.later(uid, None, FAILURE_DELAY)
             finally:
-                self._rest(uid)
+                self._pack_state(uid)
                 self.queue.done(uid)
             await asyncio.sleep(0)  # a reconcile that sends no request has not let other tasks run
         self._replaced.remove(worker)
         self._tasks = [task for task in self._tasks if task is not worker]
 
-    def _rest(self, uid: str) -> None:
-        """Have the triggers index the parent's new state, and pack it."""
+    def _pack_state(self, uid: str) -> None:
+        """Mark the parent's state for indexing by the triggers, and compress it."""
         if (state := self.states.get(uid)) is not None:
             self.states.changed.add(uid)
             state.pack(self.cache.parents.get(uid))
 
-    def _replace(self, worker: asyncio.Task[Any] | None, line: str) -> None:
+    def _replace_worker(self, worker: asyncio.Task[Any] | None, line: str) -> None:
         """Start another worker in place of one that waits for a long render, so that the other parents do not wait too."""
         if worker in self._replaced:
             return
@@ -257,7 +257,7 @@ class Controller:
         try:
             await self._reconcile(uid, work)
         except Problem as problem:
-            self._failed(uid, problem)
+            self._retry_later(uid, problem)
             parent, state = self.cache.parents.get(uid), self.states.get(uid)
             if isinstance(problem, Stale) or parent is None or not self._leads(parent):
                 return
@@ -267,8 +267,8 @@ class Controller:
         else:
             self._halts.pop(uid, None)
 
-    def _failed(self, uid: str, problem: Problem) -> None:
-        """The inventory could not be loaded or saved: retry the whole parent after a back-off."""
+    def _retry_later(self, uid: str, problem: Problem) -> None:
+        """Retry the whole parent after a back-off, because its inventory could not be loaded or saved."""
         state = self.states.get(uid)
         delay = retry_delay(problem, max(state.retries.failed(WHOLE) if state is not None else 0, self._halts[uid]))
         if isinstance(problem, Stale) and not isinstance(problem, Gone):  # a deleted parent may still need its state
@@ -306,7 +306,7 @@ class Controller:
             self._requeue(state, result, started, whole=work.whole)
 
     def _can_wait(self, state: ParentState, work: Work) -> bool:
-        """Whether a parent that was just loaded looks unchanged. It then queues again, so that drifted ones are found early."""
+        """Whether a newly loaded parent looks unchanged. If so, it is requeued, so that drifted parents are repaired first."""
         parent = state.parent
         if len(self.queue) <= self.options.workers or work.units or parent.kind.gated or not is_ready(parent):
             return False
@@ -322,7 +322,7 @@ class Controller:
     async def _state(self, parent: Parent, reconciler: Reconciler) -> ParentState:
         """The state of a parent. The first call loads the inventory, and waits for the watches on its targets."""
         state = self.states.get(parent.uid)
-        if state is None or _transitioned(state.parent, parent):
+        if state is None or _has_new_transition(state.parent, parent):
             inventory = await Inventory.load(self.cluster, parent)
             kinds = {(key.group, key.kind): record for key, record in inventory.records.items() if record.resource}
             self.informers.begin(map(resource_of, kinds.values()))  # the API server lists them while the records are indexed
@@ -357,6 +357,6 @@ class Controller:
             self.observer.dropped(state.parent)
 
 
-def _transitioned(known: Parent, parent: Parent) -> bool:
+def _has_new_transition(known: Parent, parent: Parent) -> bool:
     """Whether a user has written the status of a gated parent. The inventory must then be loaded again before it is saved."""
     return parent.kind.gated and older(known.resource_version, parent.resource_version) and known.status != parent.status

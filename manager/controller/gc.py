@@ -20,7 +20,7 @@ from policy.ssa.permit_marks import permit_marks
 log = structlog.get_logger("copyhold")
 
 MAX_DEAD_PARENTS = 100
-"""How many deleted parents one sweep removes from one object."""
+"""The maximum number of deleted parents that one sweep removes from one object."""
 
 
 async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -> int:
@@ -29,15 +29,15 @@ async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -
     A parent that is not in `living` may just be new, so all parents are listed again before one counts as deleted.
     """
     cleared = await sweep_shards(cluster, living)
-    suspects = [key async for key in _marked_by_others(index, living)]
+    suspects = [key async for key in _targets_of_unknown_parents(index, living)]
     if suspects:
-        known = frozenset(living) | await _listed(cluster)
+        known = frozenset(living) | await _list_parent_uids(cluster)
         for key in suspects:
             cleared += await _release(cluster, key, known.__contains__)
     return cleared
 
 
-async def _marked_by_others(index: TargetIndex, living: Collection[str]) -> AsyncIterator[Key]:
+async def _targets_of_unknown_parents(index: TargetIndex, living: Collection[str]) -> AsyncIterator[Key]:
     for group, kind in list(index.kinds()):
         async for key in paced(list(index.keys(group, kind))):
             live = index.live(key)
@@ -45,7 +45,7 @@ async def _marked_by_others(index: TargetIndex, living: Collection[str]) -> Asyn
                 yield key
 
 
-async def _listed(cluster: Cluster) -> frozenset[str]:
+async def _list_parent_uids(cluster: Cluster) -> frozenset[str]:
     """List the UIDs of all parents. Raises the cluster's problems, so that a failed list deletes nothing."""
     found: set[str] = set()
     for kind in parents(EVERY):

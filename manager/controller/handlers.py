@@ -15,7 +15,7 @@ from policy.plan.deletion import lacks_finalizer
 from policy.tenancy import TenantSource
 
 V2_FINALIZER_DELAY = 1.0
-"""Seconds until a v2 instance gets its finalizer back."""
+"""Seconds until the finalizer of a v2 instance is added again."""
 
 
 class EventHandlers:
@@ -56,7 +56,7 @@ class EventHandlers:
             self._triggers.parent(before, parent)
 
     def _guard(self, before: Parent | None, parent: Parent, *, deleted: bool) -> None:
-        """Queue a parent that has lost its finalizer, and note a deletion that came before the finalizer was back."""
+        """Queue a parent that has lost its finalizer, and record a deletion that happened before the finalizer was restored."""
         if parent.kind.family is Family.V2:
             # In the published API, removing the finalizer and then deleting the instance keeps its objects.
             if lacks_finalizer(parent):

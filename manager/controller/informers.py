@@ -123,19 +123,21 @@ class Informers:
         self._namespaces: set[str] = set()
         self._tenants: set[str] = set()
         self._tenancy_before = cache.tenancy
-        self._settling: asyncio.TimerHandle | None = None
-        self._rediscovering: asyncio.TimerHandle | None = None
+        self._flush_timer: asyncio.TimerHandle | None = None
+        self._rediscovery_timer: asyncio.TimerHandle | None = None
         self._generations: dict[str, int] = {}  # of the CRDs
         self._edits: dict[str, asyncio.TimerHandle] = {}
-        self._keeping: asyncio.Task[None] | None = None
-        self._unkept = self._started = False
+        self._repair_task: asyncio.Task[None] | None = None
+        self._needs_repair = self._started = False
         self._capsule = cache.tenant_source is TenantSource.CAPSULE
         self._tenants_unlisted, self._tenants_unserved = why_unknown(None), ""
 
     async def start(self) -> None:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
-        served = [self._own(kind) for kind in kinds(self._families) if kind.status and not (self._capsule and kind == TENANT)]
-        others = [self._other(kind) for kind in parents(EVERY - self._families)]
+        served = [
+            self._watch_own_kind(kind) for kind in kinds(self._families) if kind.status and not (self._capsule and kind == TENANT)
+        ]
+        others = [self._watch_disabled_kind(kind) for kind in parents(EVERY - self._families)]
         streams = [
             *served,
             *others,
@@ -154,10 +156,10 @@ class Informers:
     async def stop(self) -> None:
         """End all watches."""
         distrusts = (stream.distrust for stream in self._streams.values())
-        for timer in (self._settling, self._rediscovering, *self._edits.values(), *distrusts):
+        for timer in (self._flush_timer, self._rediscovery_timer, *self._edits.values(), *distrusts):
             if timer is not None:
                 timer.cancel()
-        tasks = [stream.task for stream in self._streams.values()] + ([self._keeping] if self._keeping else [])
+        tasks = [stream.task for stream in self._streams.values()] + ([self._repair_task] if self._repair_task else [])
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -188,7 +190,7 @@ class Informers:
         return ended(stream.task for stream in tuple(self._streams.values()))
 
     def hurry(self) -> None:
-        """The API server responds again: end the back-off of all failed watches."""
+        """End the back-off of all failed watches. Call it when the API server responds again."""
         for stream in self._streams.values():
             if stream.down:
                 stream.again.set()
@@ -312,16 +314,16 @@ class Informers:
 
     # Copyhold's kinds.
 
-    def _own(self, kind: Kind) -> Informer:
+    def _watch_own_kind(self, kind: Kind) -> Informer:
         return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, atomic=kind.lower is None)
 
-    def _other(self, kind: Kind) -> Informer:
-        """Watch the parents of a disabled API group, so that their targets are not taken for orphans."""
+    def _watch_disabled_kind(self, kind: Kind) -> Informer:
+        """Watch the parents of a disabled API group, so that their targets are not treated as orphans."""
         return self._follow(kind.crd_name, resource_of(kind), self._handlers.stranger, metadata=True, optional=True)
 
     def _tenant(self, name: str) -> None:
         self._tenants.add(name)
-        self._settle()
+        self._schedule_flush()
 
     # Capsule's Tenants.
 
@@ -347,7 +349,7 @@ class Informers:
 
     def _note_unknown(self) -> None:
         self._cache.tenants_unknown = self._tenants_unserved or self._tenants_unlisted
-        self._settle()
+        self._schedule_flush()
 
     # Namespaces.
 
@@ -360,17 +362,17 @@ class Informers:
             self._cache.namespaces[name] = without_managed_fields(event.object)
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._namespaces.add(name)
-            self._settle()
+            self._schedule_flush()
             if name in self._triggers.reserved and terminating(event.object):
-                self.repair_policies()  # some must now end with this namespace
+                self.repair_policies()  # some policies must now be deleted with this namespace
 
-    def _settle(self) -> None:
-        if self._started and self._settling is None:
-            self._settling = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
+    def _schedule_flush(self) -> None:
+        if self._started and self._flush_timer is None:
+            self._flush_timer = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
 
     def _flush(self) -> None:
         """Process a batch of namespace and Tenant changes."""
-        self._settling = None
+        self._flush_timer = None
         namespaces, self._namespaces = self._namespaces, set()
         tenants, self._tenants = self._tenants, set()
         before, self._tenancy_before = self._tenancy_before, self._cache.tenancy
@@ -436,10 +438,10 @@ class Informers:
             metadata=True,
             seen=seen,
             lost=lost,
-            listed=partial(self._listed, group, kind),
+            listed=partial(self._remove_unlisted, group, kind),
         )
 
-    def _listed(self, group: str, kind: str, listing: Listing) -> None:
+    def _remove_unlisted(self, group: str, kind: str, listing: Listing) -> None:
         """Remove the index entries that this list lacks: those objects were deleted while no watch was running."""
         self._index.mark_listed(group, kind, listing.resource_version)
         there = places_of(listing)
@@ -452,7 +454,7 @@ class Informers:
     # Sources.
 
     def sources(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float = inf) -> None:
-        """Set the sources of a parent, which read them after the time `since`."""
+        """Set the sources of a parent. `since` is the time at which it began to read them."""
         self._sources.put(uid, sources, since)
 
     def unwatched(self, sources: Iterable[Source]) -> list[Source]:
@@ -509,7 +511,7 @@ class Informers:
 
     def _crd(self, event: Event) -> None:
         if self._started and event.object["metadata"]["name"].endswith(f".{TENANT.group}"):
-            self.repair_policies()  # the CRDs own them
+            self.repair_policies()  # the policies have owner references to the CRDs
         if self._capsule and event.object["metadata"]["name"] == CAPSULE_CRD:
             # The API server deletes every Tenant before it stops serving the kind. That must not prune their targets.
             removed = event.type == "DELETED" or terminating(event.object)
@@ -521,9 +523,9 @@ class Informers:
                 stream.again.set()
         self._triggers.kinds_changed()
         # If discovery was read a moment ago, these reconciles still see the old kinds.
-        if self._rediscovering is not None:
-            self._rediscovering.cancel()
-        self._rediscovering = asyncio.get_running_loop().call_later(REFRESH_INTERVAL, self._triggers.kinds_changed)
+        if self._rediscovery_timer is not None:
+            self._rediscovery_timer.cancel()
+        self._rediscovery_timer = asyncio.get_running_loop().call_later(REFRESH_INTERVAL, self._triggers.kinds_changed)
         self._note_edit(event)
 
     def _note_edit(self, event: Event) -> None:
@@ -544,17 +546,17 @@ class Informers:
 
     def repair_policies(self, _event: Event | None = None) -> None:
         """Compare the admission policies with the wanted ones in the background, if this replica is responsible for them."""
-        self._unkept = True
-        if self._keeping is None or self._keeping.done():
-            self._keeping = asyncio.create_task(self._keep(), name="keep policies")
+        self._needs_repair = True
+        if self._repair_task is None or self._repair_task.done():
+            self._repair_task = asyncio.create_task(self._repair_until_current(), name="keep policies")
 
-    async def _keep(self) -> None:
+    async def _repair_until_current(self) -> None:
         """Repair the admission policies, and repeat if they changed in the meantime."""
-        while self._unkept and self._keep_policies is not None:
-            self._unkept = False
+        while self._needs_repair and self._keep_policies is not None:
+            self._needs_repair = False
             try:
                 await self._keep_policies()
             except Problem as problem:
                 log.warning("admission policies not updated", reason=str(problem.reason), message=str(problem))
-                self._unkept = True
+                self._needs_repair = True
                 await asyncio.sleep(REPAIR_DELAY)

@@ -11,7 +11,7 @@ from policy.plan.backoff import follow
 K = TypeVar("K", bound=Hashable)
 
 REVIEW_PERIOD = 0.5
-"""Seconds between two checks of whether a waiting key belongs in another line."""
+"""Seconds between two checks of whether a waiting key belongs in another subqueue."""
 
 
 @dataclass(slots=True)
@@ -26,7 +26,7 @@ class Work:
 
 
 @dataclass(frozen=True, slots=True)
-class _Appointment:
+class _Timer:
     """A delayed requeue. `due` is in the time of the event loop."""
 
     due: float
@@ -34,7 +34,7 @@ class _Appointment:
 
 
 class _Line(Generic[K]):
-    """Keys that wait for a worker. Every second turn goes to a key with single units, so that a resync delays no repair."""
+    """A subqueue. It prefers keys with single units on every second turn, so that a resync does not delay drift repairs."""
 
     def __init__(self) -> None:
         self.keys: OrderedDict[K, None] = OrderedDict()
@@ -55,7 +55,7 @@ class _Line(Generic[K]):
 class Queue(Generic[K]):
     """A queue in which only one worker has a key at a time. Work that arrives for that key is kept for later.
 
-    `line` assigns each key to a line. Each line has its own workers, so that no line waits for another.
+    `line` assigns each key to a subqueue. Each subqueue has its own workers, so it never waits for another one.
     """
 
     def __init__(self, line: Callable[[K], Hashable] = lambda _key: "") -> None:
@@ -63,11 +63,11 @@ class Queue(Generic[K]):
         self._work: dict[K, Work] = {}
         self._lines: defaultdict[Hashable, _Line[K]] = defaultdict(_Line)
         self._running: set[K] = set()
-        self._timers: dict[tuple[K, str | None], _Appointment] = {}
+        self._timers: dict[tuple[K, str | None], _Timer] = {}
         self._marks: dict[tuple[K, str | None], float] = {}
-        self._delayed: dict[K, set[str | None]] = {}  # the units that may have a timer or a mark
-        self._still = asyncio.Event()
-        self._still.set()
+        self._delayed: dict[K, set[str | None]] = {}  # the units that may have a timer or a rate limit
+        self._idle = asyncio.Event()
+        self._idle.set()
         self._waiting: list[asyncio.Future[None]] = []
 
     def __len__(self) -> int:
@@ -88,28 +88,28 @@ class Queue(Generic[K]):
         if not work:
             del self._work[key]
             return
-        self._still.clear()
+        self._idle.clear()
         if key not in self._running:
-            self._line_up(key)
+            self._enqueue(key)
 
-    def _line_up(self, key: K) -> None:
-        """A waiting key keeps its position, unless its line has changed."""
+    def _enqueue(self, key: K) -> None:
+        """Append a key to its subqueue. A key that already waits in that subqueue keeps its position."""
         line = self._lines[self._line(key)]
         if key not in line.keys:
-            self._step_out(key)
+            self._dequeue(key)
             line.keys[key] = None
         if self._work[key].units:
             line.with_units[key] = None
         line.wake.set()
 
     async def review(self) -> None:
-        """Until cancelled, move the waiting keys whose line has changed. A permit can end while it waits behind slow parents."""
+        """Periodically move waiting keys to their current subqueue. A permit can expire while it waits behind slow parents."""
         while True:
             await asyncio.sleep(REVIEW_PERIOD)
             for key in [key for name, line in self._lines.items() for key in line.keys if self._line(key) != name]:
-                self._line_up(key)
+                self._enqueue(key)
 
-    def _step_out(self, key: K) -> None:
+    def _dequeue(self, key: K) -> None:
         for line in self._lines.values():
             line.remove(key)
 
@@ -123,10 +123,10 @@ class Queue(Generic[K]):
         if former is not None:
             former.handle.cancel()
         self._delayed.setdefault(key, set()).add(unit)
-        self._timers[key, unit] = _Appointment(due, loop.call_at(due, self._due, key, unit))
+        self._timers[key, unit] = _Timer(due, loop.call_at(due, self._due, key, unit))
 
     def follow(self, key: K, unit: str | None = None) -> None:
-        """Like `add`, but rate-limited, for a source that may change without end."""
+        """Like `add`, but rate-limited, for a source that may change constantly."""
         owed = self._work.get(key)
         if owed is not None and (owed.whole or unit in owed.units):
             return
@@ -151,11 +151,11 @@ class Queue(Generic[K]):
             if timer := self._timers.pop((key, unit), None):
                 timer.handle.cancel()
         self._work.pop(key, None)
-        self._step_out(key)
-        self._rest()
+        self._dequeue(key)
+        self._signal_if_idle()
 
     async def take(self, line: Hashable = "") -> tuple[K, Work]:
-        """Wait for the next key of a line. The caller must call `done` with it."""
+        """Wait for the next key of a subqueue. The caller must call `done` with it."""
         waiting = self._lines[line]
         while not waiting.keys:
             waiting.wake.clear()
@@ -183,12 +183,12 @@ class Queue(Generic[K]):
                 waiter.set_result(None)
         self._waiting.clear()
         if key in self._work:
-            self._line_up(key)
-        self._rest()
+            self._enqueue(key)
+        self._signal_if_idle()
 
-    def _rest(self) -> None:
+    def _signal_if_idle(self) -> None:
         if not self._work and not self._running:
-            self._still.set()
+            self._idle.set()
 
     async def ended(self, concerns: Callable[[K], bool]) -> None:
         """Wait until no worker has a matching key."""
@@ -199,7 +199,7 @@ class Queue(Generic[K]):
 
     async def still(self) -> None:
         """Wait until nothing is queued or running. Delayed requeues may remain."""
-        await self._still.wait()
+        await self._idle.wait()
 
     def stop(self) -> None:
         """Cancel all delayed requeues."""

@@ -31,19 +31,19 @@ class _Watch:
     sources: set[Source] = field(default_factory=set)
     changed: float = -inf  # when it last had an event
     listed: bool = False
-    reported: bool = False  # its readers know that it is refused
+    reported: bool = False  # whether the refusal was reported to the parents
 
 
 class SourceWatches:
-    """At most `limit` watches. Sources beyond that are read again only at the resync."""
+    """Runs at most `limit` watches. Further sources are read again only at the resync."""
 
     def __init__(self, triggers: Triggers, follow: Callable[..., Stream], end: Callable[[Hashable], None], limit: int) -> None:
         self._triggers, self._follow, self._end, self._limit = triggers, follow, end, limit
-        self._watches: dict[Source, _Watch] = {}  # by what they select
+        self._watches: dict[Source, _Watch] = {}  # by query
         self._assigned: dict[Source, Source] = {}
 
     def put(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float) -> None:
-        """Set the sources of a parent, which read them after the time `since`."""
+        """Set the sources of a parent. `since` is the time at which it began to read them."""
         for source, units in sources.items():
             if source in self._assigned and self._watches[self._assigned[source]].changed >= since:
                 self._triggers.missed(uid, source, units)
@@ -62,17 +62,17 @@ class SourceWatches:
 
     def unwatched(self, sources: Iterable[Source]) -> list[Source]:
         """The sources whose watch is refused, or that are beyond the limit."""
-        return [source for source, query in self._choose(sources).items() if query is None or self._refused(query)]
+        return [source for source, query in self._choose(sources).items() if query is None or self._is_refused(query)]
 
     def _choose(self, sources: Iterable[Source]) -> dict[Source, Source | None]:
-        """What to watch for each source. If the shared watch is refused, a source tries its own while the limit allows."""
+        """The query to watch for each source. If the shared watch is refused, a source gets its own watch, up to the limit."""
         chosen = {source: self._assigned.get(source) for source in sources}
-        if unserved := [one for one, query in chosen.items() if query is None or (query != one and self._refused(query))]:
+        if unserved := [one for one, query in chosen.items() if query is None or (query != one and self._is_refused(query))]:
             queries = set(self._watches)
-            alike = Counter(map(_everywhere, queries))
+            alike = Counter(map(_cluster_wide, queries))
             for source in unserved:
-                shared = _everywhere(source)
-                query = shared if alike[shared] >= OWN_WATCHES and not self._refused(shared) else source
+                shared = _cluster_wide(source)
+                query = shared if alike[shared] >= OWN_WATCHES and not self._is_refused(shared) else source
                 if query not in queries and len(queries) < self._limit:
                     queries.add(query)
                     alike[shared] += 1
@@ -80,7 +80,7 @@ class SourceWatches:
                     chosen[source] = query
         return chosen
 
-    def _refused(self, query: Source) -> bool:
+    def _is_refused(self, query: Source) -> bool:
         return query in self._watches and self._watches[query].stream.refused
 
     def _leave(self, source: Source) -> None:
@@ -117,5 +117,5 @@ class SourceWatches:
         return watch
 
 
-def _everywhere(source: Source) -> Source:
+def _cluster_wide(source: Source) -> Source:
     return replace(source, namespace="", name="")

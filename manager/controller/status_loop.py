@@ -50,7 +50,7 @@ class StatusLoop(ABC, Generic[K]):
         """Reconcile one object. A raised Problem causes a retry."""
 
     def _forget(self, key: K) -> None:
-        """Discard what is kept for a deleted object."""
+        """Discard the state of a deleted object."""
 
     def _observe(self, key: K, failed: bool, seconds: float) -> None:
         """Called after each reconcile."""
@@ -118,7 +118,7 @@ class StatusLoop(ABC, Generic[K]):
             self._observe(key, failed, monotonic() - started)
 
     async def _write_status(self, kind: Kind, manifest: Manifest, status: Manifest) -> None:
-        """Write the status, or show on the object why it was refused. Raises Stale if the cached object is outdated."""
+        """Write the status, or report on the object why it was refused. Raises Stale if the cached object is outdated."""
         try:
             await self._patch_status(kind, manifest, status)
         except (Invalid, Blocked) as problem:

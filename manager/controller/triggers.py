@@ -26,7 +26,7 @@ ANY_CHANGE_MATTERS = frozenset(
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
 
 ANYWHERE = "/"
-"""A name that no namespace has. It stands for all, for a parent whose hints depend on every namespace and Tenant."""
+"""A name that no namespace has. A parent is indexed under it if its hints depend on every namespace and Tenant."""
 
 
 class Listeners(TypedDict, total=False):
@@ -60,7 +60,7 @@ class Triggers:
     _readers: dict[Source, Index[str]] = field(default_factory=dict)  # for each source: its parents by unit
 
     def resync(self, belongs: Callable[[str], bool] = lambda _uid: True) -> None:
-        """Queue every cached template, and the parents and Tenants whose UID `belongs`."""
+        """Queue every cached template, and the parents and Tenants whose UID is accepted by `belongs`."""
         for uid in filter(belongs, self.cache.parents):
             self.queue.add(uid)
         for name, tenant in self.cache.tenants.items():
@@ -72,44 +72,44 @@ class Triggers:
             self.library_changed(key)
 
     def parent(self, before: Parent | None, after: Parent) -> None:
-        """A parent was created or changed."""
+        """Handle a created or changed parent."""
         if visible_change(before, after):
             self.queue.add(after.uid)
-            self._awaiting(after)
+            self._queue_awaiting(after)
         if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
-            # A new heir may have changed since it was asked, and nothing has reported that to this parent.
+            # A new heir may have changed since it was rendered, and no event has queued this parent for that change.
             new = before is None or before.status.get("heirs") != heirs
             for uid in [*heirs, after.uid] if new else heirs:
                 self.queue.add(uid)
         if before is None or is_ready(before) != is_ready(after):
-            self._dependents(after)
+            self._queue_dependents(after)
         if before is None or before.generation != after.generation:
             named = self.cache.named(before) if before is not None else frozenset()
-            self._referenced(named | self.cache.named(after))
+            self._queue_templates(named | self.cache.named(after))
 
     def parent_gone(self, parent: Parent) -> None:
-        """A parent was deleted: queue it, its dependents and its Template."""
+        """Handle a deleted parent: queue it, its dependents and its Template."""
         self.queue.add(parent.uid)
-        self._dependents(parent)
-        self._awaiting(parent)
-        self._referenced(self.cache.named(parent))
+        self._queue_dependents(parent)
+        self._queue_awaiting(parent)
+        self._queue_templates(self.cache.named(parent))
 
-    def _referenced(self, named: frozenset[Key]) -> None:
+    def _queue_templates(self, named: frozenset[Key]) -> None:
         for key in named:
             self.library_changed(key)
 
     def library(self, key: Key, *, changed: bool) -> None:
-        """A Template had an event. If it was created, deleted or `changed`, queue its instances too."""
+        """Handle an event of a Template. If it was created, deleted or `changed`, queue its instances too."""
         self.library_changed(key)
         if changed:
             for parent in self.cache.users(key):
                 self.queue.add(parent.uid)
 
-    def _awaiting(self, heir: Parent) -> None:
+    def _queue_awaiting(self, heir: Parent) -> None:
         for other in self.cache.awaiting(heir):
             self.queue.add(other.uid)
 
-    def _dependents(self, parent: Parent) -> None:
+    def _queue_dependents(self, parent: Parent) -> None:
         for other in self.cache.dependants(parent):
             self.queue.add(other.uid)
 
@@ -122,7 +122,7 @@ class Triggers:
     # Tenants and namespaces.
 
     def places(self, namespaces: set[str], tenants: set[str], before: Tenancy) -> None:
-        """These namespaces and Tenants changed. `before` is the previous tenancy."""
+        """Handle changes of these namespaces and Tenants. `before` is the previous tenancy."""
         now = self.cache.tenancy
         members = {name for world in (before, now) for tenant in tenants for name in world.members(tenant)}
         changed = namespaces | {name for name in members if before.owner.get(name) != now.owner.get(name)}
@@ -142,7 +142,7 @@ class Triggers:
             self._by_place.put(uid, _places(states[uid]) if uid in states else ())
 
     def _candidates(self, change: "_Change") -> Iterable[str]:
-        """The parents that a change may affect: by their scope, or by what they have selected and applied so far."""
+        """The parents that a change may affect, because of their scope or their current units and targets."""
         if change.before.unclear != change.now.unclear or change.before.unknown != change.now.unknown:
             return self.cache.parents
         self.index_states(self.queue.running)
@@ -162,7 +162,7 @@ class Triggers:
         if change.before.unknown != change.now.unknown and scope.kind != ScopeKind.NONE:
             return None
         if scope.home in change.namespaces or (change.before.unclear != change.now.unclear and scope.kind in WITH_TENANTS):
-            return None  # the latter, because nothing is pruned while any Tenant is invalid
+            return None  # while any Tenant is invalid, nothing is pruned in any unit
         tenants = change.tenants.intersection(last.tenants or ()) if change.tenants else set()
         tenants.update(name for world in worlds for name in change.tenants if _sees_tenant(scope, world, name))
         if tenants and (scope.home or state is None or not (last.covered or uid in self.queue.running)):
@@ -187,7 +187,7 @@ class Triggers:
     # Targets.
 
     def target(self, key: Key, before: Live | None, after: Live | None) -> None:
-        """A managed object was created, changed or deleted (`after` is None)."""
+        """Handle a created, changed or deleted target. `after` is None if it was deleted."""
         holders = {hold.parent for live in (before, after) if live is not None for hold in live.holdings}
         for uid in holders:
             state = self.states.get(uid)
@@ -248,7 +248,7 @@ class Triggers:
     # Sources.
 
     def source(self, source: Source, namespace: str) -> None:
-        """A source changed in this namespace ("" for cluster scope)."""
+        """Handle a change of a source in this namespace ("" for cluster scope)."""
         for uid in sorted(self._readers[source].find(("", namespace))) if source in self._readers else ():
             self.queue.follow(uid, None if "" in self.sources[source][uid] else namespace)
 
@@ -258,7 +258,7 @@ class Triggers:
             self.queue.add(uid, None if "" in units else units)
 
     def missed(self, uid: str, source: Source, units: frozenset[str]) -> None:
-        """A source changed during a reconcile: queue the units that read it for the first time, which the event did not reach."""
+        """Queue the units that first read a source during the reconcile in which it changed. The event did not queue them."""
         for unit in units - self.sources.get(source, {}).get(uid, frozenset()):
             self.queue.follow(uid, unit or None)
 
@@ -290,7 +290,7 @@ class _Change:
     now: Tenancy
 
     def only_status(self, tenant: str) -> bool:
-        """Whether a Capsule Tenant has only another status. Capsule writes it for each new namespace."""
+        """Whether only the status of a Capsule Tenant has changed. Capsule writes it for each new namespace."""
         before, now = self.before.tenants[tenant], self.now.tenants.get(tenant)
         if now is None or self.now.source is not TenantSource.CAPSULE:
             return False

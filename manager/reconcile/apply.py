@@ -41,7 +41,7 @@ Save = Callable[[], Awaitable[None]]
 
 @dataclass(frozen=True, slots=True)
 class Turns:
-    """What the concurrent batches of one parent share. A batch takes over each writer as soon as another has no use for it."""
+    """The lock and the write slots that the concurrent batches of one parent share. Any batch can take a free slot."""
 
     recording: asyncio.Lock = field(default_factory=asyncio.Lock)
     writers: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(sys.maxsize))
@@ -49,7 +49,7 @@ class Turns:
 
 @dataclass(frozen=True, slots=True)
 class ApplyHooks:
-    """What `apply_plan` needs from a reconciler. `between`, `until` and `whole` are passed on to `ExecuteOptions`."""
+    """The callbacks and options for `apply_plan`. `between`, `until` and `whole` are passed on to `ExecuteOptions`."""
 
     write: Save
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
@@ -100,7 +100,7 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
         await set_finalizer(ctx, state, present=True)
     announced = {d.key: record async for d in paced(plan.decisions) if (record := announce(d, plan.owner)) is not None}
     if not announced:
-        # No write of the status shows that the parent still exists, and its watch may lag.
+        # Without a status write, nothing confirms that the parent still exists, and its watch may lag.
         claims = any(each.verb in (Verb.CREATE, Verb.ADOPT) for each in plan.decisions) and not plan.owner.library
         if claims and ((live := await read_parent(ctx, state.parent)) is None or live.deleting):
             raise Gone(f"{state.parent} has been deleted")
@@ -110,7 +110,7 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
     try:
         await hooks.write()
     except BaseException:
-        # The next reconcile would take the unsaved records for stored ones, and create the targets.
+        # Otherwise the next reconcile would treat the unsaved records as stored, and would create the targets.
         for key, record in before.items():
             state.put(key, record)
         raise
@@ -205,7 +205,7 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
     state.put(decision.key, record)
     if record is None and desired is not None and outcome.wrote:
         result.requeue_after(desired.unit, 0.0)  # another client deleted a wanted target: create it again
-    if record is not None and desired is not None and _waits(state, decision, record.reason):
+    if record is not None and desired is not None and _needs_watch(state, decision, record.reason):
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit))
     if isinstance(outcome.problem, Conflict):
         ctx.observer.conflict(state.parent)
@@ -215,7 +215,7 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
     ctx.observer.settled(state, outcome)
 
 
-def _waits(state: ParentState, decision: Decision, reason: Reason) -> bool:
+def _needs_watch(state: ParentState, decision: Decision, reason: Reason) -> bool:
     """Whether a target waits for a change of an object that no other watch covers."""
     if reason is Reason.SUCCEEDED:
         return False
@@ -234,7 +234,10 @@ def _read_failure(decision: Decision) -> Problem | None:
 
 
 def _tombstone(ctx: ReconcileContext, state: ParentState, former: Record) -> tuple[Record, float] | None:
-    """The record to keep for an absent target, and for how long: an unanswered write, or another replica's, may still arrive."""
+    """The record to keep for an absent target, and for how many seconds.
+
+    A write that got no response, or a write of the previous replica, may still arrive.
+    """
     grace = max(ctx.scheduler.grace(state.parent.uid), WRITE_TIMEOUT if former.pending else 0.0)
     if not grace or not former.resource:
         return None

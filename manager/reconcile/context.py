@@ -1,4 +1,4 @@
-"""The contract between the controller and a reconciler: what a reconcile receives, and what it returns."""
+"""The interface between the controller and a reconciler: the inputs and the result of a reconcile."""
 
 import time
 from collections.abc import Callable, Iterable
@@ -30,7 +30,7 @@ class Wait:
 
 @dataclass(slots=True)
 class Result:
-    """When to reconcile again, and which objects to watch until then."""
+    """The requeue delays of a reconcile, and the objects to watch until then."""
 
     after: dict[str, float] = field(default_factory=dict)  # seconds, by unit or WHOLE
     waits: set[Wait] = field(default_factory=set)
@@ -58,13 +58,13 @@ class Clock:
 
 
 class Scheduler(Protocol):
-    """What a reconcile needs from the controller's cache, queue, watches and Leases."""
+    """A reconcile's access to the controller's cache, queue, watches and Leases."""
 
     def plan_context(self, parent: Parent) -> PlanContext:
         """The current inputs for planning this parent."""
 
     def dependencies(self, parent: Parent) -> Dependencies:
-        """What the parents of the same kind and namespace depend on, and which of them are Ready."""
+        """The dependency graph of a parent, and whether each parent in it is Ready."""
 
     def holds(self, uid: str) -> bool:
         """Whether this replica may still write for the parent."""

@@ -1,4 +1,4 @@
-"""Finds out whether RBAC denied a request for a missing permission or a missing ServiceAccount. The denial is the same."""
+"""Finds out whether RBAC denied a request for a missing permission or a missing ServiceAccount. Both get the same 403."""
 
 import asyncio
 from collections.abc import Callable
@@ -15,7 +15,10 @@ _Verdict = Callable[[Denial], Forbidden]
 
 
 class LibraryReader:
-    """The base class for the cluster of a call of the Python library. `copyhold rbac` cannot know the targets of its owner."""
+    """The base class for the cluster that the Python library uses. Its denials do not suggest `copyhold rbac`.
+
+    That command cannot know the targets of a library owner.
+    """
 
 
 class Denials:
@@ -48,7 +51,7 @@ async def _verdict(reader: ClusterReader, account: Identity) -> _Verdict:
             return Denial.without_namespace
         others = await reader.list(SERVICE_ACCOUNTS, account.namespace, metadata=True)
         return _without_account([item["metadata"]["name"] for item in others.items])
-    except Problem as problem:  # the denial is reported with what is known so far
+    except Problem as problem:  # report the denial with the cause that is known so far
         logger().debug("ServiceAccount not read", account=account.user, message=str(problem))
         return verdict
 

@@ -60,14 +60,14 @@ async def render(
         if serves(group, unit, plan_ctx.tenancy)
     ]
     documents: list[tuple[Document, Place]] = []
-    answers = await _answers(plan_ctx, inputs, intent, pairs, now)
+    answers = await _render_pairs(plan_ctx, inputs, intent, pairs, now)
     async for (unit, group, index), answer in paced(zip(pairs, answers, strict=True)):
         if isinstance(answer, Problem):
             result.fail(unit.key, answer, _title(group, index))
             result.failed[unit.key] = answer
             continue
         if isinstance(answer, RenderedInstance):
-            _take_in(result, unit, answer, _title(group, index))
+            _record_instance(result, unit, answer, _title(group, index))
         elif group.template:
             rendered = any(document.source.startswith("template") for document in answer)
             inputs.found(unit, template_finding(f"spec.resources[{index}].template", rendered=rendered))
@@ -89,7 +89,7 @@ async def render(
                 library=inputs.parent.kind.library,
             )
             documents.append((document, where))
-    targets = await _placed(plan_ctx, documents, result, records)
+    targets = await _to_targets(plan_ctx, documents, result, records)
     result.desired, clashes = distinct(targets)
     by_namespace = intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
     for key, use in inputs.uses().items():
@@ -97,21 +97,21 @@ async def render(
             result.desired[key] = replace(result.desired[key], as_source=replace(use, shared=use.shared and by_namespace))
     for target in targets if clashes else ():
         if target.key in clashes:
-            _fault(result, target.ref, target.unit, target.tenant, target.sources[0], clashes[target.key], records)
+            _record_fault(result, target.ref, target.unit, target.tenant, target.sources[0], clashes[target.key], records)
     return result
 
 
-def _take_in(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
+def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
     """Record a rendered instance. If some sources failed, the rest is applied and nothing is pruned."""
     result.instances[unit.key] = made
     for problem in made.problems:
         result.fail(unit.key, problem, title)
 
 
-async def _answers(
+async def _render_pairs(
     plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
 ) -> list[RenderedInstance | list[Document] | Problem]:
-    """The documents of each pair of unit and group, or its problem."""
+    """The documents or the problem for each pair of unit and group."""
     instances = [(unit, group) for unit, group, _ in pairs if group.instance is not None]
     source = plan_ctx.instances
     if instances and source is None:
@@ -123,13 +123,13 @@ async def _answers(
         if group.instance is not None:
             found.append(next(shares))
         else:
-            found.append(_as_they_are(group) if group.rendered else next(jobs))
+            found.append(_prerendered_documents(group) if group.rendered else next(jobs))
     rendered = iter(await plan_ctx.renderer.render([one for one in found if isinstance(one, Job)], now))
     return [next(rendered) if isinstance(one, Job) else one for one in found]
 
 
-def _as_they_are(group: Group) -> list[Document]:
-    """Manifests that were rendered earlier. They are never evaluated as templates again."""
+def _prerendered_documents(group: Group) -> list[Document]:
+    """Wrap manifests that were rendered earlier. They are never evaluated as templates again."""
     return [Document(manifest, f"targets[{number}]") for number, manifest in enumerate(group.rendered)]
 
 
@@ -140,10 +140,10 @@ def _title(group: Group, index: int) -> str:
     return group.place or f"spec.resources[{index}]"
 
 
-async def _placed(
+async def _to_targets(
     plan_ctx: PlanContext, documents: Sequence[tuple[Document, Place]], result: Rendering, records: Mapping[Key, Record]
 ) -> list[Desired]:
-    served = await _served(plan_ctx.reader, documents)
+    served = await _look_up_kinds(plan_ctx.reader, documents)
     targets: list[Desired] = []
     async for document, where in paced(documents):
         try:
@@ -161,11 +161,11 @@ async def _placed(
             nullable = await plan_ctx.schemas.nullable(ref, manifest)
             targets.append(place(ref, manifest, KindInfo(found.plural, found.namespaced, found.verbs), where, nullable))
         except Problem as problem:
-            _fault(result, ref, where.unit.key, where.unit.tenant, where.source, problem, records)
+            _record_fault(result, ref, where.unit.key, where.unit.tenant, where.source, problem, records)
     return targets
 
 
-async def _served(
+async def _look_up_kinds(
     reader: ClusterReader, documents: Iterable[tuple[Document, Place]]
 ) -> dict[tuple[str, str], Resource | Problem]:
     wanted = {(document.manifest.get("apiVersion"), document.manifest.get("kind")) for document, _ in documents}
@@ -179,16 +179,16 @@ async def _served(
     return found
 
 
-def _fault(
+def _record_fault(
     result: Rendering, ref: Ref, unit: str, tenant: str, source: str, problem: Problem, records: Mapping[Key, Record]
 ) -> None:
     """Record a faulty manifest. Its target is left unchanged, and the status shows the problem."""
     result.fail(unit, problem, source, ref)
-    known = _recorded(ref, unit, records)
+    known = _find_record(ref, unit, records)
     base = known or Record(ref, "", cluster_scoped=not ref.namespace, unit=unit, tenant=tenant)
     faulty = replace(base, ok=False, reason=problem.reason, message=str(problem)[:1024])
     result.noted[base.key] = base if is_blocked(base) else faulty  # only a valid manifest lifts a block of the delete budget
 
 
-def _recorded(ref: Ref, unit: str, records: Mapping[Key, Record]) -> Record | None:
+def _find_record(ref: Ref, unit: str, records: Mapping[Key, Record]) -> Record | None:
     return records.get(ref.key) or records.get(replace(ref, namespace=unit).key)

@@ -47,7 +47,7 @@ MAX_CONCURRENT_WRITES = 24
 
 @value_class
 class Outcome:
-    """The result of one decision. No `record` means that it is dropped; `live` is the object in the response, if any."""
+    """The result of one decision. If `record` is None, the record is dropped. `live` is the object in the response, if any."""
 
     decision: Decision
     record: Record | None
@@ -67,7 +67,7 @@ Between = Callable[[], Awaitable[None]]
 
 @dataclass(frozen=True, slots=True)
 class ExecuteOptions:
-    """What the executor needs besides the plan."""
+    """The executor's inputs besides the plan."""
 
     cluster: Cluster
     now: Callable[[], datetime]
@@ -91,14 +91,14 @@ async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]
         idle = [decision for decision in step if not decision.writes]
         async for decision in paced(idle):
             yield Outcome(decision, settle(decision, plan.owner))
-        async for outcome in _side_by_side(options, plan.owner, [decision for decision in step if decision.writes]):
+        async for outcome in _execute_concurrently(options, plan.owner, [decision for decision in step if decision.writes]):
             failed = failed or (outcome.problem is not None and not outcome.stale)
             yield outcome
         if failed and options.whole:
             return
 
 
-async def _side_by_side(options: ExecuteOptions, owner: Owner, decisions: Sequence[Decision]) -> AsyncIterator[Outcome]:
+async def _execute_concurrently(options: ExecuteOptions, owner: Owner, decisions: Sequence[Decision]) -> AsyncIterator[Outcome]:
     """Execute decisions concurrently. A few workers share one iterator, which avoids a task for each target."""
     if not decisions:
         return
@@ -137,13 +137,13 @@ async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision)
     except Forbidden as problem:
         former = _former_account(owner, decision)
         if former is None:
-            return _failed(owner, decision, await options.denials.explain(options.cluster, problem))
+            return _failure_outcome(owner, decision, await options.denials.explain(options.cluster, problem))
     except Problem as problem:
-        return _failed(owner, decision, problem)
+        return _failure_outcome(owner, decision, problem)
     try:
         return await _act(options, replace(owner, account=former), decision)
     except Problem as problem:
-        return _failed(owner, decision, await options.denials.explain(options.cluster, problem))
+        return _failure_outcome(owner, decision, await options.denials.explain(options.cluster, problem))
 
 
 async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
@@ -180,14 +180,14 @@ async def _renew_entries(options: ExecuteOptions, owner: Owner, decision: Decisi
     metadata = found["metadata"] if found is not None else {}
     operations = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata.get("resourceVersion")}]
     for index, entry in enumerate(metadata.get("managedFields") or []):
-        if not await _served(options, entry["apiVersion"], key.kind):
+        if not await _is_served(options, entry["apiVersion"], key.kind):
             path = f"/metadata/managedFields/{index}/apiVersion"
             operations += [{"op": "replace", "path": path, "value": resource.api_version}]
     if len(operations) > 1:
         await options.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
 
 
-async def _served(options: ExecuteOptions, api_version: str, kind: str) -> bool:
+async def _is_served(options: ExecuteOptions, api_version: str, kind: str) -> bool:
     try:
         await options.cluster.resource(api_version, kind)
     except Blocked as problem:
@@ -203,7 +203,7 @@ def _former_account(owner: Owner, decision: Decision) -> str | None:
     return record.account if taking_back and record and record.account and record.account != owner.account else None
 
 
-def _failed(owner: Owner, decision: Decision, problem: Problem) -> Outcome:
+def _failure_outcome(owner: Owner, decision: Decision, problem: Problem) -> Outcome:
     if isinstance(problem, Gone) and decision.item.desired is None:
         return Outcome(decision, None)
     return Outcome(decision, settle(decision, owner, problem), problem)
@@ -214,7 +214,7 @@ def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitab
 
 
 async def _write_until(until: datetime, options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """A permit's write is cut off at its end, so that a slow admission webhook cannot delay the revocation."""
+    """Cancel a permit's write when the permit ends, so that a slow admission webhook cannot delay the revocation."""
     if (seconds := (until - options.now()).total_seconds()) <= 0:
         raise Blocked(Reason.WAITING, f"{decision.key}: the permit has ended, so it is not applied")
     try:
@@ -228,7 +228,7 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - only desired targets are applied
     if decision.remark:
-        return await _remark(options, owner, decision)
+        return await _update_metadata(options, owner, decision)
     try:
         decision, applied = await write(options.cluster, owner, decision)
     except Conflict as problem:
@@ -240,13 +240,13 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         raise Stale(f"{decision.key} already exists") from problem
     if applied.created and not options.holds():
         return await _undo(options, owner, decision, observe(applied.object))
-    return _written(options, owner, decision, await _inherited(options, owner, decision, applied.object))
+    return _write_outcome(options, owner, decision, await _remove_previous_metadata(options, owner, decision, applied.object))
 
 
-async def _inherited(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
-    """Remove the metadata of the old tool, or of a Capsule predecessor.
+async def _remove_previous_metadata(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
+    """Remove the metadata of the previous tool, or of a Capsule predecessor.
 
-    That follows the apply, so that a refused object stays with its old tool, and one of two protections is always there.
+    This follows the apply. If the apply is refused, the previous tool keeps the object, and the object is never unprotected.
     """
     if decision.ends_claims and (patched := await end_claims(options.cluster, owner, decision, applied)) and patched.item.live:
         return patched.item.live
@@ -260,7 +260,10 @@ async def _inherited(options: ExecuteOptions, owner: Owner, decision: Decision, 
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
-    """A kin parent owns the fields with other values. Apply only Copyhold's labels, so that the object outlives that parent."""
+    """Apply only Copyhold's labels, because a kin parent owns the fields with other values.
+
+    The object then outlives that parent.
+    """
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - see _apply
     assert live is not None  # noqa: S101 - only an existing object is joined
@@ -273,7 +276,7 @@ async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, probl
     return Outcome(decision, joined_record(decision, owner, problem, after), problem, live=after, wrote=True)
 
 
-def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
+def _write_outcome(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
     desired = decision.item.desired
     mine = live.held_by(owner.manager)
     assert desired is not None  # noqa: S101 - see _apply
@@ -300,7 +303,7 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
 
 
 async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
-    """The Lease expired during a create. Delete the new object, unless it has changed since."""
+    """Delete an object whose create finished after the Lease expired, unless the object has changed since."""
     problem = Unavailable("the controller's Lease expired while the target was created", maybe_done=True)
     try:
         resource, ref = resource_for(decision), decision.key
@@ -308,8 +311,8 @@ async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live:
             resource, ref.namespace, ref.name, uid=live.uid, resource_version=live.version, actor=actor_for(owner), late=True
         )
     except Stale:
-        return _failed(owner, decision, problem)
-    return _failed(owner, decision, problem)
+        return _failure_outcome(owner, decision, problem)
+    return _failure_outcome(owner, decision, problem)
 
 
 async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
@@ -382,19 +385,19 @@ async def _orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
 
 async def _skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     if decision.remark:
-        return await _remark(options, owner, decision)
+        return await _update_metadata(options, owner, decision)
     return Outcome(decision, settle(decision, owner))
 
 
-async def _remark(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """The condition is false: apply the owned fields unchanged, with Copyhold's current labels and annotations."""
+async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Update Copyhold's labels and annotations on a target whose condition is false. The other owned fields stay unchanged."""
     decision = await reclaim(options.cluster, owner, decision) or decision
     body, key = marks_update(decision, owner, await read(options.cluster, owner, decision)), decision.key
     manager, actor = field_manager(owner.manager), actor_for(owner)
     applied = await options.cluster.apply(
         resource_for(decision), key.namespace, key.name, orjson.dumps(body), manager=manager, force=True, actor=actor
     )
-    after = await _inherited(options, owner, decision, applied.object)
+    after = await _remove_previous_metadata(options, owner, decision, applied.object)
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
     mine = after.held_by(owner.manager)
     if record is not None and mine is not None:

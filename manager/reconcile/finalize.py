@@ -39,7 +39,7 @@ class SaveStatus(Protocol):
 
 async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
     """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
-    library = state.parent.kind.library  # the finalizer of its operator may keep such an owner, before and after this one
+    library = state.parent.kind.library  # the operator's own finalizer may keep such an owner alive without Copyhold's
     if state.parent.kind.finalizer not in state.parent.finalizers and not (library and state.records):
         return Result(finished=True)
     result = await hooks.finalize(ctx, state, partial(save, working=True))
@@ -66,7 +66,9 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
     for record in remaining:
         by_accounts.setdefault(frozenset({current, record.account} - {""}), []).append(record)
     names = sorted(frozenset[str]().union(*by_accounts))
-    since = state.missing_accounts = {name: state.missing_accounts.get(name, now) for name in names if await _missing(ctx, name)}
+    since = state.missing_accounts = {
+        name: state.missing_accounts.get(name, now) for name in names if await _is_missing(ctx, name)
+    }
     for accounts, records in by_accounts.items():
         if not accounts or not accounts <= since.keys():
             continue
@@ -79,13 +81,13 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
             f"{cause}: create it again with its permissions, or Copyhold leaves the target behind at {format_time(deadline)}"
             f"{'' if state.parent.kind.library else SEE_RBAC}"
         )
-        waiting = (record for record in records if not _is_going(record))
+        waiting = (record for record in records if not _is_being_deleted(record))
         state.put_all({each.key: replace(each, ok=False, reason=Reason.ACCOUNT_MISSING, message=message) for each in waiting})
         result.requeue_after(WHOLE, (deadline - now).total_seconds())
     return result
 
 
-async def _missing(ctx: ReconcileContext, account: str) -> bool:
+async def _is_missing(ctx: ReconcileContext, account: str) -> bool:
     """Whether a ServiceAccount, given as `namespace/name`, is known not to exist."""
     namespace, _, name = account.partition("/")
     try:
@@ -95,8 +97,8 @@ async def _missing(ctx: ReconcileContext, account: str) -> bool:
         return False
 
 
-def _is_going(record: Record) -> bool:
-    """Whether the deletion of a target is done, or needs nothing more from Copyhold."""
+def _is_being_deleted(record: Record) -> bool:
+    """Whether a target is deleted, or is being deleted without any further action from Copyhold."""
     return bool(record.gone) or (record.ok and record.reason in (Reason.TERMINATING, Reason.DELETING))
 
 
@@ -104,7 +106,7 @@ async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Paren
     """Prune the targets of a parent that was deleted while it had no finalizer. Nothing can be saved, so there is one attempt."""
 
     async def unsaved() -> None:
-        """The parent may not exist any more."""
+        """Save nothing, because the parent may not exist any more."""
 
     metadata = {"deletionTimestamp": format_time(ctx.clock.now())} | last.object["metadata"]
     state.use(Parent(last.kind, last.object | {"metadata": metadata}))
@@ -116,7 +118,7 @@ async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Paren
 def _leave_behind(ctx: ReconcileContext, state: ParentState, records: Iterable[Record], cause: str) -> None:
     """Drop these records, and report the targets that may still exist in the log and in a Warning Event."""
     dropped = list(records)
-    left = sorted(each.key for each in dropped if (each.uid or each.pending) and not _is_going(each))
+    left = sorted(each.key for each in dropped if (each.uid or each.pending) and not _is_being_deleted(each))
     for key in left:
         logger().warning(
             "target left behind", parent=str(state.parent), target=str(key), cause=cause, command=release_command(key)

@@ -1,4 +1,4 @@
-"""Shows on a parent why its reconcile halted before the status was written."""
+"""Reports on a parent why its reconcile stopped before the status was written."""
 
 import structlog
 

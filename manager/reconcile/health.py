@@ -26,7 +26,7 @@ POLL_PERIOD = 30.0
 
 
 def poll_delay(ctx: ReconcileContext, state: ParentState) -> float | None:
-    """When to reconcile the parent again, if no watch will report that a target has become healthy."""
+    """The seconds until the next reconcile, if no watch will report that a target has become healthy."""
     kinds = {one.resource for one in state.records.counts if one.reason in (Reason.PROGRESSING, Reason.UNHEALTHY)}
     return POLL_PERIOD if state.health and kinds.intersection(ctx.scheduler.unwatched(state)) else None
 
@@ -44,7 +44,7 @@ class HealthChecks:
         return self._ctx.scheduler.plan_context(self._state.parent)
 
     def add(self, outcome: Outcome) -> None:
-        """Give a settled target its known health. If that is outdated, the target is Progressing until `run` has read it."""
+        """Set the known health on the record of a target. If it is outdated, the target is Progressing until `run` reads it."""
         state, key, desired, record = self._state, outcome.decision.key, outcome.decision.item.desired, outcome.record
         known = state.health.pop(key, None)
         if desired is None or record is None or not needs_check(desired, record):
@@ -59,7 +59,7 @@ class HealthChecks:
         self._put(record, known)
 
     def repeat(self, keys: Iterable[Key], *, trust_watch: bool) -> None:
-        """Have `run` read the healthy ones of these targets again, unless a trusted watch shows that they are unchanged.
+        """Make `run` read the healthy targets among `keys` again, unless a trusted watch shows that they are unchanged.
 
         After one transient failure of such a read, the target keeps its health. Its wave would otherwise need another interval.
         """
@@ -79,7 +79,7 @@ class HealthChecks:
         self._state.put(record.key, with_health(record, checked.health, secret=checked.secret))
 
     async def run(self) -> list[tuple[str, Problem]]:
-        """Read and judge the targets that are due. Returns the problems that need a retry, with their units."""
+        """Read and check the targets that are due. Returns the problems that need a retry, with their units."""
         failures: list[tuple[str, Problem]] = []
         # A nested reconcile may have checked or pruned a target in the meantime.
         due = (one for key, one in self._due.items() if self._state.health.get(key) is one[1])

@@ -25,7 +25,7 @@ async def nothing(_ctx: ReconcileContext, _state: ParentState) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Hooks:
-    """The defaults are those of TenantResource and GlobalTenantResource."""
+    """The steps that an API group can replace. The defaults are those of TenantResource and GlobalTenantResource."""
 
     report: Callable[[StatusInput], Manifest] = report  # builds the status, with a Ready condition
     finalize: Prune = prune_all
@@ -44,10 +44,10 @@ class Strategy(Protocol):
         """After "decide": whether the plan may be used. If not, all units are selected again."""
 
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
-        """Follow the plan of these units, or of all."""
+        """Update the strategy with the plan of these units, or of all units if None."""
 
     def postpones(self, decision: Decision) -> bool:
-        """Whether the turn of a decision has not come. The removal rule asks this."""
+        """Whether a decision must wait. The removal rule calls this."""
 
     def withhold(self, plan: Plan) -> Plan:
         """Before "apply": the plan without the postponed writes."""

@@ -19,7 +19,7 @@ from policy.ssa.ownership import Holding, Live, summarize
 from policy.ssa.retention import Retention
 
 ENDINGS = 20_000
-"""How many deleted Jobs are kept. The next reconcile of its parent stores the ending of each."""
+"""The number of deleted Jobs whose result is kept. The next reconcile of a Job's parent stores the result."""
 
 _NONE: Mapping[str, Any] = {}
 _MARKS = {"created": "c", "adopted": "a"}
@@ -53,7 +53,7 @@ class TargetIndex:
         return self._objects.get(key[:2], _NONE).get(key.namespace, _NONE).get(key.name)
 
     def differing(self, records: Mapping[Key, Record], manager: str) -> Iterator[Key]:
-        """The applied targets that may have drifted, or whose last result was no success. It unpacks no entry, to be fast."""
+        """The applied targets that may have drifted, or whose last result was not a success. For speed, it unpacks no entry."""
         number = self._number(manager)
         mine = f"{number}c", f"{number}a"
         for key, record in records.items():
@@ -105,13 +105,13 @@ class TargetIndex:
         return before
 
     def note_ending(self, job: Manifest) -> None:
-        """Record how a Job has ended that is deleted or terminating."""
+        """Record the result of a Job that is deleted or terminating."""
         self._endings.setdefault(job["metadata"]["uid"], ending_of(job["metadata"]))
         if len(self._endings) > ENDINGS:
             del self._endings[next(iter(self._endings))]
 
     def ending(self, uid: str) -> Ending:
-        """How the Job with this UID has ended."""
+        """The result of the Job with this UID."""
         return self._endings.get(uid, Ending.UNKNOWN)
 
     def mark_listed(self, group: str, kind: str, version: str) -> None:

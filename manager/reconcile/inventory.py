@@ -84,7 +84,7 @@ class Inventory:
         return Parent(parent.kind, {**parent.object, "metadata": metadata, "status": self._parent.status})
 
     def pack(self, other: Parent) -> None:
-        """Reduce the memory of the parent. The `other`, packed one is shared if it is equal."""
+        """Compress the parent. If the packed parent `other` is equal, the two share their memory."""
         self._parent = packed(self._parent, other)
 
     @property
@@ -119,7 +119,7 @@ class Inventory:
                 if problem.reason is not Reason.UNRESOLVED:
                     raise
                 # The cached parent may predate a change of the shard layout: try again with the latest version.
-                fresh = await _living(cluster, inventory._resource, parent)
+                fresh = await _read_parent(cluster, inventory._resource, parent)
                 if fresh.resource_version == parent.resource_version:
                     raise
                 parent = fresh
@@ -132,7 +132,7 @@ class Inventory:
     async def confirm(self) -> None:
         """After a write of the status that got no response, read whether it was stored. Raises like `write`."""
         if self._unconfirmed:
-            await self._look_again()
+            await self._reload_parent()
             if self._parent.status == self._unconfirmed[-1]:
                 self._unconfirmed = []
 
@@ -147,7 +147,7 @@ class Inventory:
 
     async def amend(self, fields: Manifest) -> None:
         """Set some fields of the status, and leave the stored records as they are."""
-        await self._tell(self.status | fields)
+        await self._write_status(self.status | fields)
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
         saved, self._saved = self._saved, None  # after a failure, the next save compares all records
@@ -166,7 +166,7 @@ class Inventory:
         for shard in plan.puts:
             await self._put(shard, plan)
         try:
-            told = await self._tell(_without_nulls(status | plan.status))
+            told = await self._write_status(_without_nulls(status | plan.status))
         except Invalid:
             if not plan.status.get("processedItems"):
                 raise
@@ -181,13 +181,16 @@ class Inventory:
         return bool(plan.puts or told or plan.drops)
 
     async def _plan_all(self, records: dict[Key, Record], room: int) -> WritePlan:
-        """Encoding many shards would stall the event loop, so a thread does it."""
+        """Plan a write of all records. Many shards are encoded in a thread, because that would block the event loop."""
         planning = partial(plan_write, inline=self._inline, room=room, any_count=self.any_count, expected=self.expected)
         arguments = self._parent.uid, self._stored, records
         return planning(*arguments) if len(records) <= FULL else await asyncio.to_thread(planning, *arguments)
 
     async def forget(self) -> None:
-        """Delete the TargetRecords after the last target. The status is written first, so that a crash is not seen as a loss."""
+        """Delete the TargetRecords after the last target.
+
+        The status is written first, so that a crash does not look like a loss.
+        """
         if self._stored.layout.shards:
             await self.write({}, without_inventory(self.status))
 
@@ -217,7 +220,7 @@ class Inventory:
         metadata = self._shards.get(shard.name)
         answer = await (self._replace(shard, metadata) if metadata else self._create(shard))
         self._shards[shard.name] = answer["metadata"]
-        # If a later write fails, the next save starts from this shard. A new layout counts only once the status names it.
+        # If a later write fails, the next save starts from this shard. A new layout takes effect only once the status names it.
         if plan.stored.layout == self._stored.layout:
             parts = dict(self._stored.parts) | {shard.name: plan.stored.parts[shard.name]}
             self._stored = changed(self._stored, parts=parts)
@@ -229,7 +232,7 @@ class Inventory:
         except Gone:
             raise
         except Stale:
-            # A crash left it behind, or the response to the create was lost. The status does not count it yet.
+            # A crash left it behind, or the response to the create was lost. The status does not list it yet.
             live = await self._cluster.get(record, "", shard.name)
             if live is None:
                 raise
@@ -285,7 +288,7 @@ class Inventory:
                 await _drop(self._cluster, record, item["metadata"])
                 self._shards.pop(item["metadata"]["name"], None)
 
-    async def _tell(self, wanted: Manifest) -> bool:
+    async def _write_status(self, wanted: Manifest) -> bool:
         for attempt in range(ATTEMPTS):
             patch = merge_patch(self.status, wanted)
             if not patch:
@@ -297,7 +300,7 @@ class Inventory:
                 self._unconfirmed.pop()  # it was certainly not stored
                 raise
             except Stale:
-                await self._look_again()
+                await self._reload_parent()
             else:
                 self._accept(answer, wanted)
                 return True
@@ -313,9 +316,9 @@ class Inventory:
         body = {"metadata": {"resourceVersion": self._version}, "status": patch}
         return await self._cluster.merge_patch(*where, body, subresource="status", proof=self._proof)
 
-    async def _look_again(self) -> None:
+    async def _reload_parent(self) -> None:
         """Read the parent's resourceVersion again. Raises Stale if another client has changed the status."""
-        live = await _living(self._cluster, self._resource, self._parent)
+        live = await _read_parent(self._cluster, self._resource, self._parent)
         if live.status != self._parent.status and live.status not in self._unconfirmed:
             raise Stale(f"the status of {self._parent} was changed by another client")
         self._parent, self._sent = live, None
@@ -356,7 +359,7 @@ def _without_nulls(value: Manifest) -> Manifest:
     }
 
 
-async def _living(cluster: Cluster, resource: Resource, parent: Parent) -> Parent:
+async def _read_parent(cluster: Cluster, resource: Resource, parent: Parent) -> Parent:
     """Read the parent. Raises Gone if it was deleted or replaced."""
     live = await cluster.get(resource, parent.namespace, parent.name)
     if live is None or live["metadata"]["uid"] != parent.uid:

@@ -48,7 +48,7 @@ class LiveReader:
         if not resource.plural:
             return True, None
         # For a kind without a watch, the index contains only the last response, which may be outdated.
-        shown = not fresh and self.index.synced(key.group, key.kind) and self._knows_place(key)
+        shown = not fresh and self.index.synced(key.group, key.kind) and self._knows_namespace(key)
         known = self.index.live(key) if shown else None
         if known is not None:
             # The index omits the origins, by which a parent recognises an object that it does not own yet.
@@ -61,12 +61,12 @@ class LiveReader:
         told, known = self.cached(resource, key, record, fresh=fresh)
         if told:
             return known
-        found = None if await self._place_is_gone(key) else await self._metadata(resource, key)
+        found = None if await self._namespace_is_deleted(key) else await self._metadata(resource, key)
         return None if found is None else observe(found)
 
     async def body(self, resource: Resource, key: Key) -> Manifest | None:
         """The whole live target, read as the parent's ServiceAccount. A forbidden read raises; it never counts as absence."""
-        gone = await self._place_is_gone(key)
+        gone = await self._namespace_is_deleted(key)
         return None if gone else await self.reader.get(resource, key.namespace, key.name, actor=self.actor)
 
     async def _metadata(self, resource: Resource, key: Key) -> Manifest | None:
@@ -75,9 +75,9 @@ class LiveReader:
         except Gone as problem:
             if problem.what != "kind":
                 return None
-        return await self._elsewhere(resource, key)
+        return await self._read_other_version(resource, key)
 
-    async def _elsewhere(self, resource: Resource, key: Key) -> Manifest | None:
+    async def _read_other_version(self, resource: Resource, key: Key) -> Manifest | None:
         """Read through another version, because this one is not served. If the kind was removed, so were its objects."""
         try:
             served = await self.reader.any_version(key.group, key.kind)
@@ -89,15 +89,15 @@ class LiveReader:
             return None
         return await read_metadata(self.reader, served, key, self.actor)
 
-    def _knows_place(self, key: Key) -> bool:
+    def _knows_namespace(self, key: Key) -> bool:
         return not key.namespace or key.namespace in self.tenancy.namespaces
 
-    async def _place_is_gone(self, key: Key) -> bool:
+    async def _namespace_is_deleted(self, key: Key) -> bool:
         """Whether the target's namespace is deleted. A 403 would hide that, because the RoleBinding is deleted with it.
 
         A namespace that is missing from the cache may just be new, so it is read from the API server.
         """
-        if self._knows_place(key):
+        if self._knows_namespace(key):
             return False
         if key.namespace not in self._absent:
             self._absent[key.namespace] = asyncio.create_task(self._is_absent(key.namespace))
@@ -116,7 +116,7 @@ class LiveReader:
         return () if live is None else tuple(hold for hold in live.others(manager) if may_exist(hold.manager, self.exists))
 
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
-        """Whether an existing kin parent created this object. Both its label and its record must say so."""
+        """Whether an existing kin parent created this object. Both its label and its record must confirm that."""
         for hold in held:
             if hold.house in self.kin and hold.mark == "created" and await self.created_by(hold.parent, desired.key):
                 return True
@@ -141,7 +141,7 @@ def resource_of(source: Desired | Record) -> Resource:
 
 
 def reading(problem: Problem, what: str) -> Problem:
-    """Prefix the message of a problem with what was being read."""
+    """Prefix the message of a problem with the name of the object that was read."""
     problem.message = f"{what}: {problem.message}"
     return problem
 

@@ -33,17 +33,22 @@ async def observe_targets(
     """One item for each target of the requested units."""
     parent, live_reader = inputs.parent, _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
-    staying = await _staying(plan_ctx, live_reader, parent, desired, records, request)
+    staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request)
     if inputs.intent.instance is not None:
         unknown = (item for item in staying if may_be_restored(item, parent))
-        read = {item.key: item for item in await gathered(_with_past(live_reader, parent, item, request.now) for item in unknown)}
+        read = {
+            item.key: item
+            for item in await gathered(_with_earlier_instance(live_reader, parent, item, request.now) for item in unknown)
+        }
         staying = [read.get(item.key, item) for item in staying]
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
     known = partial(_is_known, rendering, inputs.intent, plan_ctx)
-    leaving = (sparing_hooks(record, hooks) for record in unrendered if _looked_at(record, request, plan_ctx))
-    return staying + await gathered(_leaving(live_reader, parent, one, known=known(one), request=request) for one in leaving)
+    leaving = (sparing_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
+    return staying + await gathered(
+        _unrendered_item(live_reader, parent, one, known=known(one), request=request) for one in leaving
+    )
 
 
 async def observe_records(
@@ -52,12 +57,12 @@ async def observe_records(
     """One item for each requested record, as if nothing were rendered."""
     live_reader = _live_reader(plan_ctx, parent, actor)
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
-    items = await gathered(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted)
+    items = await gathered(_unrendered_item(live_reader, parent, record, known=True, request=request) for record in wanted)
     return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
 
 
-async def _with_past(live_reader: LiveReader, parent: Parent, item: Item, now: datetime) -> Item:
-    """The item with the instance that had applied it before a restore. That needs more metadata than `Live` has."""
+async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: Item, now: datetime) -> Item:
+    """Add the instance that had applied the item before a restore. That needs more metadata than `Live` has."""
     assert item.desired is not None  # noqa: S101 - only desired targets are taken over
     try:
         found = await read_metadata(live_reader.reader, resource_of(item.desired), item.key, live_reader.actor)
@@ -75,7 +80,7 @@ def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, recor
     return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
 
 
-def _looked_at(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
+def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
     if request.only is not None and record.key not in request.only:
         return False
     if request.frozen and record.unit in request.frozen | {SHARED}:
@@ -91,7 +96,7 @@ def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveRea
     )
 
 
-async def _staying(
+async def _desired_items(
     plan_ctx: PlanContext,
     live_reader: LiveReader,
     parent: Parent,
@@ -109,7 +114,7 @@ async def _staying(
     conditions: dict[Key, bool | Problem] = {}
     for target in conditional:
         body = bodies[target.key]
-        conditions[target.key] = body if isinstance(body, Problem) else _in_spec(next(verdicts), target)
+        conditions[target.key] = body if isinstance(body, Problem) else _with_field_path(next(verdicts), target)
     at_once: dict[Key, Item] = {}
     asked_for: list[Desired] = []
     async for target in paced(desired):
@@ -125,8 +130,8 @@ async def _staying(
     return [*at_once.values(), *[await with_succession(plan_ctx, parent, item, request.now) for item in read]]
 
 
-def _in_spec(verdict: bool | Problem, target: Desired) -> bool | Problem:
-    """Start the message of a failed condition with its place in the spec."""
+def _with_field_path(verdict: bool | Problem, target: Desired) -> bool | Problem:
+    """Prefix the message of a failed condition with its field path in the spec."""
     if not isinstance(verdict, Problem):
         return verdict
     group = target.sources[0].partition("]")[0]
@@ -178,7 +183,7 @@ async def _item(
     return Item(target.key, target, live, record, condition, kin=kin, held=held, namespace_terminating=going)
 
 
-async def _leaving(live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest) -> Item:
+async def _unrendered_item(live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest) -> Item:
     """The item of a target that is recorded but no longer rendered."""
     live: Live | None = None
     unit_problem: Problem | None = None

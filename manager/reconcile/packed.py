@@ -25,7 +25,7 @@ class PackedParent(Parent):
     @property
     def object(self) -> Manifest:
         """The decoded object."""
-        return _decoded(self._data)
+        return _decode(self._data)
 
     def __eq__(self, other: Any) -> bool:
         return (
@@ -36,15 +36,15 @@ class PackedParent(Parent):
 
 
 @lru_cache(maxsize=4)
-def _decoded(data: bytes) -> Manifest:
+def _decode(data: bytes) -> Manifest:
     manifest: Manifest = orjson.loads(zlib.decompress(data))
     return manifest
 
 
 def packed(parent: Parent, known: Parent | None = None) -> Parent:
-    """The parent in the form for a cache. That is `known` itself if it is packed and equal, so that the two share their memory.
+    """The compressed parent, for a cache. If `known` is packed and equal, it is returned, so that the two share their memory.
 
-    A permit stays as it is, because the queue keeps reading its status.
+    A permit is not compressed, because the queue reads its status often.
     """
     if isinstance(known, PackedParent) and known == parent:
         return known
@@ -57,5 +57,5 @@ def packed(parent: Parent, known: Parent | None = None) -> Parent:
 
 
 def unpacked(parent: Parent) -> Parent:
-    """The parent in the form for a reconcile."""
+    """The uncompressed parent, for a reconcile."""
     return Parent(parent.kind, parent.object) if isinstance(parent, PackedParent) else parent

@@ -1,4 +1,4 @@
-"""Finds out what other parents want of a target, by rendering them. Their inventories may lag, or be on another replica."""
+"""Renders other parents to find out whether they want a target. Their inventories may lag, or be on another replica."""
 
 import asyncio
 from collections.abc import Mapping, Set
@@ -33,16 +33,16 @@ TENANT_SECONDS = 10.0
 """How long one reconcile spends on rendering the parents of tenants."""
 
 FEW_HOMES = 4
-"""Up to so many namespaces, their TenantResources are listed separately. A larger list would grow with the cluster."""
+"""Up to this number of namespaces, TenantResources are listed by namespace. A list of all would grow with the cluster."""
 
 
 class Peers:
-    """The other parents, as one plan of this parent sees them."""
+    """Queries about the other parents, for one plan of this parent."""
 
     def __init__(self, plan_ctx: PlanContext, parent: Parent, now: datetime) -> None:
         self._plan_ctx, self._parent, self._now = plan_ctx, parent, now
         self._seconds = TENANT_SECONDS
-        self.sources: set[Source] = set()  # what the claims depend on
+        self.sources: set[Source] = set()  # the sources that the claims depend on
 
     async def compare(self, items: list[Item]) -> list[Item]:
         """The items, with `Desired.peers` for each shared target that has changed or is in conflict."""
@@ -73,7 +73,9 @@ class Peers:
         deleted = {each.key: each for each in plan.removals if each.verb == Verb.REMOVE}
         shared = [each for each in plan.removals if each.reason == Reason.HELD_BY_ANOTHER]
         claims = {}
-        for each, barred in zip(shared, await gathered(self._barred(plan.owner, each) for each in shared), strict=True):
+        for each, barred in zip(
+            shared, await gathered(self._unpermitted_claims(plan.owner, each) for each in shared), strict=True
+        ):
             if barred:
                 claims[each.key], deleted[each.key] = barred, each
         for other in await self._candidates({key.namespace for key in deleted}) if deleted else ():
@@ -81,7 +83,7 @@ class Peers:
                 claims.setdefault(key, []).append(claim)
         return claims
 
-    async def _barred(self, owner: Owner, decision: Decision) -> list[Claim]:
+    async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
         """The other parents of a shared object, if none of them could create it."""
         barred = []
         for other in (self._plan_ctx.parent_of(hold.parent) for hold in decision.item.held):
@@ -143,11 +145,11 @@ class Peers:
         }
 
     async def _sample(self, other: Parent, keys: Set[Key]) -> tuple[Sample, set[Key]]:
-        """What another parent renders of these targets, and which of them its spec names."""
+        """Render these targets for another parent. Also returns the targets that its spec names."""
         try:
             intent = other.intent()
         except Invalid:
-            return Sample(), set()  # it renders nothing, and its own status says why
+            return Sample(), set()  # it renders nothing, and its own status reports the error
         # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names.
         least = Mention.PATTERN if _ready(other) == "True" else Mention.POSSIBLE
         groups, asked, named = [], set[Key](), set[Key]()
@@ -182,7 +184,7 @@ class Peers:
             actor = Actor(account(other.intent(), other.namespace, plan_ctx.accounts), other.uid)
             await plan_ctx.check_create(resource, normalise(live or identity_only(ref, "", "")), actor=actor, sensitive=True)
         except (QuotaExceeded, Invalid, Stale):
-            return True  # the request was authorized, and the existing object is in its way
+            return True  # the request was authorized, and failed only because the object exists
         except Blocked:
             return False
         return True
@@ -195,7 +197,7 @@ def _ready(parent: Parent) -> str:
 
 
 def _may_take_over(other: Parent) -> bool:
-    """A template instance has no conditions or waves. Once it is reconciled, it has adopted all that it will adopt."""
+    """Whether a parent may still adopt a target. A template instance has no conditions or waves, so it adopts all at once."""
     return not other.deleting and not other.kind.gated and (other.kind.family is Family.NATIVE or _ready(other) == "Unknown")
 
 

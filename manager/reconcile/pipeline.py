@@ -1,7 +1,8 @@
 """Takes the units of a parent through the stages in batches, so that only their manifests are in memory (ADR 38).
 
-A small parent is one batch. The next batch is planned and recorded while one is written. Units that are triggered meanwhile skip
-the line. Removals are collected for the stage "prune". New targets would raise the delete budget, so they wait for its check.
+A small parent is one batch. The next batch is planned and recorded while one is written. Units that are triggered meanwhile go
+first. Removals are collected for the stage "prune". New targets wait for the check of the delete budget, because they would raise
+it.
 """
 
 import asyncio
@@ -33,7 +34,7 @@ from policy.plan.removal import Facts
 from policy.tenancy import select
 
 LANES = 2
-"""Batches that are in progress at a time. A parent that would have no more batches than this is one batch."""
+"""The number of concurrent batches. A parent that would not have more batches than this is reconciled as one batch."""
 
 Units = frozenset[str] | None
 """Some units of a parent, or None for all."""
@@ -44,12 +45,12 @@ class Entangled(Exception):
 
 
 class ParentBlocked(Exception):
-    """The problem in `args` blocks the whole parent, and is reported in its status. A problem of saving is raised as it is."""
+    """The problem in `args` blocks the whole parent, and is reported in its status. A failed save is not wrapped in this."""
 
 
 @contextmanager
 def blocking() -> Iterator[None]:
-    """Raise ParentBlocked for a problem."""
+    """Convert a Problem to ParentBlocked."""
     try:
         yield
     except Problem as problem:
@@ -109,10 +110,10 @@ class Pipeline:
         differing = partial(self._ctx.scheduler.plan_context(state.parent).index.differing, manager=state.parent.manager)
         drifted = {unit async for unit in paced(recorded) if any(differing({key: records[key] for key in records.of((unit,))}))}
         try:
-            await self._work_off(drifted)
-            await self._work_off(recorded - drifted - self._growing)
+            await self._run_batches(drifted)
+            await self._run_batches(recorded - drifted - self._growing)
             self._check_budget()
-            return await self._work_off(self._growing)
+            return await self._run_batches(self._growing)
         finally:
             state.inventory.expected = 0
 
@@ -130,7 +131,7 @@ class Pipeline:
             )
             self._result.merge(await prune(ctx, state, plan, self._save, facts=facts, between=self._interleave))
             attempts |= failed
-            # A pruned object may have been in the way of a target that the server refused as invalid, which has no retry.
+            # The server may have refused a target as invalid because of a pruned object. Such a refusal is not retried otherwise.
             pruned = {unit_of(each) for each in plan.removals if (left := state.records.get(each.key)) is None or left.gone}
             for unit in pruned.intersection(record.unit for record in state.records.with_reason(Reason.INVALID)):
                 self._result.requeue_after(unit, 0.0)
@@ -143,14 +144,14 @@ class Pipeline:
         """Whether removals are delayed, or another reconcile follows at once."""
         return bool(self._state.retries.unwanted) or self._result.after.get(WHOLE) == 0.0
 
-    async def _work_off(self, units: Iterable[str]) -> None:
-        """After a failure, the other lane finishes its batch. Cancelling it would lose the responses to its writes."""
-        self._line_up(units)
+    async def _run_batches(self, units: Iterable[str]) -> None:
+        """Run the batches of these units. After a failure, the other lane finishes its batch, so that no response is lost."""
+        self._enqueue(units)
         for outcome in await asyncio.gather(*(self._lane() for _ in range(LANES)), return_exceptions=True):
             if outcome is not None:
                 raise outcome
 
-    def _line_up(self, units: Iterable[str]) -> None:
+    def _enqueue(self, units: Iterable[str]) -> None:
         self._waiting |= dict.fromkeys(sorted(units, key=shard_order))  # a batch then writes few TargetRecords
 
     async def _lane(self) -> None:
@@ -183,7 +184,10 @@ class Pipeline:
         self._busy -= taken
 
     async def _plan(self, units: Units, stale: frozenset[Key] | None = None) -> Proposal | None:
-        """Render, observe and decide. With `stale`, only these targets are planned. None: a full reconcile is needed."""
+        """Render, observe and decide.
+
+        With `stale`, only these targets are planned. Returns None if a full reconcile is needed.
+        """
         state, request = self._state, PlanRequest(self._ctx.clock.now(), units, stale or frozenset(), only=stale)
         if units is not None and (state.shared if self._intent.instance else state.has_duplicate):
             return None
@@ -192,7 +196,7 @@ class Pipeline:
         return proposal if await self._strategy.admits(proposal) else None
 
     def _accept(self, proposal: Proposal, units: Units) -> Plan:
-        """Note what the planner found. The removals replace those of an earlier plan of these units, and the rest is returned."""
+        """Record the proposal, and return its plan without the removals. They replace the earlier removals of these units."""
         state, scheduler = self._state, self._ctx.scheduler
         # Only a parent that has hints is triggered by every namespace, so its first hints may have missed a change.
         first_hints = proposal.hints.unmatched and not state.last_plan.hints.unmatched
@@ -211,7 +215,7 @@ class Pipeline:
             self._removals |= removals
         elif wanted_again or not removals.keys() <= self._removals.keys():
             self._result.requeue_after(WHOLE, 0.0)  # the next reconcile checks the new set against the budget
-        return _applies(proposal.plan)
+        return _without_removals(proposal.plan)
 
     async def _write(self, plan: Plan, proposal: Proposal, units: Units, *, urgent: bool) -> None:
         ctx, state, result = self._ctx, self._state, self._result
@@ -220,7 +224,7 @@ class Pipeline:
             fresh = await self._plan(units, stale)
             if fresh is None or fresh.plan.removals:
                 result.requeue_after(WHOLE, 0.0)
-            return self._strategy.withhold(_applies(fresh.plan)) if fresh else plan.having(())
+            return self._strategy.withhold(_without_removals(fresh.plan)) if fresh else plan.having(())
 
         if units and self._divided and not urgent and (new := sum(each.item.record is None for each in plan.decisions)):
             expected = len(state.records) + new * (len(self._waiting) + len(units)) // len(units)
@@ -241,20 +245,20 @@ class Pipeline:
         if self._interleaving or self._stopped or not (units := self._ctx.scheduler.urgent(self._state.parent, self._is_free)):
             return
         if self._waiting and len(units) > self._size:
-            self._line_up(units)
+            self._enqueue(units)
             return
         self._interleaving, waiting = True, self._waiting.keys() & units
         try:
             await self._batch(units, urgent=True)
         except (Entangled, ParentBlocked):  # the next reconcile plans all units, or reports the problem
             self._result.requeue_after(WHOLE, 0.0)
-            self._line_up(waiting)
+            self._enqueue(waiting)
             self._entangled = True
         finally:
             self._interleaving = False
 
     def _is_free(self, unit: str) -> bool:
-        """A unit with pending writes must wait. Otherwise the older decision would overwrite the newer one."""
+        """Whether a unit has no pending writes. Otherwise it must wait, or the older decision would overwrite the newer one."""
         idle = unit != SHARED and unit not in self._busy
         return idle and self._state.in_flight.isdisjoint(self._state.records.of((unit, SHARED)))
 
@@ -263,7 +267,7 @@ class Pipeline:
         return Plan(owner_of(state.parent, state.last_plan.identity, accounts), in_apply_order(self._removals.values()))
 
     def _check_budget(self) -> None:
-        """The records of blocked removals are saved together with those of the first new targets."""
+        """Apply the delete budget. The records of blocked removals are saved together with those of the first new targets."""
         state = self._state
         limited = within_budget(self._removal_plan(), state.parent, state.records, state.pruned, self._ctx.clock.now())
         if self._requested is None:
@@ -274,5 +278,5 @@ class Pipeline:
         self._budgeted, self._removals = True, {decision.key: decision for decision in limited.plan.decisions}
 
 
-def _applies(plan: Plan) -> Plan:
+def _without_removals(plan: Plan) -> Plan:
     return plan.having(decision for decision in plan.decisions if decision.verb not in PRUNES)

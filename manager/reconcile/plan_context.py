@@ -26,7 +26,7 @@ NO_UNIT = "-"
 """A name that no unit has. A partial reconcile of it only updates the hints and the progress in the status."""
 
 Dependencies = tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]
-"""By the name of a parent: the names that it depends on, and whether it is Ready."""
+"""Two mappings by parent name: the names that the parent depends on, and whether it is Ready."""
 
 
 class InstanceSource(Protocol):
@@ -44,7 +44,7 @@ class InstanceSource(Protocol):
         """The units whose targets are neither rendered nor repaired any more."""
 
     def may_freeze(self, parent: Parent, intent: Intent) -> bool:
-        """Whether this rendering may be the last one."""
+        """Whether the targets may be frozen after this rendering."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +76,7 @@ class PlanContext:
 
 @dataclass(frozen=True, slots=True)
 class PlanRequest:
-    """Which part of a parent to plan."""
+    """The part of a parent to plan."""
 
     now: datetime
     units: frozenset[str] | None = None  # None: all units
@@ -88,7 +88,7 @@ class PlanRequest:
 
 @dataclass(frozen=True, slots=True)
 class UnitProblem:
-    """Why the desired targets of a unit are not fully known. Nothing is pruned in such a unit."""
+    """A problem that leaves the desired targets of a unit partly unknown. Nothing is pruned in such a unit."""
 
     unit: str
     problem: Problem

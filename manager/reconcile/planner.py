@@ -43,7 +43,7 @@ CONDITION_PERIOD = 60.0
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """A plan, and what the planner found while making it."""
+    """A plan, and the other results of planning."""
 
     plan: Plan
     identity: Identity | None = None
@@ -60,7 +60,7 @@ class Proposal:
     frozen: frozenset[str] = frozenset()  # the units that are neither rendered nor planned
     hints: ScopeHints = field(default_factory=ScopeHints)
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
-    tenancy: Tenancy | None = None  # what the selection was made from
+    tenancy: Tenancy | None = None  # the tenancy from which the selection was made
     rendered: Sequence[Unit] = ()
     readers: Mapping[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a source
 
@@ -103,7 +103,7 @@ async def plan_units(
     inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=reads)
     rendering = await render(plan_ctx, inputs, intent, owner, units, records, request.now)
     rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None)
-    # The index does not show Capsule's field managers, and a target that is about to be frozen gets no second chance.
+    # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
     unindexed = owner.predecessor or (owner.final and is_restored(parent))
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
@@ -117,7 +117,7 @@ async def plan_units(
         noted=rendering.noted,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
         kinds=frozenset(map(resource_of, desired.values())),
-        requeue_after=wait or (CONDITION_PERIOD if _looks_at_the_clock(intent) else None),
+        requeue_after=wait or (CONDITION_PERIOD if _uses_clock(intent) else None),
         instances=rendering.instances,
         failed=rendering.failed,
         frozen=frozen,
@@ -139,7 +139,7 @@ async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity
 async def _select(
     plan_ctx: PlanContext, parent: Parent, intent: Intent, units: frozenset[str] | None
 ) -> tuple[Selection, list[Unit], frozenset[str]]:
-    """The parent's scope, those of the units that are to be rendered, and the frozen ones."""
+    """The parent's selection, the requested units that must be rendered, and the frozen units."""
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     if (problem := cordon(parent, parent.namespace, plan_ctx.tenancy)) and parent.kind.finalizer not in parent.finalizers:
         raise problem  # the finalizer must be added before the first write
@@ -194,7 +194,7 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
 
 
 async def propose_outside(plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
-    """The plan of a parent that a problem blocks: it only prunes the targets of namespaces and Tenants that have left."""
+    """The plan for a blocked parent. It only prunes the targets of namespaces and Tenants that have left the scope."""
     try:
         intent = parent.intent()
     except Invalid:  # the caller reports it; without a scope, no target is known to be outside
@@ -216,5 +216,5 @@ def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accou
     return Identity(namespace, name) if name else None
 
 
-def _looks_at_the_clock(intent: Intent) -> bool:
+def _uses_clock(intent: Intent) -> bool:
     return any(text and uses_now(text) for group in intent.groups for text in (group.policy.condition, group.policy.ready_expr))

@@ -21,7 +21,7 @@ from policy.plan.orphaning import orphan_groups
 from policy.plan.removal import SHORT_WAIT, Facts, judge, needs_poll
 
 OUTDATED_DELAY = 1.0
-"""Seconds until a parent is reconciled again whose latest edit the watch has not delivered."""
+"""Seconds until the next reconcile, if the watch has not delivered the latest edit of the parent yet."""
 
 
 async def record_choices(ctx: ReconcileContext, state: ParentState) -> None:
@@ -66,7 +66,7 @@ async def prune(
         judged.append(await _with_claims(ctx, state, judge(adjust(fresh) if adjust else fresh, known), known, result))
         return judged[-1]
 
-    # The other parents are asked last, because that takes requests, and they may be edited during the delay.
+    # The other parents are checked last, because that takes requests, and they may be edited during the delay.
     plan, result = delay_pruning(ctx, state, judge(adjust(plan) if adjust else plan, known))
     judged.append(await _with_claims(ctx, state, plan, known, result))
     result.merge(await apply_plan(ctx, state, judged[-1], ApplyHooks(write, again, between)))
@@ -78,12 +78,12 @@ async def prune(
             if not index.synced(each.key.group, each.key.kind) or state.parent.kind.family is not Family.NATIVE:
                 result.requeue_after(WHOLE, SHORT_WAIT)
             if (live := index.live(each.key)) and older(each.item.live.version, live.version):
-                result.requeue_after(unit_of(each), 0.0)  # its event came before the record asked for it
+                result.requeue_after(unit_of(each), 0.0)  # the target changed before its record was set to wait for a change
     return result
 
 
 async def _with_claims(ctx: ReconcileContext, state: ParentState, plan: Plan, facts: Facts, result: Result) -> Plan:
-    """Judge the removals again, with what the API server shows of this parent and of the others now."""
+    """Apply the removal rule again, with the current state of this parent and of the other parents."""
     if not plan.removals or not plan.owner.hands_over:
         return plan
     peers = Peers(ctx.scheduler.plan_context(state.parent), state.parent, facts.now)

@@ -38,7 +38,7 @@ class ResourceReconciler:
         return await reconcile(ctx, state, units)
 
     def urgent(self, parent: Parent) -> bool:  # noqa: ARG002 - the protocol's signature
-        """No parent skips the queue."""
+        """No parent of this kind is urgent."""
         return False
 
     async def inventory_lost(self, parent: Parent) -> bool:
@@ -71,7 +71,7 @@ async def reconcile(
                     await pipeline.apply()  # for each batch: render, observe, decide, apply
                     break
     except ParentBlocked as blocked:
-        return await _blocked(ctx, state, hooks, *blocked.args)
+        return await _report_blocked(ctx, state, hooks, *blocked.args)
     result = await pipeline.prune()
     result.requeue_after(WHOLE, poll_delay(ctx, state))
     result.merge(await waves.report(partial(report, working=pipeline.unfinished)))
@@ -83,7 +83,7 @@ async def reconcile(
 async def _select(
     ctx: ReconcileContext, state: ParentState, intent: Intent, waves: Waves, save: Save, units: Units
 ) -> AsyncGenerator[Pipeline, None]:
-    """Ever wider selections: the requested units, all units in batches, and all units at once."""
+    """Yield wider and wider selections: the requested units, all units in batches, and all units at once."""
     selecting = partial(Pipeline, ctx, state, intent, waves, save)
     if units is not None and state.last_plan.covered == state.parent.generation:
         # After a change of spec.scope, a kept target belongs to none of the units that it waits for.
@@ -114,8 +114,8 @@ async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> I
     return intent
 
 
-async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem) -> Result:
-    """Report a problem that blocks the whole parent. Its targets in namespaces that have left are pruned even so."""
+async def _report_blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem) -> Result:
+    """Report a problem that blocks the whole parent. Targets in namespaces that have left the scope are still pruned."""
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     proposal = await propose_outside(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)
     state.rollout = None

@@ -29,16 +29,16 @@ async def recover(
         except (Forbidden, Gone):
             continue
         for manifest in (item for listing in listings for item in listing.items):
-            record = _recovered(manifest, resource, parent)
+            record = _recover_record(manifest, resource, parent)
             if record is not None:
                 records[record.key] = record
     return records
 
 
-def _recovered(manifest: Manifest, resource: Resource, parent: Parent) -> Record | None:
+def _recover_record(manifest: Manifest, resource: Resource, parent: Parent) -> Record | None:
     live = observe(manifest)
     mine = live.held_by(parent.manager)
-    if mine is None and not _of_template_operator(manifest, parent):
+    if mine is None and not _is_from_template_operator(manifest, parent):
         return None
     protected = PROTECTED in (manifest["metadata"].get("labels") or {})
     ref = Ref.of(manifest)
@@ -55,7 +55,7 @@ def _recovered(manifest: Manifest, resource: Resource, parent: Parent) -> Record
     )
 
 
-def _of_template_operator(manifest: Manifest, parent: Parent) -> bool:
+def _is_from_template_operator(manifest: Manifest, parent: Parent) -> bool:
     """Whether Template Operator applied the object for this v2 instance. Its field manager then owns the instance's label."""
     owned = (entry_of(manifest, parent.manager) or {}).get("f:metadata", {}).get("f:labels", {})
     return f"f:{INSTANCE_UID}" in owned and (manifest["metadata"].get("labels") or {}).get(INSTANCE_UID) == parent.uid

@@ -29,7 +29,7 @@ from policy.plan.rollout_targets import Waiting, counts, group_of, pending_recor
 from policy.tenancy import select
 
 SOON = 1.0
-"""Seconds: the shortest wait between two reads of a target, and how long before its timeout a unit is read once more."""
+"""Seconds. The minimum time between two reads of a target. A unit is also read once more this long before its timeout."""
 
 
 class Waves:
@@ -43,9 +43,9 @@ class Waves:
         self._fresh = False  # the parent had no rollout in its status: it is new, or restored
 
     async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
-        """The requested units, those of a wave that has just started, and those that are about to time out.
+        """The requested units, the units of a wave that has just started, and the units that are about to time out.
 
-        A wave whose save failed has not started.
+        A wave counts as started only if it was saved.
         """
         if (rollout := self._state.rollout) is None:
             return units
@@ -99,7 +99,7 @@ class Waves:
         return self._state.rollout is None or await self._state.rollout.survey.admits(self._state.parent, proposal, self.reads)
 
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
-        """Follow the units that join, leave or change."""
+        """Update the rollout with the units that join, leave or change."""
         if (rollout := self._state.rollout) is None:
             self._waiting = None
             return
@@ -113,7 +113,7 @@ class Waves:
         return self._waiting is not None and self._waiting(decision)
 
     def withhold(self, plan: Plan) -> Plan:
-        """The plan without the changes that wait for a later wave. Their records show that."""
+        """The plan without the changes that wait for a later wave. Their records are marked as pending."""
         state = self._state
         if state.rollout is None or not state.rollout.progress.pending:
             return plan
@@ -130,7 +130,7 @@ class Waves:
         return plan.having(decisions)
 
     async def report(self, save: Save) -> Result:
-        """End a reconcile. If a wave starts, the next reconcile applies it, so it is stored first."""
+        """End a reconcile. A new wave is only saved here, and the next reconcile applies it."""
         ctx, state, result = self._ctx, self._state, Result()
         if (rollout := state.rollout) is None:
             await save()
@@ -160,7 +160,7 @@ class Waves:
         return result
 
     def _problems(self, rollout: RolloutState) -> list[UnitProblem]:
-        """The problems of rendering that count. That of a waiting change counts when its wave starts."""
+        """The render problems that affect the rollout. The problem of a pending unit is ignored until its wave starts."""
         waiting = rollout.progress.pending
         return [
             each
@@ -205,7 +205,7 @@ class Waves:
 
 
 def progress_of(state: ParentState) -> Progress | None:
-    """A parent that is blocked or cordoned keeps its stored rollout."""
+    """The progress of the rollout. A parent that is blocked or cordoned keeps its stored progress."""
     parent, stored = state.parent, state.inventory.status
     if parent.deleting or "rollout" not in (parent.object.get("spec") or {}):
         return None

@@ -19,14 +19,14 @@ from policy.ssa.payload import Desired
 from policy.tenancy import Unit, select
 
 UNITS = 100
-"""Units that are rendered at a time."""
+"""The number of units that are rendered at a time."""
 
 _NOWHERE = NameFilter(exclude=("*",))
 
 
 @dataclass(slots=True)
 class Sample:
-    """Those of the targets that were rendered, and for the others the problem that leaves the answer open."""
+    """The requested targets that were rendered. `unknown` has the others that a problem prevented from being rendered."""
 
     desired: dict[Key, Desired] = field(default_factory=dict)
     unknown: dict[Key, Problem] = field(default_factory=dict)

@@ -40,7 +40,7 @@ Reads = dict[Source, "asyncio.Task[list[Manifest]]"]
 
 @dataclass(slots=True)
 class Inputs:
-    """The source reader of one reconcile. `sources` collects what was read, and for which units ("" means all)."""
+    """Reads the sources of one reconcile. `sources` maps each source to the units that read it ("" means all)."""
 
     reader: ClusterReader
     renderer: Renderer
@@ -79,7 +79,7 @@ class Inputs:
 
     async def _context(self, unit: Unit, group: Group, index: int, variables: Manifest) -> dict[str, list[Manifest]]:
         place = f"spec.resources[{index}].context.resources"
-        queries = await self._resolved(group, group.context, variables, place)
+        queries = await self._render_queries(group, group.context, variables, place)
         found = await asyncio.gather(
             *(self._read(unit, group, query, unit.namespace, f"{place}[{at}]") for at, query in enumerate(queries))
         )
@@ -93,7 +93,7 @@ class Inputs:
 
     async def _copies(self, unit: Unit, group: Group, index: int, variables: Manifest) -> list[Copy]:
         place = f"spec.resources[{index}].namespacedItems"
-        queries = await self._resolved(group, group.copies, variables, place)
+        queries = await self._render_queries(group, group.copies, variables, place)
         copies: list[Copy] = []
         for at, query in enumerate(queries):
             found = await self._read(unit, group, query, self.parent.namespace, f"{place}[{at}]", copied=True)
@@ -107,9 +107,9 @@ class Inputs:
             copies += [Copy(item, at, query.copy_name) for item in others]
         return copies
 
-    async def _resolved(self, group: Group, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
+    async def _render_queries(self, group: Group, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
         """Render the templated strings of the queries."""
-        if group.engine is Engine.NONE or not any(_templated(query) for query in queries):
+        if group.engine is Engine.NONE or not any(_is_templated(query) for query in queries):
             return list(queries)
         answers = await self.renderer.queries([(query, variables) for query in queries])
         for at, answer in enumerate(answers):
@@ -120,7 +120,7 @@ class Inputs:
     async def _read(
         self, unit: Unit, group: Group, query: Query, default: str, place: str, *, copied: bool = False
     ) -> list[Manifest]:
-        with _at(place):
+        with _with_field_path(place):
             resource = await self.reader.resource(query.api_version, query.kind)
         if copied and not resource.namespaced:
             message = f"{place}: cluster-scoped kind {query.api_version}/{query.kind} is not allowed: copy a namespaced kind"
@@ -137,7 +137,7 @@ class Inputs:
         newest = self.intent.rollout is not None and group.policy.rollout is Pace.IMMEDIATE  # a rollout pins the common ones
         if self.common is not None and not follows and not newest:
             self.readers.setdefault(source, set()).add((unit.key, place))
-        with _at(place):
+        with _with_field_path(place):
             items = await self.read(source, unit.key if follows else "", watched, newest=newest)
         if query.name and not items and not query.optional:
             message = f"{place}: {query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist"
@@ -146,7 +146,7 @@ class Inputs:
         self._uses.setdefault((source, SourceUse(place, shared=copied or (bool(namespace) and not follows))), items)
         if query.name and not items:
             self.note(f"{query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist and is optional: skipped")
-        if not (copied and items):  # whether a source gives a copy depends on its namespace too
+        if not (copied and items):  # whether a source is copied also depends on its namespace
             self.found(unit, query_finding(place, query, namespace, found=bool(items), copied=copied))
         return items
 
@@ -165,7 +165,7 @@ class Inputs:
         return found
 
     def found(self, unit: Unit, finding: Finding) -> None:
-        """Record what a source or a template gave for a unit."""
+        """Record a finding about a source or a template for a unit."""
         self.findings.setdefault(unit.key, []).append(finding)
 
     async def resource(self, api_version: str, kind: str) -> Resource:
@@ -233,14 +233,14 @@ def _visible_tenant(tenant: Manifest, source: TenantSource) -> Manifest:
 
 
 @contextmanager
-def _at(place: str) -> Iterator[None]:
-    """Start the message of a problem with this place in the spec."""
+def _with_field_path(place: str) -> Iterator[None]:
+    """Prefix the message of a problem with this field path in the spec."""
     try:
         yield
     except Problem as problem:
         raise problem.reworded(f"{place}: {problem}") from None
 
 
-def _templated(query: Query) -> bool:
+def _is_templated(query: Query) -> bool:
     texts = (query.name, query.namespace, query.copy_name, str(query.selector or ""))
     return any("{{" in text or "{%" in text for text in texts)

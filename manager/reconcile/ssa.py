@@ -35,11 +35,11 @@ from policy.ssa.payload import identity_only, payload
 from policy.ssa.take_over import ending_claims
 
 OBSTACLES = 2
-"""How many failed attempts one write can overcome: a conflict after a wipe, and then a rejection."""
+"""The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""
 
 
 def actor_for(owner: Owner) -> Actor | None:
-    """The ServiceAccount to impersonate, or None if the controller acts itself."""
+    """The ServiceAccount to impersonate, or None if the controller uses its own permissions."""
     return None if owner.itself else _actor(owner.account, owner.parent)
 
 
@@ -63,7 +63,9 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
     """Execute a Create, Adopt or Apply. Returns the decision as it was executed. Raises the problems of the requests."""
     decision = await reclaim(cluster, owner, decision) or decision
     if decision.ends_claims and decision.reason == Reason.CHANGED:  # the old tool may have applied the same values again
-        found = _unreplaced(decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner)))
+        found = _require_same_object(
+            decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner))
+        )
         check_unchanged(decision, found)
         decision = await end_claims(cluster, owner, decision, found) or decision
     for _ in range(OBSTACLES):
@@ -75,7 +77,7 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
             if again is None:
                 raise
         except Rejected as problem:
-            again = await _clear_the_way(cluster, owner, decision, problem)
+            again = await _resolve_rejection(cluster, owner, decision, problem)
             if again is None:
                 raise with_remedy(decision, owner, problem) from problem
         decision = again
@@ -88,7 +90,7 @@ async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[
 
 
 async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Decision | None:
-    """End the claims of other tools on the fields that the parent owns. Returns the decision for the patched object, if any."""
+    """Remove other tools' ownership of the fields that the parent owns. Returns the decision for the patched object, if any."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are taken over
     manifest = desired.manifest if decision.removes_remnants else None
@@ -96,14 +98,14 @@ async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: 
 
 
 async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:
-    """Rebuild the parent's managedFields entry after a restore or a wipe, and remove origins that a user may have written.
+    """Rebuild the parent's managedFields entry if it was lost, and remove origin annotations that a user may have written.
 
     Returns the decision for the patched object, or None if no patch was needed.
     """
     live = decision.item.live
     if live is None or not (decision.former or live.unguarded):
         return None
-    found = _unreplaced(decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner)))
+    found = _require_same_object(decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner)))
     check_unchanged(decision, found)
     if decision.former and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
@@ -124,8 +126,8 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
     ).object
 
 
-async def _clear_the_way(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision | None:
-    """Claim the live fields that the server rejected, or delete the object. Returns the decision to attempt next, if any."""
+async def _resolve_rejection(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision | None:
+    """Take ownership of the live fields that the server rejected, or delete the object. Returns the next decision, if any."""
     if fields := leftovers(decision, problem):
         return await patch(cluster, owner, decision, claim(decision, owner, await read(cluster, owner, decision), fields))
     live, key, resource, actor = decision.item.live, decision.key, resource_for(decision), actor_for(owner)
@@ -146,7 +148,7 @@ async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, pro
     live = await try_read(cluster, owner, decision, required=False)
     try:
         await cluster.check_create(resource_for(decision), body, actor=actor_for(owner), sensitive=desired.write_options.secret)
-    except QuotaExceeded as exceeded:  # the server checks quotas last, so it has no other objection
+    except QuotaExceeded as exceeded:  # the server checks quotas last, so all other checks have passed
         if live is None or not fits_instead(exceeded, live, body):
             raise
     check_confirmed(decision, problem, live)
@@ -159,7 +161,9 @@ async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     After `reclaim`, any change raises Stale, because a restore may have replaced the rebuilt managedFields.
     """
     key = decision.key
-    found = _unreplaced(decision, await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner)))
+    found = _require_same_object(
+        decision, await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
+    )
     if decision.former:
         check_unchanged(decision, found)
     return found
@@ -175,7 +179,7 @@ async def try_read(cluster: Cluster, owner: Owner, decision: Decision, *, requir
         return None
 
 
-def _unreplaced(decision: Decision, found: Manifest | None) -> Manifest:
+def _require_same_object(decision: Decision, found: Manifest | None) -> Manifest:
     if found is None or decision.item.live is None or found["metadata"]["uid"] != decision.item.live.uid:
         raise Stale(f"{decision.key} was deleted or replaced after it was planned")
     return found

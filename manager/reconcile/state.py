@@ -1,4 +1,4 @@
-"""What a replica keeps in process memory about one parent. Everything that must survive a restart is in the inventory."""
+"""The in-memory state of one parent on a replica. Everything that must survive a restart is in the inventory."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
@@ -65,10 +65,10 @@ class AllExcept(Set[Key]):
 
 @dataclass(frozen=True, slots=True)
 class LastPlan:
-    """What the most recent plans of a parent showed. Only `ParentState.note` replaces it."""
+    """The results of the most recent plans of a parent. Only `ParentState.note` replaces it."""
 
     problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
-    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # what was read, and for which units
+    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
     units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
     tenants: tuple[str, ...] | None = None
     identity: Identity | None = None
@@ -111,7 +111,9 @@ class Retries:
     def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
         """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
         since = self.unwanted.pop(decision.key, now)
-        offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING  # it has waited
+        offered = (
+            decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
+        )  # it was delayed before
         if decision.verb != Verb.REMOVE or offered or since + delay - now <= TIMER_SLACK:
             return 0.0
         self.unwanted[decision.key] = since
@@ -122,7 +124,7 @@ class Retries:
 class Checked:
     """The last health check of a target."""
 
-    version: str  # the resourceVersion that was judged; "" if the target must be read again
+    version: str  # the resourceVersion that was checked; "" if the target must be read again
     expression: str | None
     health: Health
     secret: bool = False  # the object's message could quote a Secret
@@ -151,7 +153,7 @@ class InFlight(set[Key]):
         self.deleted.add(uid)
 
     def forget_deleted(self, uid: str) -> None:
-        """The deletion of this object has been handled."""
+        """Forget a deletion that has been handled."""
         self.deleted.discard(uid)
 
 
@@ -182,7 +184,7 @@ class ParentState:
         return frozenset(self.records.keys() & wanted.unwanted if isinstance(wanted, AllExcept) else self.records.keys() - wanted)
 
     def pack(self, cached: Parent | None) -> None:
-        """Reduce the memory of the parent until its next reconcile. The `cached` one is shared if it is equal."""
+        """Compress the parent until its next reconcile. If `cached` is equal, the two share their memory."""
         self.parent = packed(self.parent, cached)
         self.inventory.pack(self.parent)
         self.in_flight.clear()  # it is empty, but has kept its memory
@@ -213,10 +215,10 @@ class ParentState:
         unwanted = frozenset(records) if units is None else self.leaving.union(records.of(units))
         self.note(
             problems=problems,
-            sources={**kept.sources, **{one: _with(kept.sources.get(one), of) for one, of in proposal.sources.items()}},
+            sources={**kept.sources, **{one: _union(kept.sources.get(one), of) for one, of in proposal.sources.items()}},
             wanted=AllExcept(records, unwanted.difference(proposal.wanted, proposal.noted, untouched)),
             instances=_without(last.instances, planned - proposal.frozen) | dict(proposal.instances),
-            units=_with(kept.units - left if kept.units and (left := planned - selected) else kept.units, selected),
+            units=_union(kept.units - left if kept.units and (left := planned - selected) else kept.units, selected),
             tenants=selection.tenants,
             identity=proposal.identity,
             hints=proposal.hints,
@@ -241,7 +243,7 @@ class ParentState:
         self.records.update(records)
 
     def put_removals(self, plan: Plan) -> None:
-        """Keep what planning has added to the records of removals: their change, their policy or their confirmation."""
+        """Keep the data that planning has added to the records of removals: their change, policy or confirmation."""
         self.put_all({each.key: each.item.record for each in plan.removals if each.item.record is not None})
 
     async def save(self, status: Manifest, *, keep_generation: bool = False) -> None:
@@ -288,6 +290,6 @@ def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
     return rest
 
 
-def _with(known: frozenset[str] | None, units: frozenset[str]) -> frozenset[str]:
-    """The union. It is `known` itself if nothing is new, which spares the triggers a comparison."""
+def _union(known: frozenset[str] | None, units: frozenset[str]) -> frozenset[str]:
+    """The union. It is `known` itself if nothing is new, so that the triggers can compare by identity."""
     return units if known is None else known if units <= known else known | units

@@ -1,4 +1,4 @@
-"""Builds the status of a native parent. For kstatus, Stalled=True means that an edit is needed, and Reconciling=True progress."""
+"""Builds the status of a native parent. As in kstatus, Stalled means that an edit is needed, and Reconciling means progress."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -66,7 +66,7 @@ class StatusInput:
 
     @property
     def noun(self) -> str:
-        """What the parent's units are."""
+        """The word for the parent's units in messages."""
         return "tenant" if (self.parent.object.get("spec") or {}).get("scope") == ScopeKind.TENANT else "namespace"
 
 
@@ -118,7 +118,7 @@ def _render_failures(status_input: StatusInput) -> list[Manifest]:
 
 
 def _expired_confirmation(status_input: StatusInput) -> str:
-    """A confirmation expires when a reconcile ends with nothing left to remove."""
+    """The confirmation that has expired. It expires when a reconcile ends with nothing left to remove."""
     parent, blocked = status_input.parent, any(indexed(status_input.records).with_reason(Reason.RECREATE_BLOCKED))
     if blocked or status_input.leaving or status_input.working or status_input.cordoned or status_input.hold is not None:
         return str(parent.status.get("expiredConfirmation", ""))
@@ -129,7 +129,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     """Ready, Reconciling, Stalled, Cordoned, and the warnings."""
     known = {condition["type"]: condition for condition in before}
     ready, reason, message = _ready(status_input)
-    stalled = (reason, message) if reason == Reason.ROLLOUT_HALTED else _stalled(status_input)
+    stalled = (reason, message) if reason == Reason.ROLLOUT_HALTED else _stalled_cause(status_input)
     busy = status_input.working or (is_waiting(status_input) and status_input.hold is None and not status_input.cordoned)
     warnings = dict(status_input.warnings)
     for word, text in delays(status_input.parent, indexed(status_input.records)):
@@ -141,11 +141,16 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
         message += "" if status_input.cordoned else f"; {closed}"
     told: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
-        ("Reconciling", _word(busy), Reason.PROGRESSING if busy else Reason.SUCCEEDED, ""),
-        ("Stalled", _word(stalled is not None), stalled[0] if stalled else Reason.SUCCEEDED, stalled[1] if stalled else ""),
+        ("Reconciling", _condition_status(busy), Reason.PROGRESSING if busy else Reason.SUCCEEDED, ""),
+        (
+            "Stalled",
+            _condition_status(stalled is not None),
+            stalled[0] if stalled else Reason.SUCCEEDED,
+            stalled[1] if stalled else "",
+        ),
         (
             "Cordoned",
-            _word(status_input.cordoned),
+            _condition_status(status_input.cordoned),
             Reason.CORDONED if status_input.cordoned else Reason.ACTIVE,
             "is cordoned: nothing is applied or pruned" if status_input.cordoned else "not cordoned",
         ),
@@ -161,26 +166,26 @@ def condition(
     return told_so(before, type_, status, reason, message, generation=status_input.parent.generation, now=status_input.now)
 
 
-def _word(value: bool) -> str:
+def _condition_status(value: bool) -> str:
     return "True" if value else "False"
 
 
 def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if status_input.hold is not None:
         kept = [record for key, record in status_input.records.items() if key in status_input.outside and not record.ok]
-        return "False", status_input.hold.reason, "; ".join([str(status_input.hold), *_failed("prune", kept)])
+        return "False", status_input.hold.reason, "; ".join([str(status_input.hold), *_failure_messages("prune", kept)])
     if status_input.cordoned:
-        return _kept(status_input)
+        return _cordoned_ready(status_input)
     if halted := status_input.rollout_in(Phase.HALTED):
-        return "False", Reason.ROLLOUT_HALTED, _halted(status_input, halted)
-    if status_input.working and not _fails_still(status_input):
-        return "Unknown", Reason.PROGRESSING, _waiting(status_input) if is_waiting(status_input) else "processing"
-    texts, unhealthy = _failures(status_input), _unhealthy(status_input)
+        return "False", Reason.ROLLOUT_HALTED, _halted_message(status_input, halted)
+    if status_input.working and not _still_fails(status_input):
+        return "Unknown", Reason.PROGRESSING, _waiting_message(status_input) if is_waiting(status_input) else "processing"
+    texts, unhealthy = _failures(status_input), _unhealthy_messages(status_input)
     if texts or unhealthy:
         steps = user_step(status_input.rollout, status_input.parent) if status_input.rollout else []
         return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy + steps)
     if is_waiting(status_input):
-        return "Unknown", Reason.PROGRESSING, _waiting(status_input)
+        return "Unknown", Reason.PROGRESSING, _waiting_message(status_input)
     done = f"reconciled {counted(len(status_input.records), 'target')}"
     hints = status_input.hints + status_input.rollout_hints
     return "True", Reason.SUCCEEDED, f"{done}; {listing(hints)}" if hints else done
@@ -193,7 +198,7 @@ def is_waiting(status_input: StatusInput) -> bool:
     return any(tally.reason == Reason.PROGRESSING and tally.exists for tally in indexed(status_input.records).counts)
 
 
-def _waiting(status_input: StatusInput) -> str:
+def _waiting_message(status_input: StatusInput) -> str:
     texts = []
     if rollout := status_input.rollout_in(Phase.PROGRESSING):
         texts += [position(rollout, status_input.parent), *status_input.rollout_hints, *next_step(rollout, status_input.parent)]
@@ -202,7 +207,7 @@ def _waiting(status_input: StatusInput) -> str:
     return "; ".join(texts)
 
 
-def _unhealthy(status_input: StatusInput) -> list[str]:
+def _unhealthy_messages(status_input: StatusInput) -> list[str]:
     """The targets that report a failure, and those that a rollout has stopped waiting for."""
     records, rollout = indexed(status_input.records), status_input.rollout
     broken = list(records.with_reason(Reason.UNHEALTHY))
@@ -214,7 +219,7 @@ def _unhealthy(status_input: StatusInput) -> list[str]:
     return [summarize(head, target_causes(found)) for head, found in zip(heads, (broken, late), strict=True) if found]
 
 
-def _halted(status_input: StatusInput, rollout: Progress) -> str:
+def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
     units, records = rollout.failures - rollout.accepted, indexed(status_input.records)
     problems = [each for each in status_input.problems if each.unit in units]
     failed = replace(
@@ -222,13 +227,13 @@ def _halted(status_input: StatusInput, rollout: Progress) -> str:
     )
     present = status_input.units is None or units <= status_input.units
     ended = "the targets have recovered since" if present else f"not every failed {status_input.noun} is still in the scope"
-    causes = cut("; ".join(_failures(failed) + _unhealthy(failed)) or ended, 3 * MESSAGE_LIMIT)
+    causes = cut("; ".join(_failures(failed) + _unhealthy_messages(failed)) or ended, 3 * MESSAGE_LIMIT)
     names = f"{counted(len(units), status_input.noun)} failed ({some(sorted(units), MAX_FAILED_UNITS)})"
     where = f"{'in ' if rollout.wave else ''}{position(rollout, status_input.parent)}"
     return f"rollout halted {where}: {names}: {causes}; {halt_remedy(rollout)}"
 
 
-def _fails_still(status_input: StatusInput) -> bool:
+def _still_fails(status_input: StatusInput) -> bool:
     """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
     failures = Reason.FAILED, Reason.UNHEALTHY
@@ -237,13 +242,13 @@ def _fails_still(status_input: StatusInput) -> bool:
     return told and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
 
 
-def _kept(status_input: StatusInput) -> tuple[str, Reason, str]:
-    """A cordoned parent keeps its Ready condition, but is not Ready with a spec that it has never applied."""
+def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
+    """The Ready condition of a cordoned parent. It stays unchanged, but is not True for a spec that was never applied."""
     ready, applied = ready_of(status_input.parent.status), _is_applied(status_input.parent)
     if (ready.get("status") == "False" and ready["reason"] != Reason.CORDONED) or (ready.get("status") == "True" and applied):
         return ready["status"], Reason(ready["reason"]), ready["message"]
     if is_waiting(status_input):
-        return "Unknown", Reason.CORDONED, f"paused by spec.cordoned: {_waiting(status_input)}"
+        return "Unknown", Reason.CORDONED, f"paused by spec.cordoned: {_waiting_message(status_input)}"
     if applied:
         return "True", Reason.SUCCEEDED, "reconciled"
     return "False", Reason.CORDONED, "the spec has changes that are not applied: set spec.cordoned: false to apply them"
@@ -263,7 +268,9 @@ def _spec_digest(parent: Parent) -> str:
 def _unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:
     spec = status_input.parent.object.get("spec") or {}
     names = {f"spec.resources[{index}": group.get("name", "") for index, group in enumerate(spec.get("resources") or ())}
-    return [(each.unit, names.get(each.source.partition("]")[0], ""), _located(each)) for each in status_input.problems]
+    return [
+        (each.unit, names.get(each.source.partition("]")[0], ""), _message_with_source(each)) for each in status_input.problems
+    ]
 
 
 def _failures(status_input: StatusInput) -> list[str]:
@@ -278,14 +285,14 @@ def _failures(status_input: StatusInput) -> list[str]:
     ]
     pruning = [record for record in failed if record.key in status_input.leaving]
     applying = [record for record in failed if record.key not in status_input.leaving]
-    return [*filter(None, [rendering]), *_failed("prune", pruning), *_failed("apply", applying)]
+    return [*filter(None, [rendering]), *_failure_messages("prune", pruning), *_failure_messages("apply", applying)]
 
 
-def _located(unit_problem: UnitProblem) -> str:
+def _message_with_source(unit_problem: UnitProblem) -> str:
     return located(unit_problem.source, str(unit_problem.problem))
 
 
-def _failed(verb: str, records: Sequence[Record]) -> list[str]:
+def _failure_messages(verb: str, records: Sequence[Record]) -> list[str]:
     return [failed_to(verb, records)] if records else []
 
 
@@ -305,12 +312,12 @@ def listing(lines: Sequence[str]) -> str:
     return "; ".join(lines[:MAX_LISTED_FAILURES]) + rest
 
 
-def _stalled(status_input: StatusInput) -> tuple[Reason, str] | None:
+def _stalled_cause(status_input: StatusInput) -> tuple[Reason, str] | None:
     """The first problem that only an edit can fix."""
     if isinstance(status_input.hold, Invalid):
         return status_input.hold.reason, str(status_input.hold)
     for unit_problem in status_input.problems:
         if isinstance(unit_problem.problem, Invalid):
-            return unit_problem.problem.reason, _located(unit_problem)
+            return unit_problem.problem.reason, _message_with_source(unit_problem)
     record = min(indexed(status_input.records).with_reason(*AUTHOR), key=lambda record: record.key, default=None)
     return (record.reason, line(record)) if record else None

@@ -1,4 +1,4 @@
-"""Plugs into the stage "observe": notes that a target passes from one parent or permit to the next."""
+"""Plugs into the stage "observe": detects that a target is handed over from one parent or permit to another."""
 
 from dataclasses import replace
 from datetime import datetime
@@ -11,14 +11,17 @@ from policy.plan.succession import extends, succeeds
 
 
 async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
-    """The item, with what the other parents of its object mean for this parent."""
+    """The item, with any handover to or from another parent of its object."""
     if not parent.kind.gated:
         return await _with_offer(plan_ctx, parent, item)
-    return _continued(plan_ctx, parent, item) if item.desired else await with_successor(plan_ctx, parent, item, now)
+    return _with_continuation(plan_ctx, parent, item) if item.desired else await with_successor(plan_ctx, parent, item, now)
 
 
 async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
-    """A condition such as `object == null` keeps a parent from joining an object, until the other parent wants to delete it."""
+    """Mark an object that another parent hands over to this one.
+
+    A condition such as `object == null` keeps this parent from sharing the object, until the other parent wants to delete it.
+    """
     for hold in item.held if item.kin and item.condition is False else ():
         other = plan_ctx.parent_of(hold.parent)
         if other is not None and plan_ctx.records_of is not None and parent.uid in other.status.get("heirs", ()):
@@ -28,8 +31,8 @@ async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item
     return item
 
 
-def _continued(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
-    """A follow-up permit joins the targets of its predecessor whatever their condition says, or they would be deleted."""
+def _with_continuation(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """Let a follow-up permit share the targets of its predecessor even if their condition is false, or they would be deleted."""
     if item.condition is not False or item.desired is None or item.desired.policy.deletion == Deletion.ORPHAN:
         return item
     if item.live is None or item.live.held_by(parent.manager) is not None:

@@ -39,7 +39,7 @@ class Survey(Findings):
         return all(self._pinned.setdefault(source, digest) == digest for source, digest in found.items())
 
     async def add(self, parent: Parent, proposal: Proposal, reads: Reads) -> None:
-        """Pin the inputs of a plan, and note what it would change."""
+        """Pin the inputs of a plan, and record its changes."""
         await self.admits(parent, proposal, reads)
         self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
@@ -47,7 +47,7 @@ class Survey(Findings):
             self._readers[source] |= readers
 
     def conclude(self, records: RecordIndex) -> None:
-        """All units are planned."""
+        """Compute the results, after all units are planned."""
         self.shared_sources = [source for source, readers in self._readers.items() if len({unit for unit, _ in readers}) > 1]
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source in self.shared_sources:
@@ -57,6 +57,6 @@ class Survey(Findings):
         self._readers.clear()
 
     def planned(self, proposal: Proposal) -> Planned:
-        """What a rollout needs of a proposal."""
+        """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         return Planned(proposal.plan, served, [(each.unit, group_of(each.source)) for each in proposal.problems])
