@@ -57,7 +57,7 @@ class Manager:
         service_account: str | None = None,
         condition_type: str = "Ready",
     ) -> list[Change]:
-        """What `reconcile` would change. This only reads, so it does not show what the API server would reject.
+        """Return the changes that `reconcile` would make. This only reads, so it cannot show rejections by the API server.
 
         The owner does not have to exist yet. Raises InvalidInput, InvalidOwner, Forbidden and Unavailable.
         """
@@ -110,7 +110,7 @@ class BlockingManager:
         service_account: str | None = None,
         condition_type: str = "Ready",
     ) -> list[Change]:
-        """What `reconcile` would change: see `Manager.plan`."""
+        """Return the changes that `reconcile` would make: see `Manager.plan`."""
         return self._thread.run(_plan(self._manager._call(owner, groups, service_account, condition_type)))
 
     def reconcile(
@@ -128,7 +128,7 @@ class BlockingManager:
 
 
 class Connection:
-    """What `connect` returns. `with` gives a `BlockingManager`, and `async with` gives a `Manager`. Enter it once."""
+    """The result of `connect`. `with` gives a `BlockingManager`, and `async with` gives a `Manager`. Enter it once."""
 
     def __init__(self, kubeconfig: ConfigSource, context: str | None) -> None:
         self._unused = [(kubeconfig, context)]  # of two threads, only one can take it

@@ -21,7 +21,7 @@ def confine_self(limits: Mapping[int, int], parent: int) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C goes to the whole process group, and the parent ends this process
     for name, most in limits.items():
         with contextlib.suppress(OSError, ValueError):  # not supported
-            value = _capped(name, most)
+            value = _within_hard_limit(name, most)
             resource.setrlimit(name, (value, value))
     prctl = getattr(ctypes.CDLL(None), "prctl", None)
     if prctl is not None:
@@ -38,7 +38,7 @@ def confine_child(limits: Mapping[int, int], pid: int) -> None:
         return
     for name, most in limits.items():
         with contextlib.suppress(OSError, ValueError):  # not supported, or the program has already ended
-            value = _capped(name, most)
+            value = _within_hard_limit(name, most)
             resource.prlimit(pid, name, (value, value))
 
 
@@ -46,7 +46,7 @@ def allow_cpu(seconds: int) -> None:
     """Let this process use `seconds` more of CPU time, counted from now."""
     used = resource.getrusage(resource.RUSAGE_SELF)
     with contextlib.suppress(OSError, ValueError):  # not supported
-        soft = _capped(resource.RLIMIT_CPU, int(used.ru_utime + used.ru_stime) + seconds)
+        soft = _within_hard_limit(resource.RLIMIT_CPU, int(used.ru_utime + used.ru_stime) + seconds)
         resource.setrlimit(resource.RLIMIT_CPU, (soft, resource.getrlimit(resource.RLIMIT_CPU)[1]))
 
 
@@ -58,8 +58,8 @@ def resident_memory() -> int:
         return 0
 
 
-def _capped(name: int, most: int) -> int:
-    """An unprivileged process cannot exceed its hard limit."""
+def _within_hard_limit(name: int, most: int) -> int:
+    """Cap a limit, because an unprivileged process cannot exceed its hard limit."""
     _, hard = resource.getrlimit(name)
     return most if hard == resource.RLIM_INFINITY else min(most, hard)
 

@@ -8,14 +8,14 @@ from typing import TypeVar
 T = TypeVar("T")
 
 SLICE = 100
-"""Items between two turns of the event loop."""
+"""The number of items after which the event loop can run other tasks."""
 
 TASKS = 500
 """Tasks that `gathered` runs at a time."""
 
 
 async def paced(items: Iterable[T]) -> AsyncIterator[T]:
-    """The items, with a turn of the event loop after each slice. Other tasks must not change the collection."""
+    """Iterate, and let other tasks run after every `SLICE` items. They must not change the collection."""
     for number, item in enumerate(items, 1):
         yield item
         if not number % SLICE:

@@ -30,7 +30,7 @@ def advanced() -> None:
 
 @contextmanager
 def rendering() -> Iterator[None]:
-    """The time in this block does not count. Renders have limits of their own, and slow templates must restart no replica."""
+    """Exclude this block from the stuck check. Renders have their own limits, and a slow template must not restart a replica."""
     current = _CURRENT.get() or _Reconcile(monotonic, 0.0)
     current.renders += 1
     try:
@@ -41,7 +41,7 @@ def rendering() -> Iterator[None]:
 
 
 class Progress:
-    """When each running reconcile last made progress."""
+    """Tracks when each running reconcile last made progress."""
 
     def __init__(self, clock: Callable[[], float] = monotonic) -> None:
         self._clock = clock

@@ -35,7 +35,7 @@ def _dump(value: Any, dumper: type[Any], *, width: int = _UNFOLDED, sort_keys: b
 
 
 def _dumper(base: type[Any], style: Callable[[str], str | None]) -> type[Any]:
-    """A dumper without anchors. `style` gives the quotes of a string, or None to let PyYAML choose."""
+    """A dumper without anchors. `style` returns the quoting style of a string, or None to let PyYAML choose."""
 
     def string(dumper: Any, value: str) -> Any:
         return dumper.represent_scalar("tag:yaml.org,2002:str", text := str(value), style=style(text))

@@ -64,7 +64,7 @@ async def import_all(
 
 
 def _meant_kind(ref: Ref) -> Kind | None:
-    """The kind of replication that an object is or resembles. A misspelt one must not pass as another document."""
+    """The kind of replication that an object is or resembles. A misspelt kind must not be copied as an unrelated document."""
     name = ref.kind if ref.kind in KINDS else closest(ref.kind, KINDS)
     return KINDS[name] if name and is_capsules(ref) else None
 
@@ -87,7 +87,7 @@ async def _replication(
 
 
 async def _permit_template(manifest: Manifest, account: Identity | None, renderer: Renderer) -> Converted:
-    """The conversion, checked as admission checks it."""
+    """Convert a permit template, and run the checks of admission on it."""
     if reason := refusal(manifest):
         return Converted(errors=[reason])
     converted = convert_template(manifest, account, translate)

@@ -26,7 +26,7 @@ Doubt = Callable[[str], None]
 
 @dataclass(frozen=True, slots=True)
 class _Function:
-    """A format string over the arguments, and the types that each argument may have. Without `types`, it is only similar."""
+    """A format string over the arguments, and their allowed types. If `types` is None, the result may differ from Go's."""
 
     form: str
     types: Sequence[Sequence[str]] | None
@@ -99,7 +99,7 @@ def call(written: str, arguments: Sequence[Value], doubt: Doubt) -> Value:
 
 
 def _index(name: str, arguments: Sequence[Value], doubt: Doubt) -> Value | None:
-    """Only constant keys: for a computed key that is missing, Jinja2 could find a method of the map."""
+    """Convert `index` for constant keys only. For a computed key that is missing, Jinja2 could find a method of the map."""
     if len(arguments) < 2:
         return None
     value, *keys = arguments
@@ -181,7 +181,7 @@ def _indent(name: str, arguments: Sequence[Value], doubt: Doubt) -> Value | None
 
 
 def _printf(_: str, arguments: Sequence[Value], __: Doubt) -> Value | None:
-    """Only `%s` with strings."""
+    """Convert `printf`, but only `%s` with strings."""
     if not arguments or not isinstance(form := arguments[0].literal, str):
         return None
     values = arguments[1:]

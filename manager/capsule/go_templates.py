@@ -35,7 +35,7 @@ def translate(source: GoText) -> tuple[str, list[str], list[str]]:
 
 
 class _Translator:
-    """Translates one template. After an error it goes on, so that one run reports every action."""
+    """Translates one template. It continues after an error, so that one run reports all errors."""
 
     def __init__(self, source: GoText) -> None:
         self._source = source
@@ -75,7 +75,7 @@ class _Translator:
         self.errors.append(f"{self._source.place}, line {self._line_of(node)}: {shown}")
 
     def _tag(self, node: nodes.Node, tag: str) -> str:
-        """The tag of an action. If it may mean something else, it becomes the remedy of an error."""
+        """Return the Jinja2 tag of an action. If its result may differ from Go's, report an error that suggests the tag."""
         if self._doubts:
             self._fail(node, f"{self._doubts[0]}: take the action out for the import, and write `{tag}` there in the output")
         return tag

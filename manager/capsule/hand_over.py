@@ -27,7 +27,7 @@ from policy.capsule.rbac import account_of
 from policy.ssa.predecessor import listed_targets, manager_prefix, without_predecessor
 
 MOST_OBSTACLES = 20
-"""How many reasons for a refusal are shown."""
+"""The maximum number of reasons that a refusal lists."""
 
 REPORT_PERIOD = 30.0
 """Seconds between two lines about a long wait."""
@@ -54,7 +54,7 @@ class Move:
 
     @property
     def taking(self) -> bool:
-        """Whether an earlier run has told the controller to take the targets."""
+        """Whether an earlier run has already annotated the successor, so that the controller takes over the targets."""
         return self.stored and self.successor.annotations.get(SUCCEEDS) == self.prefix
 
     @property
@@ -66,7 +66,7 @@ class Move:
 
 @dataclass(slots=True)
 class HandOver:
-    """One run of the command. `show` gets each step before it begins."""
+    """One run of the command. `show` prints each step before it begins."""
 
     cluster: ApiCluster
     renderer: Renderer
@@ -135,7 +135,7 @@ class HandOver:
             replication, listed = move.replication, listed_targets(move.replication.object)
             created = sum(listed.values())
             self.show(f"1/6 {replication}: compare the targets ({created} created, {len(listed) - created} adopted)")
-            found = [*filter(None, [_unfit(move)]), *entanglements(replication, staying)]
+            found = [*filter(None, [_state_obstacle(move)]), *entanglements(replication, staying)]
             if not found and not move.taking:
                 preflight = Preflight(self.cluster, replication, move.successor)
                 found = await preflight.obstacles(self.renderer, [one.annotated for one in moves])
@@ -159,14 +159,14 @@ class HandOver:
             return
 
         async def patched() -> str:
-            current = _unchanged(move.replication, await read(self.cluster, move.replication))
+            current = _require_unchanged(move.replication, await read(self.cluster, move.replication))
             body = patch | {"metadata": patch["metadata"] | {"resourceVersion": current.resource_version}}
             stored = await self.cluster.merge_patch(resource_of(current.kind), current.namespace, current.name, body)
             move.replication = Parent(current.kind, stored)
             return ""
 
         async def observed() -> str:
-            move.replication = current = _unchanged(move.replication, await read(self.cluster, move.replication))
+            move.replication = current = _require_unchanged(move.replication, await read(self.cluster, move.replication))
             seen = current.status.get("observedGeneration"), status_account(current)
             wanted = current.generation, account_of(move.successor)
             return "" if seen == wanted else "Capsule has not finished its reconcile: if that lasts, check its controller"
@@ -214,7 +214,7 @@ class HandOver:
         async def deleted() -> str:
             current = await read(self.cluster, move.replication)
             if current is not None and not current.deleting:
-                current = _unchanged(move.replication, current)
+                current = _require_unchanged(move.replication, current)
                 if listed_targets(current.object).keys() - listed_targets(move.replication.object).keys():
                     move.replication = current  # a reconcile for a new namespace was running during step 3
                     await self._await_targets(move)
@@ -225,7 +225,7 @@ class HandOver:
         await self._until(move, deleted)
 
     async def _until(self, move: Move, attempt: Callable[[], Awaitable[str]]) -> None:
-        """Repeat an attempt for as long as it returns what it waits for."""
+        """Repeat an attempt until it returns an empty string. Any other result says what it still waits for."""
         deadline, reported, pause = monotonic() + self.timeout, monotonic(), 0.02
         while True:
             try:
@@ -243,7 +243,7 @@ class HandOver:
             pause = min(pause * 1.5, 1.0)
 
 
-def _unchanged(known: Parent, current: Parent | None) -> Parent:
+def _require_unchanged(known: Parent, current: Parent | None) -> Parent:
     """The current replication. Raises Blocked if another client has changed its spec."""
     if current is not None and prunes(current) and BEFORE in known.annotations:
         raise Blocked(Reason.REFUSED, f"Capsule's {known}: {_PRUNES}")
@@ -253,8 +253,8 @@ def _unchanged(known: Parent, current: Parent | None) -> Parent:
     return current
 
 
-def _unfit(move: Move) -> str:
-    """Why the state of the two objects forbids the hand-over, or ""."""
+def _state_obstacle(move: Move) -> str:
+    """The reason why the state of the two objects prevents the hand-over, or an empty string."""
     replication, successor = move.replication, move.successor
     if successor.deleting or (replication.deleting and not move.taking):
         return "it is being deleted: wait until that has ended"

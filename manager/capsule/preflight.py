@@ -49,7 +49,7 @@ class Preflight:
         if report.problem or report.problems:
             return [str(report.problem)] if report.problem else [str(one.problem) for one in report.problems]
         rendered = {one.decision.key: (one, desired) for one in report.targets if (desired := one.decision.item.desired)}
-        if denied := await self._denied([desired for _, desired in rendered.values()], listed):
+        if denied := await self._missing_permissions([desired for _, desired in rendered.values()], listed):
             return denied
         membership = f"check that its namespace has the label and the owner reference of a Tenant, {_ALIGN}"
         found = [f"{key}: Capsule manages it, but Copyhold would not: {membership}" for key in listed if key not in rendered]
@@ -98,7 +98,7 @@ class Preflight:
         self.warnings += [f"the copies of {key.kind} {key.name} keep {path}, but new copies will not have it" for path in lost]
         return ""
 
-    async def _denied(self, targets: Sequence[Desired], created: dict[Key, bool]) -> list[str]:
+    async def _missing_permissions(self, targets: Sequence[Desired], created: dict[Key, bool]) -> list[str]:
         """The missing permissions. One review covers a kind if the ServiceAccount has the permission in all namespaces."""
         account, needed, denied = account_of(self.successor), dict[tuple[str, str, str], list[Key]](), dict[Key, list[str]]()
         for target in targets:
@@ -107,14 +107,14 @@ class Preflight:
                     needed.setdefault((verb, target.ref.group, target.resource), []).append(target.key)
         for (verb, group, resource), keys in needed.items():
             action = {"verb": verb, "group": group, "resource": resource}
-            for key in () if await self._may(account, action) else keys:
-                if not await self._may(account, action | {"namespace": key.namespace, "name": key.name}):
+            for key in () if await self._is_allowed(account, action) else keys:
+                if not await self._is_allowed(account, action | {"namespace": key.namespace, "name": key.name}):
                     denied.setdefault(key, []).append(verb)
                     break
         name, remedy = f"{account.namespace}/{account.name}", "grant that, for example with the output of --rbac-only"
         return [f"ServiceAccount {name} cannot {', '.join(verbs)} {key}: {remedy}" for key, verbs in denied.items()]
 
-    async def _may(self, account: Identity, attributes: dict[str, str]) -> bool:
+    async def _is_allowed(self, account: Identity, attributes: dict[str, str]) -> bool:
         groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account.namespace}"]
         spec = {"user": account.user, "groups": groups, "resourceAttributes": attributes}
         review = await self.cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})

@@ -7,7 +7,7 @@ from apis.meta import split_api_version
 from manager.kube.interfaces import Resource
 
 VERBS = frozenset({"create", "delete", "get", "list", "patch", "update", "watch"})
-"""What every kind of this table can do; kinds that cannot be got, patched and deleted are left out."""
+"""The verbs of every kind in the table. Kinds that do not support get, patch and delete are left out."""
 
 # Version: namespaced kinds | cluster-scoped kinds, each with its short names. The first version of a group that has a kind is its
 # preferred one.
@@ -39,11 +39,11 @@ storage.k8s.io/v1: CSIStorageCapacity | CSIDriver CSINode StorageClass=sc Volume
 
 
 def well_known() -> tuple[Resource, ...]:
-    """Kubernetes' own kinds, then ours of all families."""
-    return (*_kubernetes(), *map(_ours, kinds(EVERY)))
+    """The built-in kinds of Kubernetes, followed by the kinds of all API groups that Copyhold serves."""
+    return (*_kubernetes(), *map(_copyhold_resource, kinds(EVERY)))
 
 
-def _ours(kind: Kind) -> Resource:
+def _copyhold_resource(kind: Kind) -> Resource:
     return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced, VERBS, kind.short_names)
 
 
@@ -59,7 +59,7 @@ def _kubernetes() -> Iterator[Resource]:
 
 
 def plural(kind: str) -> str:
-    """The plural that Kubernetes' own kinds follow: `NetworkPolicy` -> `networkpolicies`. A CRD states its own."""
+    """Guess the plural as for built-in kinds: `NetworkPolicy` becomes `networkpolicies`. A CRD may state another one."""
     word = kind.lower()
     if word == "endpoints":
         return word

@@ -30,19 +30,19 @@ from policy.ssa.payload import normalise
 from policy.tenancy import labels_of
 
 VERSION = "2"
-"""The resourceVersion of an object that has none: a server never gives less, and `1` means "create only"."""
+"""The resourceVersion of an object that has none. A server never returns a lower one, and `1` means "create only"."""
 
 
 class Folder:
     """Implements `ClusterReader` over objects from files. An object without a UID or a resourceVersion gets one."""
 
     def __init__(self, found: Iterable[Found] = ()) -> None:
-        """Raises Invalid when an object is there twice, or lives in no namespace although its kind needs one."""
+        """Raises Invalid if an object is defined twice, or if an object of a namespaced kind has no namespace."""
         objects = list(found)
         definitions = [normalise(item.manifest) for item in objects if is_crd(item.manifest)]
         self.declared = tuple(declared_kinds(definitions))
         self._definitions = definitions
-        self._stated = dict(_stated(definitions))
+        self._crd_schemas = dict(_crd_schemas(definitions))
         self._kinds: dict[tuple[str, str], tuple[Resource, ...]] = {}
         for resource in (*well_known(), *self.declared):
             known = self._kinds.get((resource.group, resource.kind), ())
@@ -50,7 +50,7 @@ class Folder:
         self._objects: dict[Key, Manifest] = {}
         places: dict[Key, str] = {}
         for item in objects:
-            manifest = self._completed(item)
+            manifest = self._with_server_fields(item)
             key = Ref.of(manifest).key
             if key in places:
                 raise Invalid(Reason.INVALID, f"{item.where}: {key} is also defined in {places[key]}: remove one of them")
@@ -58,10 +58,10 @@ class Folder:
             self._objects[key] = manifest
         for space in sorted({key.namespace for key in self._objects} - {""}):
             implied = Found({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": space}}, "")
-            self._objects.setdefault(Key("", "Namespace", "", space), self._completed(implied))
+            self._objects.setdefault(Key("", "Namespace", "", space), self._with_server_fields(implied))
 
-    def _completed(self, found: Found) -> Manifest:
-        """The object with what a server would have added, as far as anything here looks at it."""
+    def _with_server_fields(self, found: Found) -> Manifest:
+        """Add the fields that an API server would set, as far as the planner reads them."""
         manifest = found.manifest
         ref = Ref.of(manifest)
         namespace = ref.namespace
@@ -83,7 +83,7 @@ class Folder:
         return {**manifest, "metadata": metadata}
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The kind, if it is well known or a CustomResourceDefinition of the files declares it; else Blocked(KindUnknown)."""
+        """Look up a built-in kind, or one that a CRD in the files declares. Raises Blocked(KindUnknown)."""
         group, version = split_api_version(api_version)
         for resource in self._kinds.get((group, kind), ()):
             if resource.version == version:
@@ -92,7 +92,7 @@ class Folder:
         raise _unknown(f"{api_version} {kind}", did_you_mean_kind(api_version, kind, known))
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """The kind in the first version that is known; else Blocked(KindUnknown)."""
+        """Look up a kind in its first known version. Raises Blocked(KindUnknown)."""
         served = self._kinds.get((group, kind))
         if not served:
             raise _unknown(f"{kind}.{group}".rstrip("."))
@@ -103,7 +103,7 @@ class Folder:
         return tuple(versions[0] for versions in self._kinds.values())
 
     def doubt(self) -> None:
-        """Files do not change while they are looked at."""
+        """Do nothing, because the kinds in the files do not change."""
 
     async def get(
         self,
@@ -114,11 +114,11 @@ class Folder:
         actor: Actor | None = None,  # noqa: ARG002 - the protocol's signature
         metadata: bool = False,  # noqa: ARG002
     ) -> Manifest | None:
-        """The object of the files, whole, or None."""
+        """The full object from the files, or None."""
         return self.find(resource, namespace, name)
 
     def find(self, resource: Resource, namespace: str, name: str) -> Manifest | None:
-        """The object of the files, or None."""
+        """The object from the files, or None."""
         return self._objects.get(Key(resource.group, resource.kind, namespace if resource.namespaced else "", name))
 
     async def list(
@@ -135,7 +135,7 @@ class Folder:
         return Listing(list(self.select(resource, namespace, labels, fields)), VERSION)
 
     def select(self, resource: Resource, namespace: str = "", labels: str = "", fields: str = "") -> Iterator[Manifest]:
-        """The objects of a kind that match, ordered by namespace and name. Raises Invalid for selectors that it cannot read."""
+        """The matching objects of a kind, ordered by namespace and name. Raises Invalid for an invalid selector."""
         selector, name = selector_of(labels), selected_name(fields)
         for key, manifest in sorted(self._objects.items()):
             if (key.group, key.kind) != (resource.group, resource.kind) or (namespace and key.namespace != namespace):
@@ -151,7 +151,7 @@ class Folder:
     def schemas(self) -> Iterator[tuple[str, tuple[str, Manifest]]]:
         """Every known kind as (`apis/apps/v1`, (name, OpenAPI schema))."""
         for resource in (resource for versions in self._kinds.values() for resource in versions):
-            stated = self._stated.get((resource.group, resource.version, resource.kind), {})
+            stated = self._crd_schemas.get((resource.group, resource.version, resource.kind), {})
             properties = {**stated.get("properties", {}), "metadata": _METADATA}
             names = [{"group": resource.group, "version": resource.version, "kind": resource.kind}]
             place = f"apis/{resource.api_version}" if resource.group else f"api/{resource.version}"
@@ -164,7 +164,7 @@ def _uid(key: Key) -> str:
 
 
 def is_unapplied(resource: Resource, manifest: Manifest) -> bool:
-    """Whether an object is from a file that states no UID, so that no owner reference can name it."""
+    """Whether an object is from a file that states no UID. No owner reference can refer to such an object."""
     metadata = manifest["metadata"]
     return bool(metadata["uid"] == _uid(Key(resource.group, resource.kind, metadata.get("namespace", ""), metadata["name"])))
 
@@ -184,14 +184,14 @@ def _unknown(kind: str, hint: str = "") -> Blocked:
 
 
 def is_crd(manifest: Manifest) -> bool:
-    """Whether it is the CRD of a kind that Copyhold does not serve. For its own kinds, Copyhold uses its models."""
+    """Whether this is the CRD of a kind that Copyhold does not serve. For its own kinds, Copyhold uses its models."""
     if manifest["kind"] != "CustomResourceDefinition" or not manifest["apiVersion"].startswith("apiextensions.k8s.io/"):
         return False
     return find(text_at(manifest, "spec", "group"), text_at(manifest, "spec", "names", "kind")) is None
 
 
 def declared_kinds(definitions: Iterable[Manifest]) -> Iterator[Resource]:
-    """The kinds of the CustomResourceDefinitions, the stored version of each first."""
+    """The kinds that these CRDs declare, each with its storage version first."""
     for manifest in definitions:
         spec = manifest.get("spec") or {}
         names = spec.get("names") or {}
@@ -211,8 +211,8 @@ def declared_kinds(definitions: Iterable[Manifest]) -> Iterator[Resource]:
                 raise Invalid(Reason.INVALID, message) from error
 
 
-def _stated(definitions: Iterable[Manifest]) -> Iterator[tuple[tuple[str, str, str], Manifest]]:
-    """(group, version, kind) and schema of each version of the CustomResourceDefinitions."""
+def _crd_schemas(definitions: Iterable[Manifest]) -> Iterator[tuple[tuple[str, str, str], Manifest]]:
+    """The (group, version, kind) and the schema of each served version of these CRDs."""
     for manifest in definitions:
         spec = manifest["spec"]
         for version in _versions(manifest):
@@ -226,7 +226,7 @@ def _versions(definition: Manifest) -> list[Manifest]:
 
 
 def selected_name(fields: str) -> str:
-    """The name that a field selector asks for; "" for none. Raises Invalid for any other field."""
+    """The name in a field selector, or "" for an empty selector. Raises Invalid for any other field."""
     place, _, name = fields.partition("=")
     if fields and place != "metadata.name":
         raise Invalid(Reason.INVALID, f"field selector {fields!r}: files can only be asked for metadata.name=NAME")
@@ -234,7 +234,7 @@ def selected_name(fields: str) -> str:
 
 
 def selector_of(text: str) -> Selector:
-    """The text form of a label selector: `a=b,c in (d,e),f,!g`. Raises Invalid."""
+    """Parse a label selector such as `a=b,c in (d,e),f,!g`. Raises Invalid."""
     found: list[Requirement] = []
     for part in re.split(r",(?![^(]*\))", text):  # one at a time, so that the error names the wrong requirement
         try:

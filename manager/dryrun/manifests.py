@@ -23,7 +23,7 @@ _NO_OBJECT = "is not a Kubernetes object"
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """One object of a file. `where` is its place, such as `baseline.yaml line 12`. Documents are counted from 1."""
+    """One object of a file. `where` is its location, such as `baseline.yaml line 12`. Documents are counted from 1."""
 
     manifest: Manifest
     where: str
@@ -68,7 +68,7 @@ def scan(paths: Iterable[str]) -> Iterator[Found | Skipped]:
 
 
 def _walk(folder: Path, above: frozenset[Path], patches: frozenset[Path]) -> Iterator[Found | Skipped]:
-    """`above` contains the folders on the way here, so that a symbolic link cannot cause a loop."""
+    """Read a folder recursively. `above` contains its ancestors, so that a symbolic link cannot cause a loop."""
     try:
         entries = sorted(folder.iterdir())
     except OSError as error:

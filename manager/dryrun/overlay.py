@@ -15,14 +15,14 @@ from policy.tenancy import labels_of
 
 
 class Overlay:
-    """Implements World: the objects of `above` that matter to selecting and planning stand before those of `below`."""
+    """Reads from `below`. The objects in `above` that affect selecting and planning replace those in `below`."""
 
     def __init__(self, below: ClusterReader, above: Folder) -> None:
         self._below = below
         self._above = above
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """As the server says; a kind that it lacks, if it is ours or the files declare it."""
+        """Look up a kind on the server. If it is missing there, use Copyhold's kinds and the CRDs in the files."""
         try:
             return await self._below.resource(api_version, kind)
         except Blocked as problem:
@@ -32,7 +32,7 @@ class Overlay:
         return await self._above.resource(api_version, kind)
 
     async def any_version(self, group: str, kind: str) -> Resource:
-        """As the server says; a kind that it lacks, if it is ours or the files declare it."""
+        """Like `resource`, for any version of the kind."""
         try:
             return await self._below.any_version(group, kind)
         except Blocked as problem:
@@ -44,11 +44,11 @@ class Overlay:
         return find(group, kind) is not None or any((one.group, one.kind) == (group, kind) for one in self._above.declared)
 
     async def served(self) -> tuple[Resource, ...]:
-        """As the server says."""
+        """The kinds that the server serves."""
         return await self._below.served()
 
     def doubt(self) -> None:
-        """Passed on to the server."""
+        """Mark the server's discovery cache as outdated."""
         self._below.doubt()
 
     async def get(
@@ -61,7 +61,7 @@ class Overlay:
             if problem.what != "kind" or not self._declares(resource.group, resource.kind):
                 raise
             live = None
-        wanted = self._above.find(resource, namespace, name) if _counts(resource) else None
+        wanted = self._above.find(resource, namespace, name) if _is_overlaid(resource) else None
         return live if wanted is None else apply_file(live, wanted)
 
     async def list(
@@ -75,11 +75,11 @@ class Overlay:
         metadata: bool = False,
     ) -> Listing:
         """The objects as they would be after the files were applied."""
-        own = list(self._above.select(resource, namespace)) if _counts(resource) else []
+        own = list(self._above.select(resource, namespace)) if _is_overlaid(resource) else []
         try:
             if not own:
                 return await self._below.list(resource, namespace, labels=labels, fields=fields, actor=actor, metadata=metadata)
-            # Labels may be those of the files: select afterwards.
+            # The files may change the labels, so the selector is applied afterwards.
             listing = await self._below.list(resource, namespace, actor=actor, metadata=metadata)
         except Gone as problem:
             if problem.what != "kind" or not self._declares(resource.group, resource.kind):
@@ -94,14 +94,14 @@ class Overlay:
         return Listing(items, listing.resource_version)
 
 
-def _counts(resource: Resource) -> bool:
-    """Objects of these kinds are taken from the files even where there is a server."""
+def _is_overlaid(resource: Resource) -> bool:
+    """Whether objects of this kind are taken from the files even if there is a server."""
     kind = resource.group, resource.kind
     return find(*kind) is not None or any(kind == (one.group, one.kind) for one in (NAMESPACES, CAPSULE_TENANTS))
 
 
 def apply_file(live: Manifest | None, wanted: Manifest) -> Manifest:
-    """What an object is after it was applied from a file: identity, status and labels that the file does not name stay."""
+    """The live object after the file is applied. It keeps its identity, its status, and its other labels and annotations."""
     if live is None:
         return wanted
     metadata = dict(live["metadata"])
@@ -109,7 +109,7 @@ def apply_file(live: Manifest | None, wanted: Manifest) -> Manifest:
         both = {**(metadata.get(field) or {}), **(wanted["metadata"].get(field) or {})}
         if both:
             metadata[field] = both
-    # Not all kinds have a spec: the fields of a Template stand beside its metadata.
+    # Not all kinds have a spec: a Template has its fields at the top level.
     if any(value != live.get(field) for field, value in wanted.items() if field not in ("apiVersion", "metadata", "status")):
         metadata["generation"] = metadata.get("generation", 0) + 1
     status = {"status": live["status"]} if "status" in live else {}

@@ -50,7 +50,7 @@ class FieldChange:
 
 @dataclass(frozen=True, slots=True)
 class Preview:
-    """What carrying out one decision would change. `taken` maps a field path to the manager that holds it."""
+    """The changes that one decision would make. `taken` maps a field path to the field manager that owns it."""
 
     changes: tuple[FieldChange, ...] = ()
     marks: bool = False
@@ -60,15 +60,15 @@ class Preview:
     recreated: bool = False
 
     def without_values(self) -> "Preview":
-        """The same with paths only."""
+        """The same preview with only the paths of the changes."""
         return replace(self, changes=tuple(FieldChange(change.path) for change in self.changes))
 
 
 class Previewer(Protocol):
-    """Looks at one decision of one owner."""
+    """Computes the preview of one decision."""
 
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:
-        """What carrying it out would change. Problems of the server are in the answer."""
+        """The changes that the decision would make. An error of the server is returned in `Preview.problem`."""
         ...
 
 
@@ -82,14 +82,14 @@ async def no_preview(decision: Decision, owner: Owner) -> Preview:
 
 
 class DryRun:
-    """Asks a server, as the parent's account."""
+    """Previews with a server-side dry run, as the parent's ServiceAccount."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._denials = Denials()
 
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:
-        """One dry run, and one read where something is there."""
+        """Send one dry run, and read the object first if it exists."""
         try:
             if decision.verb in APPLIES:
                 return await self._apply(decision, owner)
@@ -103,42 +103,45 @@ class DryRun:
 
     async def _apply(self, decision: Decision, owner: Owner) -> Preview:
         desired = decision.item.desired
-        assert desired is not None  # noqa: S101 - the table applies only what is desired
+        assert desired is not None  # noqa: S101 - only desired targets are applied
         resource, key, actor = resource_of(desired), decision.key, actor_for(owner)
         before = await self._cluster.get(resource, key.namespace, key.name, actor=actor) if decision.item.live else None
         if before is not None and (decision.former or decision.remark or as_sole_owner(decision, owner, before) != before):
-            return _simulated(decision, owner, before)  # the patch that precedes the apply has no dry run
+            return _simulate(decision, owner, before)  # the patch that precedes the apply has no dry run
         try:
-            writing = _writing(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))
+            writing = _prepare(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))
             applied = await send_apply(self._cluster, owner, writing, dry_run=True)
         except Conflict as problem:
             wiped = lacks_owner(decision, problem)
-            return _simulated(decision, owner, before) if before and wiped else Preview(taken=problem.fields)
+            return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields)
         except Rejected as problem:
             if before is None:
                 raise
-            return await self._despite(problem, decision, owner, before)
+            return await self._preview_rejected(problem, decision, owner, before)
         except Gone as problem:
             if problem.what == "object":
                 raise
-            return Preview()  # its namespace or kind will be made first: by this plan, or by the files
+            return Preview()  # this plan or the files will create its namespace or kind first
         if before is None:
             return Preview()
-        taken = _taken(writing, before, owner) if decision.forces else {}
-        return _compared(before, without(applied.object, _removed(decision, desired, before)), taken)
+        taken = _taken_fields(writing, before, owner) if decision.forces else {}
+        return _compare(before, without(applied.object, _removed_paths(decision, desired, before)), taken)
 
-    async def _despite(self, problem: Rejected, decision: Decision, owner: Owner, before: Manifest) -> Preview:
-        """The preview of a rejected apply for which the controller would clear the way. Raises if it would not."""
+    async def _preview_rejected(self, problem: Rejected, decision: Decision, owner: Owner, before: Manifest) -> Preview:
+        """Preview a rejected apply that the controller would fix by recreating the object or by taking fields.
+
+        Raises otherwise.
+        """
         if recreates(decision, owner, problem):
             await check_recreate(self._cluster, owner, decision, problem)
-            return replace(_simulated(decision, owner, before), recreated=True)
+            return replace(_simulate(decision, owner, before), recreated=True)
         if not claim(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)
-        return _simulated(decision, owner, before)
+        return _simulate(decision, owner, before)
 
 
-def _writing(decision: Decision, owner: Owner, before: Manifest | None, stored: Lists | None = None) -> PreparedApply:
-    """What would be sent to the object as it is. What clears the way for it cannot be tried, and is left out on both sides.
+def _prepare(decision: Decision, owner: Owner, before: Manifest | None, stored: Lists | None = None) -> PreparedApply:
+    """The apply for the current object. The preparatory patch has no dry run, so the fields that need it are left out.
 
     Raises Blocked (ControllerTaken).
     """
@@ -151,20 +154,20 @@ def _writing(decision: Decision, owner: Owner, before: Manifest | None, stored: 
     return replace(writing, body=writing.body | {"metadata": metadata})
 
 
-def _removed(decision: Decision, desired: Desired, live: Manifest) -> tuple[tuple[str, ...], ...]:
+def _removed_paths(decision: Decision, desired: Desired, live: Manifest) -> tuple[tuple[str, ...], ...]:
     """The paths that a patch before or after the apply removes."""
     return (*desired.nulls, *(remnants(live, desired.manifest) if decision.removes_remnants else ()))
 
 
-def _taken(writing: PreparedApply, live: Manifest, owner: Owner) -> dict[str, str]:
+def _taken_fields(writing: PreparedApply, live: Manifest, owner: Owner) -> dict[str, str]:
     """The fields of other field managers that the apply changes, apart from merged lists."""
     return {path: name for path, name in held_by_others(writing.body, live, owner.manager).items() if path not in writing.merged}
 
 
-def _simulated(decision: Decision, owner: Owner, live: Manifest) -> Preview:
+def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     """The preview of an Adopt or Apply, computed from managedFields."""
     desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - the table applies only what is desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
     if decision.remark:
         return Preview(marks=True)
     if decision.verb == Verb.APPLY:
@@ -172,26 +175,28 @@ def _simulated(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         live = live | {"metadata": live["metadata"] | {"managedFields": entries}}
         live = as_sole_owner(decision, owner, live)
     try:
-        writing = _writing(decision, owner, live)
+        writing = _prepare(decision, owner, live)
     except Blocked as problem:
         return Preview(problem=problem)
-    taken = disputed(desired, _taken(writing, live, owner))
+    taken = disputed(desired, _taken_fields(writing, live, owner))
     if taken and not decision.forces:
         return Preview(taken=taken)
-    return _compared(live, without(simulate_apply(live, writing.body, owner.manager), _removed(decision, desired, live)), taken)
+    return _compare(
+        live, without(simulate_apply(live, writing.body, owner.manager), _removed_paths(decision, desired, live)), taken
+    )
 
 
 # From files.
 
 
 class OfflinePreview:
-    """Works it out from the objects of files."""
+    """Computes previews from the objects in files."""
 
     def __init__(self, folder: "Folder") -> None:
         self._folder = folder
 
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:
-        """Pure: the files do not change."""
+        """The preview of a decision, without any request."""
         desired, record, key = decision.item.desired, decision.item.record, decision.key
         source = desired or record
         live = None if source is None else self._folder.find(resource_of(source), key.namespace, key.name)
@@ -204,19 +209,19 @@ def preview_of(decision: Decision, owner: Owner, live: Manifest | None) -> Previ
         return Preview()
     if decision.verb == Verb.RELEASE:
         return Preview(falls=falling(live, owner.manager))
-    return _simulated(decision, owner, live) if decision.verb in APPLIES and decision.item.desired is not None else Preview()
+    return _simulate(decision, owner, live) if decision.verb in APPLIES and decision.item.desired is not None else Preview()
 
 
 # Comparing two states of an object.
 
 
-def _compared(before: Manifest, after: Manifest, taken: Mapping[str, str]) -> Preview:
+def _compare(before: Manifest, after: Manifest, taken: Mapping[str, str]) -> Preview:
     found = tuple(changes(_content(before), _content(after)))
-    return Preview(found, marks=_marks(before) != _marks(after), taken=taken)
+    return Preview(found, marks=_copyhold_metadata(before) != _copyhold_metadata(after), taken=taken)
 
 
 def _content(manifest: Manifest) -> Manifest:
-    """Without what the server keeps and without our marks."""
+    """The object without its status, its server-set metadata, and Copyhold's labels and annotations."""
     metadata = {key: value for key, value in manifest["metadata"].items() if key not in SERVER_SET}
     for place in ("labels", "annotations"):
         if place in metadata:
@@ -226,14 +231,14 @@ def _content(manifest: Manifest) -> Manifest:
     return {**{key: value for key, value in manifest.items() if key != "status"}, "metadata": metadata}
 
 
-def _marks(manifest: Manifest) -> dict[str, str]:
+def _copyhold_metadata(manifest: Manifest) -> dict[str, str]:
     metadata = manifest["metadata"]
     both = {**(metadata.get("labels") or {}), **(metadata.get("annotations") or {})}
     return {key: value for key, value in both.items() if is_mark(key)}
 
 
 def changes(before: Any, after: Any, path: str = "") -> Iterator[FieldChange]:
-    """The leaves that differ, as `.spec.hard.pods`, `.metadata.labels[app/name]`, `.spec.containers[name=web].image`."""
+    """The leaf fields that differ, such as `.spec.hard.pods`, `.metadata.labels[app/name]` or `.spec.ports[name=web].port`."""
     if before == after:
         return
     if (before is None and isinstance(after, dict) and after) or (after is None and isinstance(before, dict) and before):
@@ -242,15 +247,15 @@ def changes(before: Any, after: Any, path: str = "") -> Iterator[FieldChange]:
         for key in sorted(before.keys() | after.keys()):
             yield from changes(before.get(key), after.get(key), f"{path}{step(key)}")
     elif isinstance(before, list) and isinstance(after, list):
-        old, new = _numbered(before, after)
+        old, new = _index_items(before, after)
         for key in [*old, *(key for key in new if key not in old)]:
             yield from changes(old.get(key), new.get(key), f"{path}[{key}]")
     else:
         yield FieldChange(path, before, after)
 
 
-def _numbered(before: list[Any], after: list[Any]) -> tuple[dict[str, Any], dict[str, Any]]:
-    """The items of two lists by name where all have one of their own, and by position otherwise."""
+def _index_items(before: list[Any], after: list[Any]) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Index the items of two lists by name if all have a unique one, and by position otherwise."""
     both = [
         {f"name={item['name']}": item for item in items if isinstance(item, dict) and "name" in item} for items in (before, after)
     ]

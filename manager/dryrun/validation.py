@@ -25,7 +25,7 @@ from manager.dryrun.preview import APPLIES, Preview, Previewer
 from policy.plan.decide import Decision, Owner, Verb
 
 SHOWN = 5
-"""How many errors of one object are named."""
+"""The maximum number of errors that are shown for one object."""
 
 _CREATED = datetime(2000, 1, 1, tzinfo=UTC)  # no rule depends on the time
 _UID = "00000000-0000-0000-0000-000000000000"
@@ -33,7 +33,7 @@ _TYPES = {"string": "a string", "bool": "true or false", "slice": "a list", "map
 
 
 class Validating:
-    """A Previewer that reports an invalid object as a problem, and asks another Previewer about the rest."""
+    """A Previewer that reports an invalid object as a problem, and passes valid objects to another Previewer."""
 
     def __init__(self, folder: Folder, preview: Previewer) -> None:
         self._folder = folder
@@ -53,7 +53,7 @@ class Validating:
         return await self._preview(decision, owner)
 
     def errors(self, manifest: Manifest, *, complete: bool = True, secret: bool = False) -> list[str]:
-        """Why an API server would reject the object. With `secret`, no message has a value."""
+        """The errors for which an API server would reject the object. With `secret`, no message quotes a value."""
         ref = Ref.of(manifest)
         if (ref.api_version, ref.kind) not in self._strategies:
             self._strategies[ref.api_version, ref.kind] = self._strategy(ref)

@@ -11,39 +11,39 @@ from policy.election.membership import shard_of
 
 
 class Elector(Protocol):
-    """Which parents are ours, and for how long."""
+    """Decides which parents this replica reconciles, and for how long."""
 
     def holds(self, uid: str) -> bool:
         """True while this replica may write for the object with this UID."""
         ...
 
     def young(self, uid: str) -> float:
-        """Seconds for which a write of the replica before us may still land; 0.0 when none can."""
+        """The seconds for which a write of the previous replica may still arrive, or 0.0."""
         ...
 
     def writing(self, uid: str) -> AbstractContextManager[None]:
-        """Within this block, and in tasks begun in it, every write asks first whether the object is still ours."""
+        """Within this block and the tasks that it starts, every write first checks that this replica still has the Lease."""
         ...
 
 
 class NoElection:
-    """The elector of a single process: everything is ours, for ever."""
+    """The elector for a single replica, which always reconciles all parents."""
 
     def holds(self, uid: str) -> bool:  # noqa: ARG002 - the protocol's signature
-        """Always."""
+        """Always True."""
         return True
 
     def young(self, uid: str) -> float:  # noqa: ARG002 - the protocol's signature
-        """Nobody was before us."""
+        """Always 0.0, because there is no previous replica."""
         return 0.0
 
     def writing(self, uid: str) -> AbstractContextManager[None]:  # noqa: ARG002 - the protocol's signature
-        """Nothing bounds our writes."""
+        """Writes have no time limit."""
         return nullcontext()
 
 
 class ShardedElection:
-    """The parents of the shards whose Leases this replica holds. `lease` is the duration of a Lease in seconds."""
+    """Elects this replica for the parents in the shards whose Leases it holds. `lease` is the Lease duration in seconds."""
 
     def __init__(self, fence: Fence, shards: int, lease: float, clock: Callable[[], float] = monotonic) -> None:
         self._fence = fence
@@ -56,12 +56,12 @@ class ShardedElection:
         return self._fence.remaining(self._shard(uid)) > 0
 
     def young(self, uid: str) -> float:
-        """A Lease and a request's time after the takeover, the former holder's last write has landed or never will."""
+        """After a takeover, a write of the previous holder can arrive for one Lease duration plus `WRITE_TIMEOUT`."""
         acquired = self._fence.inherited_at(self._shard(uid))
         return 0.0 if acquired is None else max(0.0, acquired + self._grace - self._clock())
 
     def writing(self, uid: str) -> AbstractContextManager[None]:
-        """Writes are bound to the present tenure of the shard."""
+        """Allow writes only until this replica's current tenure of the shard ends."""
         return self._fence.writing(self._shard(uid))
 
     def _shard(self, uid: str) -> int:

@@ -14,19 +14,19 @@ FAMILIES = f"{GROUP}/families"
 PART_OF = {"app.kubernetes.io/part-of": "copyhold"}
 
 READABLE = 40
-"""Characters of a word that tell a reader which kinds it stands for; the rest tells crowds apart."""
+"""The maximum length of the readable part of a group's name. A hash after it makes the name unique."""
 
 
 @dataclass(frozen=True, slots=True)
 class ElectionGroup:
-    """`word` stands for the kinds; "" is the crowd of those that work for all of them, as far as they serve their `families`."""
+    """`word` names the kinds of the group. It is empty for the replicas that reconcile all kinds of their API groups."""
 
     word: str = ""
     families: frozenset[Family] = NATIVE
 
     @classmethod
     def of(cls, kinds: Iterable[Kind] | None, families: frozenset[Family] = NATIVE) -> "ElectionGroup":
-        """The crowd of those that work for these kinds only; None: for all of their families."""
+        """The group of the replicas that reconcile only these kinds. None means all kinds of their API groups."""
         if kinds is None:
             return cls(families=families)
         names = sorted(kind.crd_name for kind in kinds)
@@ -35,32 +35,32 @@ class ElectionGroup:
 
     @property
     def labels(self) -> dict[str, str]:
-        """Those of its Leases."""
+        """The labels of the group's Leases."""
         served = ".".join(sorted(self.families - NATIVE))
         return PART_OF | ({LABEL: self.word} if self.word else {}) | ({FAMILIES: served} if served else {})
 
     def has(self, lease: Manifest) -> bool:
-        """Is this Lease one of its own?"""
+        """Whether a Lease belongs to this group."""
         metadata = lease["metadata"]
         word = (metadata.get("labels") or {}).get(LABEL, "")
         return bool(metadata["name"].startswith((SHARD_PREFIX, MEMBER_PREFIX))) and word == self.word
 
     def strangers(self, leases: Iterable[Manifest]) -> list[str]:
-        """Who is of this crowd by these Leases, and serves other families: what falls to one of them may be no affair of his."""
+        """The members of this group that serve other API groups. A shard may assign them a parent that they do not reconcile."""
         members = (lease for lease in leases if self.has(lease) and lease["metadata"]["name"].startswith(MEMBER_PREFIX))
         holders = {(each.get("spec") or {}).get("holderIdentity") for each in members if served_by(each) != self.families}
         return sorted(holder for holder in holders if holder)
 
     def named(self, lease: str) -> str:
-        """What the server calls a Lease that policy calls so."""
+        """The name of a Lease on the server, from its name in `policy.election`."""
         return f"{lease}.{self.word}" if self.word else lease
 
     def plain(self, lease: str) -> str:
-        """The other way round."""
+        """The name of a Lease in `policy.election`, from its name on the server."""
         return lease.removesuffix(f".{self.word}") if self.word else lease
 
 
 def served_by(lease: Manifest) -> frozenset[Family]:
-    """The families that the holder of a Lease of ours serves. Those of a later version are not known here, and left out."""
+    """The API groups that the holder of a Lease serves. API groups that this version does not know are left out."""
     words = ((lease["metadata"].get("labels") or {}).get(FAMILIES) or "").split(".")
     return NATIVE | {family for family in Family if family in words}

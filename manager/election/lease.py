@@ -47,7 +47,7 @@ from policy.kube.history import marks_of, rewound
 
 Clock = Callable[[], float]
 Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
-"""Opens a cluster with connections of its own; called, entered and left inside the thread."""
+"""Opens a cluster with its own connections. It is called, entered and exited inside the thread."""
 
 API_VERSION = "coordination.k8s.io/v1"
 
@@ -64,7 +64,7 @@ log = structlog.get_logger("copyhold")
 
 
 class Span(NamedTuple):
-    """When a tenure began, and when its fence closes unless it is renewed: readings of the Fence's clock."""
+    """When a tenure began, and when its fence closes unless it is renewed. Both times are from the Fence's clock."""
 
     acquired: float
     until: float
@@ -72,9 +72,9 @@ class Span(NamedTuple):
 
 
 class Fence:
-    """How long this replica may still write for a shard. Every method may be called from any thread.
+    """Tracks how long this replica may still write for a shard. Every method may be called from any thread.
 
-    The clock is monotonic and goes on while the process is stopped: who wakes up too late finds the fence closed.
+    The monotonic clock continues while the process is paused, so a process that resumes too late finds the fence closed.
     """
 
     def __init__(self, clock: Clock = monotonic) -> None:
@@ -83,27 +83,30 @@ class Fence:
         self._bound: ContextVar[tuple[int, float | None] | None] = ContextVar("fence", default=None)
 
     def remaining(self, shard: int, since: float | None = None) -> float:
-        """Seconds until writes for `shard` must have ended; 0 when it is not ours, or not in the tenure that began at `since`."""
+        """The seconds left for writes to `shard`.
+
+        It is 0 without the Lease, or if the current tenure did not begin at `since`.
+        """
         span = self._spans.get(shard)
         if span is None or since not in (None, span.acquired):
             return 0.0
         return max(span.until - self._clock(), 0.0)
 
     def acquired_at(self, shard: int) -> float | None:
-        """When the present tenure began, or None when the shard is not ours: it names the tenure."""
+        """The start of the current tenure, which also identifies it. None if this replica does not hold the shard."""
         span = self._spans.get(shard)
         return span.acquired if span is not None and span.until > self._clock() else None
 
     def inherited_at(self, shard: int) -> float | None:
-        """When the present tenure began, if the holder before did not give the shard back; else None."""
+        """The start of the current tenure if the previous holder did not release the shard, and otherwise None."""
         span = self._spans.get(shard)
         return span.acquired if span is not None and span.inherited else None
 
     @contextmanager
     def writing(self, shard: int) -> Iterator[None]:
-        """Within this block, and in tasks begun in it, `gate` speaks for this shard and for the tenure that it has now.
+        """Within this block and the tasks that it starts, `gate` applies to the current tenure of this shard.
 
-        A later tenure does not open the gate again: what was decided in the earlier one must be decided anew.
+        A later tenure does not open the gate again, because the decisions of the earlier one may be outdated.
         """
         token = self._bound.set((shard, self.acquired_at(shard)))
         try:
@@ -112,7 +115,7 @@ class Fence:
             self._bound.reset(token)
 
     def gate(self) -> float | None:
-        """What the HTTP client asks right before it sends a write: the seconds that remain, None outside any `writing` block."""
+        """The seconds left for writes, or None outside a `writing` block. The HTTP client calls this right before each write."""
         bound = self._bound.get()
         if bound is None:
             return None
@@ -120,17 +123,17 @@ class Fence:
         return self.remaining(shard, since) if since is not None else 0.0
 
     def grant(self, spans: dict[int, Span]) -> None:
-        """Replace what is granted. Only the Elector calls this."""
-        self._spans = spans  # one assignment: no reader sees half of it
+        """Replace all spans. Only the LeaseElector calls this."""
+        self._spans = spans  # a single assignment, so other threads see no partial update
 
 
 class LeaseElector:
-    """Takes, renews and gives back the Leases of shards. Used in the main loop: `start`, then `stop`.
+    """Acquires, renews and releases the Leases of shards. Call `start` and later `stop` from the main loop.
 
-    `gained` and `lost` are called in the main loop with the number of a shard. `drain` is awaited there before a shard is given
-    to another replica; it should end the work of that shard, and has `terms.drain` seconds before the fence closes without it.
-    `identity` should be readable (the Pod's name); a random part is added, since two processes of one name would be one holder.
-    Only those of one `crowd` share the shards. `on_rewound` is called in the main loop if the Leases show a restore of etcd.
+    `gained` and `lost` are called in the main loop with the number of a shard. `drain` is awaited there before a shard is
+    released. It should end the work of that shard within `terms.drain` seconds, after which the fence closes anyway.
+    `identity` should be readable, such as the Pod's name. A random suffix keeps two processes with the same name apart.
+    Only the replicas of one `group` share shards. `on_rewound` is called in the main loop if the Leases show a restore of etcd.
     """
 
     def __init__(
@@ -159,7 +162,7 @@ class LeaseElector:
         self._terms = terms
         self._clock = clock
         self._view = ElectionState(self.identity, shards, terms)
-        self._told: dict[int, float] = {}  # the tenures that the main loop knows of
+        self._reported_tenures: dict[int, float] = {}  # the tenures that the main loop knows of
         self._strangers: list[str] = []
         self._stop_by: float | None = None
         self._thread = threading.Thread(target=self._main, name="leases", daemon=True)
@@ -172,17 +175,17 @@ class LeaseElector:
     # In the main loop
 
     async def start(self) -> None:
-        """Start the thread. What it gains is told by `gained`."""
-        self._home = asyncio.get_running_loop()
-        self._ended: asyncio.Future[None] = self._home.create_future()
+        """Start the thread. It reports each acquired shard to `gained`."""
+        self._main_loop = asyncio.get_running_loop()
+        self._ended: asyncio.Future[None] = self._main_loop.create_future()
         self._ready = asyncio.Event()
         self._attempts = Attempts(self._clock())
         self._thread.start()
         await self._ready.wait()
 
     async def stop(self) -> None:
-        """Leave: drain, give everything back, and end the thread. Raises what ended the thread, if it was not us."""
-        with suppress(RuntimeError):  # its loop is closed: it has ended by itself, and `_ended` says why
+        """Drain and release all shards, and end the thread. Raises the error of the thread, if it failed."""
+        with suppress(RuntimeError):  # the thread has already ended, and `wait` reports why
             self._loop.call_soon_threadsafe(self._leave)
         await self.wait()
 
@@ -196,22 +199,22 @@ class LeaseElector:
         return [] if self._view.absent else self._attempts.failing(self._clock(), self._terms.lease)
 
     async def wait(self) -> None:
-        """Wait until the thread has ended. Raises what ended it, if it was not `stop`: by then nothing is held any more."""
+        """Wait until the thread has ended, after which no shard is held. Raises the error of the thread, if it failed."""
         await asyncio.shield(self._ended)
         self._thread.join()
 
     def _begin_drain(self, shard: int) -> None:
-        task = self._home.create_task(self._drain_then_say(shard))
+        task = self._main_loop.create_task(self._drain_and_report(shard))
         self._draining.add(task)
         task.add_done_callback(self._draining.discard)
 
-    async def _drain_then_say(self, shard: int) -> None:
+    async def _drain_and_report(self, shard: int) -> None:
         try:
             if self._drain is not None:
                 await self._drain(shard)
         finally:
-            with suppress(RuntimeError):  # the thread did not wait so long
-                self._loop.call_soon_threadsafe(self._drained, shard)
+            with suppress(RuntimeError):  # the thread has already ended
+                self._loop.call_soon_threadsafe(self._on_drained, shard)
 
     def _end(self, error: BaseException | None) -> None:
         self._ready.set()
@@ -231,23 +234,23 @@ class LeaseElector:
         except BaseException as caught:
             error = caught
         self.fence.grant({})
-        with suppress(RuntimeError):  # the main loop is closed: nobody is left to be told
-            for shard in self._told:
-                self._home.call_soon_threadsafe(self._lost, shard)
-            self._home.call_soon_threadsafe(self._end, error)
+        with suppress(RuntimeError):  # the main loop is closed, so there is nothing to notify
+            for shard in self._reported_tenures:
+                self._main_loop.call_soon_threadsafe(self._lost, shard)
+            self._main_loop.call_soon_threadsafe(self._end, error)
 
     async def _run(self) -> None:
         self._loop = asyncio.get_running_loop()
         self._wake = asyncio.Event()
-        self._home.call_soon_threadsafe(self._ready.set)
+        self._main_loop.call_soon_threadsafe(self._ready.set)
         async with self._connect() as cluster:
             resource = await self._resource(cluster)
             if resource is None:
                 return
-            looking = asyncio.create_task(self._look(cluster, resource))
-            turning = asyncio.create_task(self._turn(cluster, resource))
+            looking = asyncio.create_task(self._observe_leases(cluster, resource))
+            turning = asyncio.create_task(self._run_protocol(cluster, resource))
             try:
-                # Whichever ends first: `_look` only ever ends by an error.
+                # Wait for the first of the two to end. `_observe_leases` ends only with an error.
                 done, _ = await asyncio.wait((looking, turning), return_when=asyncio.FIRST_COMPLETED)
                 for task in done:
                     task.result()
@@ -255,17 +258,17 @@ class LeaseElector:
                 await _cancel(looking, turning, *self._requests.values())
 
     async def _resource(self, cluster: Cluster) -> Resource | None:
-        """The kind Lease, as soon as the server answers. None if the replica is stopped before that."""
+        """Look up the kind Lease, and retry until the server responds. None if the replica is stopped before that."""
         while self._stop_by is None:
             try:
                 return await cluster.resource(API_VERSION, "Lease")
             except Problem as problem:
                 log.warning("leases cannot be looked up", problem=str(problem))
                 self._attempts = replace(self._attempts, cause=str(problem))
-                await self._nap(self._terms.retry / 5)
+                await self._sleep(self._terms.retry / 5)
         return None
 
-    async def _look(self, cluster: Cluster, resource: Resource) -> None:
+    async def _observe_leases(self, cluster: Cluster, resource: Resource) -> None:
         """Keep the view up to date: list the Leases, and watch them until the next list."""
         reported, known, since = "", dict[str, str](), ""
         while True:
@@ -274,12 +277,12 @@ class LeaseElector:
                 async with asyncio.timeout(self._terms.request):
                     listing = await cluster.list(resource, self._namespace)
                 if rewound(known, since, listing.items, listing.resource_version):
-                    self._home.call_soon_threadsafe(self._on_rewound, resource.plural)
+                    self._main_loop.call_soon_threadsafe(self._on_rewound, resource.plural)
                 known, since = marks_of(listing.items), listing.resource_version
-                leases = [self._seen(item) for item in listing.items if self._group.has(item)]
-                self._learn(observe(self._view, leases, asked, self._clock()))
+                leases = [self._parse(item) for item in listing.items if self._group.has(item)]
+                self._set_view(observe(self._view, leases, asked, self._clock()))
                 self._wake.set()
-                self._tell_of(self._group.strangers(listing.items))
+                self._warn_of_strangers(self._group.strangers(listing.items))
                 await self._watch_briefly(cluster, resource, listing.resource_version)
             except (Problem, TimeoutError) as problem:
                 if reported != (reported := str(problem) or "no answer in time"):
@@ -306,32 +309,32 @@ class LeaseElector:
     async def _watch(self, cluster: Cluster, resource: Resource, since: str) -> None:
         async for event in cluster.watch(resource, self._namespace, since=since):
             if event.type != "BOOKMARK" and self._group.has(event.object):
-                self._learn(on_event(self._view, self._seen(event.object), self._clock(), deleted=event.type == "DELETED"))
+                self._set_view(on_event(self._view, self._parse(event.object), self._clock(), deleted=event.type == "DELETED"))
                 self._wake.set()
 
-    def _tell_of(self, strangers: list[str]) -> None:
+    def _warn_of_strangers(self, strangers: list[str]) -> None:
         if strangers and strangers != self._strangers:
             remedy = "give all of them the same --family, or give each its own kinds with --kind"
             log.warning("replicas with another --family share these Leases", replicas=strangers, remedy=remedy)
         self._strangers = strangers
 
-    async def _turn(self, cluster: Cluster, resource: Resource) -> None:
+    async def _run_protocol(self, cluster: Cluster, resource: Resource) -> None:
         """Decide and act until all Leases are released. A slow request delays no other Lease."""
         while (self._requests or not is_released(self._view)) and (self._stop_by is None or self._clock() < self._stop_by):
             view, actions = step(self._view, self._clock())
-            self._learn(view)
+            self._set_view(view)
             for action in actions:
                 if action.do is LeaseVerb.DRAIN:
-                    self._home.call_soon_threadsafe(self._begin_drain, action.shard)
+                    self._main_loop.call_soon_threadsafe(self._begin_drain, action.shard)
                 elif action.name not in self._requests:
                     self._requests[action.name] = asyncio.create_task(self._act(cluster, resource, action))
                     self._requests[action.name].add_done_callback(lambda _task: self._wake.set())
-            await self._nap(self._tick)
+            await self._sleep(self._tick)
             for name in [name for name, request in self._requests.items() if request.done()]:
                 self._requests.pop(name).result()
 
-    async def _nap(self, seconds: float) -> None:
-        """Wait until something happens, but no longer than this."""
+    async def _sleep(self, seconds: float) -> None:
+        """Sleep for this many seconds, or until `_wake` is set."""
         with suppress(TimeoutError):
             async with asyncio.timeout(seconds):
                 await self._wake.wait()
@@ -339,13 +342,13 @@ class LeaseElector:
 
     async def _act(self, cluster: Cluster, resource: Resource, action: LeaseAction) -> None:
         asked = self._clock()
-        self._learn(sent(self._view, action, asked))
+        self._set_view(sent(self._view, action, asked))
         try:
             async with asyncio.timeout(self._terms.request):
                 lease = await self._send(cluster, resource, action)
         except (Problem, TimeoutError) as problem:
             conflict = isinstance(problem, Stale) and not isinstance(problem, Gone)  # another replica was first
-            self._learn(on_failure(self._view, action, stale=isinstance(problem, Stale)))
+            self._set_view(on_failure(self._view, action, stale=isinstance(problem, Stale)))
             if not conflict:
                 cause = str(problem) or "no answer in time"
                 log.warning("a lease was not written", lease=action.name, problem=cause)
@@ -355,7 +358,7 @@ class LeaseElector:
                     await asyncio.sleep(self._tick)
         else:
             self._attempts = self._attempts.succeeded(action.name, self._clock())
-            self._learn(on_response(self._view, action, lease, asked, self._clock()))
+            self._set_view(on_response(self._view, action, lease, asked, self._clock()))
 
     async def _send(self, cluster: Cluster, resource: Resource, action: LeaseAction) -> Lease | None:
         before = action.lease
@@ -363,16 +366,16 @@ class LeaseElector:
             if before is not None:
                 with suppress(Gone):
                     name, own = self._group.named(action.name), action.name == member_name(self.identity)
-                    version = "" if own else before.version  # another member may have come back
+                    version = "" if own else before.version  # another member may have renewed its Lease
                     await cluster.delete(resource, self._namespace, name, uid=before.uid, resource_version=version)
             return None
         manifest = self._manifest(action, datetime.now(UTC))
         if before is None:
-            return self._seen(await cluster.create(resource, self._namespace, manifest))
-        return self._seen(await cluster.replace(resource, manifest))
+            return self._parse(await cluster.create(resource, self._namespace, manifest))
+        return self._parse(await cluster.replace(resource, manifest))
 
-    def _seen(self, manifest: Manifest) -> Lease:
-        """A Lease as policy knows it."""
+    def _parse(self, manifest: Manifest) -> Lease:
+        """Parse a Lease, and remove the group's suffix from its name."""
         lease = lease_of(manifest)
         return replace(lease, name=self._group.plain(lease.name))
 
@@ -401,8 +404,8 @@ class LeaseElector:
             },
         }
 
-    def _learn(self, view: ElectionState) -> None:
-        """Take over a new view: the fence first, then the news for the main loop."""
+    def _set_view(self, view: ElectionState) -> None:
+        """Set a new view. Update the fence first, and then report the lost and gained shards to the main loop."""
         self._view = view
         spans = {
             shard: Span(tenure.acquired, until, tenure.inherited)
@@ -411,24 +414,24 @@ class LeaseElector:
         }
         self.fence.grant(spans)
         now = {shard: tenure.acquired for shard, tenure in view.tenures.items() if tenure.phase is not LeasePhase.DRAINED}
-        before, self._told = self._told, now
+        before, self._reported_tenures = self._reported_tenures, now
         for shard, acquired in before.items():
             if now.get(shard) != acquired:
-                self._home.call_soon_threadsafe(self._lost, shard)
+                self._main_loop.call_soon_threadsafe(self._lost, shard)
         for shard, acquired in now.items():
             if before.get(shard) != acquired:
-                self._home.call_soon_threadsafe(self._gained, shard)
+                self._main_loop.call_soon_threadsafe(self._gained, shard)
 
     def _suspend(self, suspended: bool) -> None:
         self._attempts = Attempts(self._clock())
-        self._learn(replace(self._view, suspended=suspended))
+        self._set_view(replace(self._view, suspended=suspended))
 
-    def _drained(self, shard: int) -> None:
-        self._learn(on_drained(self._view, shard))
+    def _on_drained(self, shard: int) -> None:
+        self._set_view(on_drained(self._view, shard))
         self._wake.set()
 
     def _leave(self) -> None:
-        self._learn(stopping(self._view))
+        self._set_view(stopping(self._view))
         self._stop_by = self._clock() + self._terms.drain + min(self._terms.lease, RELEASE_TIMEOUT)
         self._wake.set()
 
@@ -440,7 +443,7 @@ async def _cancel(*tasks: "asyncio.Task[None]") -> None:
 
 
 def lease_of(manifest: Manifest) -> Lease:
-    """A Lease as the server sent it. What is missing is empty: nobody holds it."""
+    """Parse a Lease from the server. Missing fields are empty, and an empty holder means that the Lease is free."""
     metadata, spec = manifest["metadata"], manifest.get("spec") or {}
     return Lease(
         name=metadata["name"],

@@ -16,7 +16,7 @@ from policy.kube.timestamps import format_time
 
 
 async def ask(editor: DynamicClient, phase: Phase, wanted: TransitionRequest, now: datetime, *, manager: str = "") -> None:
-    """Ask for the phase. An approval is of what is there at this moment. Raises what the server says against it."""
+    """Request a transition to `phase`. An approval covers the permit's current digest. Raises the server's refusal."""
     review: dict[str, Any] = {"message": wanted.message} if wanted.message else {}
     request: dict[str, Any] = {}
     if isinstance(wanted, Approve):

@@ -13,24 +13,24 @@ from policy.kube.conditions import ready_of
 
 
 class ExampleChecker:
-    """One example's. `makes` are its objects: among them are the parents whose field managers are called by name."""
+    """Checks the expectations of one example. `makes` are its objects, which are used to name the field managers of parents."""
 
     def __init__(self, client: DynamicClient, makes: Iterable[Ref]) -> None:
-        self._hands = client
+        self._client = client
         found = ((find(ref.group, ref.kind), ref) for ref in makes)
         self._parents = [(kind, ref) for kind, ref in found if kind is not None and kind.lower is not None]
         self._kept: dict[str, Any] = {}
 
     async def failures(self, expect: Expect) -> list[str]:
-        """What is not as expected, each as text with a diff; empty when everything is. Values are kept then, and only then."""
+        """One message for each unmet expectation. If all are met, the values with `keep` are stored for later steps."""
         found = [await self._object(wanted) for wanted in expect.objects]
         found += [await self._absent(place) for place in expect.absent]
-        found += [await self._says(says) for says in expect.ready]
+        found += [await self._condition(says) for says in expect.ready]
         found += [await self._owners(owners) for owners in expect.owners]
         found += [await self._value(value) for value in expect.values]
         found += [await self._phase(phase) for phase in expect.phases]
-        found += [await self._right(right, wanted=True) for right in expect.can]
-        found += [await self._right(right, wanted=False) for right in expect.cannot]
+        found += [await self._permission(right, wanted=True) for right in expect.can]
+        found += [await self._permission(right, wanted=False) for right in expect.cannot]
         failures = [failure for failure in found if failure]
         if not failures:
             for value in expect.values:
@@ -39,11 +39,11 @@ class ExampleChecker:
         return failures
 
     async def _live(self, place: ObjectRef) -> Manifest:
-        return await self._hands.read(place.ref) or {}
+        return await self._client.read(place.ref) or {}
 
     async def _object(self, wanted: Manifest) -> str:
         ref = Ref.of(wanted)
-        diff = difference(wanted, await self._hands.read(ref))
+        diff = difference(wanted, await self._client.read(ref))
         return f"{ref} is not as expected:\n{diff}" if diff else ""
 
     async def _absent(self, place: ObjectRef) -> str:
@@ -53,8 +53,8 @@ class ExampleChecker:
         going = ", and is being deleted" if "deletionTimestamp" in live["metadata"] else ""
         return f"{place.ref} exists{going}; expected it to be absent"
 
-    async def _says(self, says: ConditionIs) -> str:
-        live = await self._hands.read(says.ref)
+    async def _condition(self, says: ConditionIs) -> str:
+        live = await self._client.read(says.ref)
         if live is None:
             return f"{says.ref} does not exist; expected a condition {says.type}"
         status = live.get("status") or {}
@@ -66,7 +66,7 @@ class ExampleChecker:
             return f"{says.ref} has no condition {says.type} yet"
         wanted = {"status": says.status, "reason": says.reason, "message": says.message}
         asked = {key: value for key, value in wanted.items() if value is not None}
-        if all(_fits(key, value, condition.get(key)) for key, value in asked.items()):
+        if all(_matches(key, value, condition.get(key)) for key, value in asked.items()):
             return ""
         lines = ([f"{key}: {source.get(key)}" for key in ("status", "reason", "message")] for source in (wanted, condition))
         before, after = lines
@@ -74,7 +74,7 @@ class ExampleChecker:
         return f"{says.ref}: condition {says.type} is not as expected:\n{unified_diff(kept, after)}"
 
     async def _owners(self, owners: Owners) -> str:
-        live = await self._hands.read(owners.of.ref)
+        live = await self._client.read(owners.of.ref)
         if live is None:
             return f"{owners.of.ref} does not exist; expected it to have owners of fields"
         names = await self._names()
@@ -87,10 +87,10 @@ class ExampleChecker:
         return f"{owners.of.ref}: its fields are not owned as expected:\n{diff}"
 
     async def _names(self) -> Mapping[str, str]:
-        """Field managers of the example's parents -> Kind/name or Kind/namespace/name."""
+        """Map the field managers of the example's parents to `Kind/name` or `Kind/namespace/name`."""
         names: dict[str, str] = {}
         for kind, ref in self._parents:
-            live = await self._hands.read(ref)
+            live = await self._client.read(ref)
             if live is not None:
                 names[Parent(kind, live).manager] = "/".join(part for part in (ref.kind, ref.namespace, ref.name) if part)
         return names
@@ -114,7 +114,7 @@ class ExampleChecker:
         return f"{what} differs from the value that was kept as {name}:\n- {kept}\n+ {format_value(live, value.field)}"
 
     async def _phase(self, wanted: PhaseIs) -> str:
-        live = await self._hands.read(wanted.ref)
+        live = await self._client.read(wanted.ref)
         if live is None:
             return f"{wanted.ref} does not exist; expected it to be {wanted.phase}"
         phase, last = phase_of(live) or "nothing yet", (status_of(live).get("transitions") or [{}])[-1]
@@ -126,8 +126,8 @@ class ExampleChecker:
             return ""
         return f"{wanted.ref} is {phase} by {last.get('reason')}; expected by {wanted.reason}"
 
-    async def _right(self, right: Permission, *, wanted: bool) -> str:
-        answer = await self._hands.create(_review(right))
+    async def _permission(self, right: Permission, *, wanted: bool) -> str:
+        answer = await self._client.create(_review(right))
         if answer["status"]["allowed"] == wanted:
             return ""
         place = f" in {right.namespace}" if right.namespace else ""
@@ -137,7 +137,7 @@ class ExampleChecker:
 
 
 def _review(right: Permission) -> Manifest:
-    """The question whether the authorizer lets somebody do something."""
+    """The SubjectAccessReview for a permission."""
     resource, _, subresource = right.resource.partition("/")
     plural, _, group = resource.partition(".")
     asked = {"verb": right.verb, "group": group, "resource": plural, "subresource": subresource}
@@ -146,7 +146,7 @@ def _review(right: Permission) -> Manifest:
     return {"apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview", "spec": spec}
 
 
-def _fits(key: str, wanted: str, found: Any) -> bool:
+def _matches(key: str, wanted: str, found: Any) -> bool:
     return wanted in (found or "") if key == "message" else wanted == found
 
 

@@ -16,7 +16,7 @@ from policy.ssa.fields import at, steps
 from policy.ssa.ownership import paths
 
 ABSENT = None
-"""What a field that is not there is compared as."""
+"""The value that represents an absent field."""
 
 
 def difference(expected: Manifest, found: Manifest | None) -> str:
@@ -30,12 +30,12 @@ def difference(expected: Manifest, found: Manifest | None) -> str:
 
 
 def unified_diff(expected: list[str], found: list[str]) -> str:
-    """The diff of lines, with `-` for what was expected and `+` for what is there."""
+    """A diff of lines, with `-` for expected lines and `+` for actual lines."""
     return "\n".join(difflib.unified_diff(expected, found, "expected", "found", lineterm="", n=50))
 
 
 def matches(expected: Any, found: Any) -> bool:
-    """Is everything that was expected there?"""
+    """Whether `found` contains everything in `expected`."""
     if isinstance(expected, dict):
         return isinstance(found, dict) and all(matches(value, found.get(key)) for key, value in expected.items())
     if isinstance(expected, list):
@@ -47,7 +47,7 @@ def matches(expected: Any, found: Any) -> bool:
 
 
 def project(expected: Any, found: Any) -> Any:
-    """The part of what is there that was asked about, in the order in which it was asked."""
+    """The fields of `found` that `expected` mentions, in the order of `expected`."""
     if isinstance(expected, dict) and isinstance(found, dict):
         asked = (key for key, value in expected.items() if key in found or value is None)
         return {key: project(expected[key], found.get(key)) for key in asked}
@@ -60,25 +60,25 @@ def project(expected: Any, found: Any) -> Any:
 
 
 def secret(manifest: Manifest) -> bool:
-    """Is its content nobody's business?"""
+    """Whether the object is a Secret."""
     return manifest.get("kind") == "Secret" and manifest.get("apiVersion") == "v1"
 
 
 def as_stored(manifest: Manifest) -> Manifest:
-    """`stringData` of a Secret as the `data` that the server makes of it."""
+    """Convert the `stringData` of a Secret to `data`, as the API server does."""
     if not secret(manifest) or not isinstance(manifest.get("stringData"), dict):
         return manifest
-    encoded = {key: _encoded(value) for key, value in manifest["stringData"].items()}
+    encoded = {key: _encode(value) for key, value in manifest["stringData"].items()}
     rest = {key: value for key, value in manifest.items() if key != "stringData"}
     return rest | {"data": {**(manifest.get("data") or {}), **encoded}}
 
 
-def _encoded(value: Any) -> str | None:
+def _encode(value: Any) -> str | None:
     return base64.b64encode(str(value).encode()).decode() if value is not None else None
 
 
 def hidden(manifest: Manifest) -> Manifest:
-    """The same object with hashes for the values of a Secret; its annotations too, since tools keep copies of it there."""
+    """Replace the values of a Secret with hashes. That includes its annotations, because some tools copy the data there."""
     if not secret(manifest):
         return manifest
     shown = {key: _hashes(value) if key in ("data", "stringData") else value for key, value in manifest.items()}
@@ -93,7 +93,7 @@ def _hashes(values: Any) -> Any:
 
 
 def fingerprint(value: Any) -> str | None:
-    """`sha256:` and the beginning of the hash: enough to see whether two values are the same. None stays None."""
+    """`sha256:` and the start of the hash, which is enough to compare two values. None stays None."""
     return None if value is None else f"sha256:{hashlib.sha256(str(value).encode()).hexdigest()[:16]}"
 
 
@@ -106,20 +106,20 @@ def field(manifest: Any, path: str) -> Any:
 
 
 def format_value(manifest: Manifest, path: str) -> str:
-    """The value at a path, for people; of a Secret its hash."""
+    """The value at a path as text. For a Secret, it is the hash of the value."""
     value = field(manifest, path)
     return str(fingerprint(value) if secret(manifest) else value)
 
 
 def managers(manifest: Manifest) -> dict[str, tuple[str, ...]]:
-    """Which field managers own each field (`data.a`), by apply or by update, in alphabetical order."""
+    """The sorted field managers of each field, such as `data.a`. Both applies and updates count."""
     owners: dict[str, set[str]] = {}
-    for manager, path in _owned(manifest):
+    for manager, path in _owned_paths(manifest):
         owners.setdefault(path, set()).add(manager)
     return {path: tuple(sorted(names)) for path, names in owners.items()}
 
 
-def _owned(manifest: Manifest) -> Iterator[tuple[str, str]]:
+def _owned_paths(manifest: Manifest) -> Iterator[tuple[str, str]]:
     for entry in manifest["metadata"].get("managedFields") or ():
         for path in paths(entry.get("fieldsV1") or {}):
             yield entry.get("manager", ""), path.removeprefix(".")

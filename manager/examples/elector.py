@@ -8,7 +8,7 @@ from manager.election.elector import NoElection
 
 
 class ExampleElector(NoElection):
-    """Holds what belongs to an example: the objects that it makes, and whatever lives in its namespaces."""
+    """Elects the controller only for the objects that an example creates, and for the parents in its namespaces."""
 
     def __init__(self, makes: Iterable[Ref]) -> None:
         refs = tuple(makes)
@@ -17,7 +17,7 @@ class ExampleElector(NoElection):
         self.cache: Cache | None = None
 
     def holds(self, uid: str) -> bool:
-        """True for a parent, a Tenant or a template of the example. Nothing else is anybody's here, sweeping neither."""
+        """True for a parent, Tenant or template of the example. False for everything else, including garbage collection."""
         if self.cache is None:
             return False
         parent = self.cache.parents.get(uid)

@@ -32,7 +32,7 @@ from policy.plan.order import rank
 
 EXPECT, PARENT, CLUSTER = "expect.yaml", "parent.yaml", "cluster"
 LARGEST = 4 * 1024 * 1024
-"""Characters of an expect.yaml, aliases expanded."""
+"""The maximum number of characters in an expect.yaml, with aliases expanded."""
 
 _PERMITS = {
     (kind.group, kind.kind) for kind in (resourcepermit.KIND, resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
@@ -41,7 +41,7 @@ _PERMITS = {
 
 @dataclass(frozen=True, slots=True)
 class Setup:
-    """What a folder puts into a cluster: `cluster/*.yaml` in the order in which it can be applied, then `parent.yaml`."""
+    """The initial objects of an example: `cluster/*.yaml` in the order in which they can be applied, then `parent.yaml`."""
 
     folder: Path
     cluster: tuple[Manifest, ...]
@@ -66,7 +66,7 @@ class Setup:
 
 @dataclass(frozen=True, slots=True)
 class Example:
-    """A setup and its script. `applied` has the objects of each step's `apply`, files read in."""
+    """A setup and its script. `applied` has the objects that each step applies, including those from files."""
 
     setup: Setup
     script: Script
@@ -74,7 +74,7 @@ class Example:
 
     @property
     def title(self) -> str:
-        """The script's, or the folder's name."""
+        """The title of the script, or else the name of the folder."""
         return self.script.title or self.setup.name
 
     def makes(self) -> Iterator[Ref]:
@@ -89,28 +89,28 @@ class Example:
 
     @property
     def namespaces(self) -> tuple[str, ...]:
-        """The namespaces that it makes."""
+        """The namespaces that the example creates."""
         return tuple(ref.name for ref in self.makes() if (ref.group, ref.kind) == ("", "Namespace"))
 
     @property
     def families(self) -> frozenset[Family]:
-        """The families whose kinds are in it, and the native one."""
+        """The API groups that the example uses, and always the native one."""
         found = (find(ref.group, ref.kind) for ref in self.makes())
         return NATIVE | {kind.family for kind in found if kind is not None}
 
     @property
     def accounts(self) -> dict[Family, Identity]:
-        """Who acts for the families that have no accounts in their API, as the script says."""
+        """The ServiceAccounts that the script names for the API groups whose objects cannot name one."""
         return accounts_of(self.script)
 
     @property
     def permits(self) -> bool:
-        """Are there permits in it?"""
+        """Whether the example has permits or permit templates."""
         return any((ref.group, ref.kind) in _PERMITS for ref in self.makes())
 
     @property
     def admitted(self) -> bool:
-        """Must admission be served for its namespaces, because of permits or of Templates that refuse drift?"""
+        """Whether the example needs the admission webhooks, for permits or for Templates that refuse drift."""
         return self.permits or any(_is_strict(manifest) for manifest in self._manifests())
 
 
@@ -131,12 +131,12 @@ def _identity(text: str) -> Identity | None:
 
 
 def setup(folder: Path) -> Setup:
-    """Read what a folder puts into a cluster. Raises Invalid, naming file and line and the remedy."""
+    """Read the initial objects of an example. Raises Invalid with the file, the line and the remedy."""
     if not folder.is_dir():
-        raise _wrong(f"{folder}: no such folder: name a folder that contains {PARENT} and {CLUSTER}/*.yaml")
+        raise _invalid(f"{folder}: no such folder: name a folder that contains {PARENT} and {CLUSTER}/*.yaml")
     parent = folder / PARENT
     if not parent.is_file():
-        raise _wrong(f"{folder}: {PARENT} is missing: an example needs it. To get an example, run `copyhold init DIR`")
+        raise _invalid(f"{folder}: {PARENT} is missing: an example needs it. To get an example, run `copyhold init DIR`")
     before = folder / CLUSTER
     found = read([str(before)]) if before.is_dir() else []
     parents = read([str(parent)])
@@ -146,26 +146,30 @@ def setup(folder: Path) -> Setup:
 
 
 def example(folder: Path) -> Example:
-    """Read a whole example. Raises Invalid, naming file, line, step, field and remedy."""
+    """Read a whole example. Raises Invalid with the file, the line, the step, the field and the remedy."""
     place = folder / EXPECT
     setting = setup(folder)
     if not place.is_file():
-        raise _wrong(f"{folder}: {EXPECT} is missing: add it, with the steps of the test. `copyhold init DIR` writes an example")
+        raise _invalid(
+            f"{folder}: {EXPECT} is missing: add it, with the steps of the test. `copyhold init DIR` writes an example"
+        )
     written = script(str(place), read_text(str(place)))
-    applied = {number: tuple(_applied(folder, place, number, step)) for number, step in enumerate(written.steps) if step.apply}
+    applied = {
+        number: tuple(_step_manifests(folder, place, number, step)) for number, step in enumerate(written.steps) if step.apply
+    }
     return Example(setting, written, applied)
 
 
 def script(name: str, text: str) -> Script:
-    """The script of a text that stands in the file `name`. Raises Invalid."""
+    """Parse the text of a script. `name` is the file name for messages. Raises Invalid."""
     value = parse_one(name, text, LARGEST)
     if not isinstance(value, dict):
-        raise _wrong(f"{name}: must be a map with `steps`, a list")
+        raise _invalid(f"{name}: must be a map with `steps`, a list")
     try:
         return Script.model_validate(value)
     except ValidationError as error:
         first = error.errors(include_url=False, include_input=False)[0]["loc"]
-        raise _wrong(explain(_where(name, text, value, first), error, Script)) from error
+        raise _invalid(explain(_location(name, text, value, first), error, Script)) from error
 
 
 def _manifests(found: list[Found]) -> Iterator[Manifest]:
@@ -173,26 +177,26 @@ def _manifests(found: list[Found]) -> Iterator[Manifest]:
         yield item.manifest
 
 
-def _applied(folder: Path, place: Path, number: int, step: ScriptStep) -> Iterator[Manifest]:
+def _step_manifests(folder: Path, place: Path, number: int, step: ScriptStep) -> Iterator[Manifest]:
     for each in step.apply:
         if not isinstance(each, str):
             yield each
             continue
         file = folder / each
         if not file.resolve().is_relative_to(folder.resolve()) or not file.exists():
-            raise _wrong(f"{place}: step {number + 1}: apply: {each}: no such file in the folder: correct the name")
+            raise _invalid(f"{place}: step {number + 1}: apply: {each}: no such file in the folder: correct the name")
         yield from _manifests(read([str(file)]))
 
 
-def _wrong(message: str) -> Invalid:
+def _invalid(message: str) -> Invalid:
     return Invalid(Reason.INVALID, message)
 
 
-# Where an error stands.
+# The location of an error.
 
 
-def _where(name: str, text: str, value: Any, place: tuple[int | str, ...]) -> str:
-    """`expect.yaml line 12: step 3 (the quota is there)`."""
+def _location(name: str, text: str, value: Any, place: tuple[int | str, ...]) -> str:
+    """A location such as `expect.yaml line 12: step 3 (the quota exists)`."""
     try:
         where = f"{name} line {_line(next(yaml.compose_all(text, Loader=yaml.CSafeLoader)), place)}"
     except yaml.YAMLError:  # JSON that is not YAML
@@ -205,7 +209,7 @@ def _where(name: str, text: str, value: Any, place: tuple[int | str, ...]) -> st
 
 
 def _line(node: Any, place: tuple[int | str, ...]) -> int:
-    """The line of the deepest node on the way; the index of an entry that stands without its list leads nowhere."""
+    """The line of the deepest node on the path. An index is ignored where a single entry was written without a list."""
     line = int(node.start_mark.line) + 1
     for part in place:
         if isinstance(node, yaml.MappingNode):

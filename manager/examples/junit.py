@@ -10,7 +10,7 @@ _NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
 
 def junit(results: Iterable[ExampleResult]) -> str:
-    """The document, as text with its declaration."""
+    """The XML document, including its declaration."""
     ran = list(results)
     steps = [step for result in ran for step in result.steps]
     root = ElementTree.Element("testsuites", {"name": "copyhold test", **_counts(steps)})
@@ -44,5 +44,5 @@ def _counts(steps: Sequence[StepResult]) -> dict[str, str]:
 
 
 def _clean(text: str) -> str:
-    """Without the characters that XML 1.0 cannot hold: messages come from servers and manifests."""
+    """Replace the characters that XML 1.0 does not allow. Messages from servers and manifests may contain them."""
     return _NOT_XML.sub("\N{REPLACEMENT CHARACTER}", text)

@@ -1,4 +1,4 @@
-"""Collects what `copyhold up --load` applies: all objects of some files and folders, in an order that a cluster accepts."""
+"""Collects the objects that `copyhold up --load` applies from files and folders, in an order that a cluster accepts."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -20,7 +20,7 @@ from policy.ssa.payload import SERVER_SET
 from policy.tenancy import TenantSource
 
 SHOWN = 10
-"""How many skipped files are named in one note."""
+"""The maximum number of skipped files that one note lists."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -44,12 +44,12 @@ from policy.chart_addresses import Network
 from policy.tenancy import TenantSource
 
 AGES = timedelta(days=36500)
-"""The time after which no record of a permit is kept any more."""
+"""A time that is longer than the retention of any permit."""
 
 
 @dataclass(frozen=True, slots=True)
 class StepResult:
-    """What became of a step. `failure` is what people read, empty when it succeeded; a skipped step comes after a failed one."""
+    """The result of a step. `failure` is its error message, or empty on success. The steps after a failure are skipped."""
 
     title: str
     seconds: float = 0.0
@@ -59,7 +59,7 @@ class StepResult:
 
 @dataclass(frozen=True, slots=True)
 class ExampleResult:
-    """What became of an example: its steps, with the setting up before and the clearing up after them."""
+    """The results of an example's steps, including the setup and the cleanup."""
 
     name: str
     title: str
@@ -72,13 +72,13 @@ class ExampleResult:
 
     @property
     def seconds(self) -> float:
-        """How long it took."""
+        """The total duration."""
         return sum(step.seconds for step in self.steps)
 
 
 @dataclass(frozen=True, slots=True)
 class StepObserver:
-    """Who is told: before a step (number from 1, of how many, title) and after it."""
+    """Callbacks for progress. `begins` receives the step's number (from 1), the number of steps and the title."""
 
     begins: Callable[[int, int, str], None] = lambda _number, _of, _title: None
     ends: Callable[[StepResult], None] = lambda _result: None
@@ -86,17 +86,17 @@ class StepObserver:
 
 @dataclass(frozen=True, slots=True)
 class RunOptions:
-    """How an example is run. `keep` runs on what is there, and leaves everything at the end to be looked at.
+    """The options for running an example. `keep` accepts existing objects, and skips the cleanup.
 
-    Otherwise the parents have `leaving` seconds to go, and then the rest has as many: a namespace takes six, on a busy cluster
-    minutes.
+    The cleanup waits `leaving` seconds for the deletion of the parents, and as long again for the other objects. Deleting a
+    namespace takes about six seconds, or minutes on a busy cluster.
     """
 
     keep: bool = False
     default_account: Identity | None = None
-    namespace: str = "copyhold-system"  # the manager's own
-    admission: Serving = LOOPBACK  # where the API server finds us when permits are in an example
-    accounts: Mapping[Family, Identity] = field(default_factory=dict)  # who acts for Templates; else the example says it
+    namespace: str = "copyhold-system"  # the controller's namespace
+    admission: Serving = LOOPBACK  # the address at which the API server calls the webhooks
+    accounts: Mapping[Family, Identity] = field(default_factory=dict)  # for Templates; they override those of the example
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = False
@@ -106,7 +106,7 @@ class RunOptions:
     tenants: TenantSource | None = field(default=None, kw_only=True)  # None means those that the example states
 
     def options(self, example: Example) -> Options:
-        """For the manager."""
+        """The controller's options for an example."""
         accounts = Accounts(self.default_account, self.namespace, families={**example.accounts, **self.accounts})
         return Options(accounts, families=example.families, tenants=self.tenants or example.script.tenants)
 
@@ -114,7 +114,7 @@ class RunOptions:
 async def run(
     example: Example, endpoint: Endpoint, run_options: RunOptions, progress: StepObserver | None = None
 ) -> ExampleResult:
-    """Run an example on the cluster behind `endpoint`. Problems of the cluster are failures of the step that they stop."""
+    """Run an example on the cluster behind `endpoint`. An error of the cluster fails the current step."""
     runner = _Runner(example, endpoint, run_options, progress or StepObserver())
     await runner.run()
     return ExampleResult(example.setup.name, example.title, tuple(runner.results))
@@ -137,7 +137,7 @@ class _Runner:
                 await self._step("set up the cluster, the controller and the parents", self._set_up)
                 for number, step in enumerate(self.example.script.steps):
                     await self._next(title(self.example, number), number, step)
-            finally:  # also when somebody has had enough: what was made is removed all the same
+            finally:  # also clean up after Ctrl-C
                 if not self.run_options.keep:
                     await self._end()
 
@@ -145,11 +145,11 @@ class _Runner:
         if any(result.failure for result in self.results):
             self.results.append(StepResult(title, skipped=True))
         else:
-            await self._step(title, lambda: self._take(number, step))
+            await self._step(title, lambda: self._run_step(number, step))
 
     async def _end(self) -> None:
         if self.made:
-            await self._step("clean up the parents and the other objects", self._clear_up)
+            await self._step("clean up the parents and the other objects", self._clean_up)
         await self._step("remove the CRDs and policies that the test installed", self.stack.aclose)
 
     async def _step(self, title: str, work: Callable[[], Awaitable[str | None]]) -> None:
@@ -178,7 +178,7 @@ class _Runner:
         else:
             kinds = temporary_install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
             await self.stack.enter_async_context(kinds)
-            await self._refuse_to_meddle()
+            await self._check_cluster_unused()
         elector = ExampleElector(self.example.makes())
         webhook = await self._webhook() if self.example.admitted else None
         charts = Charts(
@@ -192,11 +192,11 @@ class _Runner:
             self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts, max_template_steps=steps
         )
         self.manager: InProcess = await self.stack.enter_async_context(
-            in_process(wiring, begun=lambda cache: _tell(elector, cache))
+            in_process(wiring, begun=lambda cache: _set_cache(elector, cache))
         )
         self.checker = ExampleChecker(self.client, self.example.makes())
         for role in self.example.setup.roles:
-            if not await self._there(Ref.of(role)):
+            if not await self._exists(Ref.of(role)):
                 await self._put(role)
         setup = await with_tenants_first(self.client, self.example.setup) if self.capsule else self.example.setup
         for manifest in setup.cluster:
@@ -207,7 +207,7 @@ class _Runner:
             await self._put(manifest)
 
     async def _webhook(self) -> LocalWebhook:
-        """Admission for the namespaces of the example alone, with keys of its own unless they shall stay."""
+        """Admission for only the example's namespaces. Its keys are in a temporary namespace, unless `keep` is set."""
         if not self.example.namespaces:
             why = f"{self.example.setup.folder}: an example with permits or strict Templates must create its namespaces"
             raise Invalid(Reason.INVALID, f"{why}: add them to {CLUSTER}/")
@@ -218,14 +218,14 @@ class _Runner:
             await self._put(manifest)
         return webhook
 
-    async def _refuse_to_meddle(self) -> None:
-        """Raise Invalid when anything that the example makes is there, or a manager that would do the same work as ours."""
+    async def _check_cluster_unused(self) -> None:
+        """Raise Invalid if an object of the example already exists, or if another controller runs on the cluster."""
         others = await managers(self.cluster, self.run_options.namespace, datetime.now(UTC))
         if others:
             remedy = "stop it, or choose another cluster"
             raise Invalid(Reason.INVALID, f"a Copyhold controller is running on this cluster ({', '.join(others)}): {remedy}")
         for ref in self.example.makes():
-            with suppress(Blocked):  # a kind that nobody serves has no objects
+            with suppress(Blocked):  # a kind that is not served has no objects
                 if await self.client.read(ref) is not None:
                     why = f"{ref} already exists on this cluster, and the test would delete it"
                     remedy = "delete it, or choose another cluster, or use the existing objects with --keep"
@@ -236,17 +236,17 @@ class _Runner:
 
     async def _apply(self, manifest: Manifest, client: DynamicClient, *, manager: str = "", force: bool = False) -> None:
         self.made.setdefault(Ref.of(manifest).key, Ref.of(manifest))
-        await client.apply(await self._admitted(manifest), manager=manager, force=force)
+        await client.apply(await self._with_tenant_owner(manifest), manager=manager, force=force)
 
     async def _edit(self, patch: Manifest, client: DynamicClient, manager: str) -> None:
-        await client.edit(await self._admitted(patch), manager=manager)
+        await client.edit(await self._with_tenant_owner(patch), manager=manager)
 
-    async def _admitted(self, manifest: Manifest) -> Manifest:
+    async def _with_tenant_owner(self, manifest: Manifest) -> Manifest:
         return await admitted(self.client, manifest) if self.capsule else manifest
 
     # The steps.
 
-    async def _take(self, number: int, step: ScriptStep) -> str | None:
+    async def _run_step(self, number: int, step: ScriptStep) -> str | None:
         if step.expect is not None:
             return await self._expect(step.expect)
         if step.advance is not None:
@@ -254,7 +254,7 @@ class _Runner:
             await rest(self.manager)
             return None
         for attempt in self._requests(number, step):
-            failure = await (with_retries(attempt) if step.refused is None else self._refused(attempt, step.refused))
+            failure = await (with_retries(attempt) if step.refused is None else self._expect_refusal(attempt, step.refused))
             if failure:
                 return failure
         return None
@@ -272,8 +272,8 @@ class _Runner:
         how = partial(self._apply, client=client, manager=step.manager, force=step.force)
         return [partial(how, one) for one in self.example.applied[number]]
 
-    async def _refused(self, attempt: Callable[[], Awaitable[object]], text: str) -> str:
-        """What is wrong when the server does not say no in the expected words; a no in other words may change for a moment."""
+    async def _expect_refusal(self, attempt: Callable[[], Awaitable[object]], text: str) -> str:
+        """Return a failure unless the server refuses the request with this text. Another refusal is retried for a short time."""
         deadline = monotonic() + RETRY_TIMEOUT
         while True:
             try:
@@ -289,7 +289,7 @@ class _Runner:
 
     async def _expect(self, expect: Expect) -> str:
         def clock() -> float:
-            """It does not advance during long renders, whose time depends on the machine."""
+            """A clock that stops during long renders, whose duration depends on the machine."""
             return monotonic() - self.manager.scheduler.renderer.long_seconds
 
         deadline = clock() + seconds(expect.within)
@@ -304,42 +304,42 @@ class _Runner:
                 return "\n".join([*failures, f"(after {expect.within})"])
             await asyncio.sleep(RETRY_INTERVAL)
 
-    # The end.
+    # The cleanup.
 
-    async def _clear_up(self) -> str:
-        """Delete the parents while the manager runs, then the rest; what lives in a namespace that goes is gone with it."""
-        self.clock.passed += AGES  # permits are kept as records, also when they are deleted
+    async def _clean_up(self) -> str:
+        """Delete the parents while the controller runs, then the other objects. A deleted namespace takes its objects with it."""
+        self.clock.passed += AGES  # end the retention of permits, which also delays their deletion
         parents = [ref for ref in self.made.values() if _is_parent(ref)]
-        left = await self._gone(reversed(parents))
+        left = await self._delete_and_wait(reversed(parents))
         spaces = {ref.name for ref in self.made.values() if (ref.group, ref.kind) == ("", "Namespace")}
         others = [ref for ref in self.made.values() if not _is_parent(ref) and ref.namespace not in spaces]
-        left += await self._gone(reversed(others))
+        left += await self._delete_and_wait(reversed(others))
         if not left:
             return ""
         names = ", ".join(map(str, left))
         return f"not deleted: {names}: check their status and finalizers, or run `copyhold uninstall`"
 
-    async def _gone(self, refs: Iterable[Ref]) -> list[Ref]:
-        """Delete these objects and wait until they are gone; answers those that are not."""
+    async def _delete_and_wait(self, refs: Iterable[Ref]) -> list[Ref]:
+        """Delete these objects and wait for their deletion. Returns those that still exist."""
         left = list(refs)
         for ref in left:
             with suppress(Gone, Blocked):
                 await self.client.delete(ref)
         deadline = monotonic() + self.run_options.leaving
         while left and monotonic() < deadline:
-            left = [ref for ref in left if await self._there(ref)]
+            left = [ref for ref in left if await self._exists(ref)]
             if left:
                 await asyncio.sleep(RETRY_INTERVAL)
         return left
 
-    async def _there(self, ref: Ref) -> bool:
+    async def _exists(self, ref: Ref) -> bool:
         try:
             return await self.client.read(ref) is not None
         except (Gone, Blocked):
             return False
 
 
-def _tell(elector: ExampleElector, cache: Cache) -> None:
+def _set_cache(elector: ExampleElector, cache: Cache) -> None:
     elector.cache = cache
 
 
@@ -349,7 +349,7 @@ def _is_parent(ref: Ref) -> bool:
 
 
 def title(example: Example, number: int) -> str:
-    """What a step is called: its title, or what it does."""
+    """The title of a step, or else a description of its action."""
     step = example.script.steps[number]
     if step.title:
         return step.title

@@ -12,15 +12,15 @@ from apis.meta import GROUP, Manifest, Model, Ref, split_api_version
 from policy.tenancy import TenantSource
 
 WITHIN = "20s"
-"""How long an expectation may take to come true, unless it says otherwise."""
+"""The default timeout of an expectation."""
 
 
-def _listed(value: Any) -> Any:
-    """One entry may stand without its list."""
+def _as_list(value: Any) -> Any:
+    """Accept a single entry in place of a list."""
     return [value] if isinstance(value, Mapping | str) else value
 
 
-def _named(manifest: Manifest) -> Manifest:
+def _check_identity(manifest: Manifest) -> Manifest:
     metadata = manifest.get("metadata")
     named = isinstance(metadata, dict) and isinstance(metadata.get("name"), str) and metadata["name"]
     if not named or not all(isinstance(manifest.get(field), str) and manifest[field] for field in ("apiVersion", "kind")):
@@ -28,21 +28,21 @@ def _named(manifest: Manifest) -> Manifest:
     return manifest
 
 
-def _appliable(value: Any) -> Any:
+def _check_apply_entry(value: Any) -> Any:
     if isinstance(value, str):
         return value
     if not isinstance(value, dict):
         raise ValueError("must be a manifest, or the name of a file in the folder")
-    return _named(value)
+    return _check_identity(value)
 
 
-Named = Annotated[dict[str, Any], AfterValidator(_named)]
+Named = Annotated[dict[str, Any], AfterValidator(_check_identity)]
 Duration = Annotated[str, AfterValidator(validate_duration)]
 Length = Annotated[str, AfterValidator(validate_extended)]
 
 
 class ObjectRef(Model):
-    """Which object is meant. `namespace` is omitted for cluster-scoped kinds."""
+    """Identifies an object. `namespace` is omitted for cluster-scoped kinds."""
 
     api_version: str
     kind: str
@@ -51,12 +51,12 @@ class ObjectRef(Model):
 
     @property
     def ref(self) -> Ref:
-        """The same as a reference."""
+        """The object as a `Ref`."""
         return Ref(*split_api_version(self.api_version), self.kind, self.namespace, self.name)
 
 
 class Impersonate(Model):
-    """Who does a step. The request impersonates this user."""
+    """The user that the request of a step impersonates."""
 
     user: str
     groups: tuple[str, ...] = ()
@@ -68,7 +68,7 @@ class Impersonate(Model):
 
 
 class TransitionRequest(Model):
-    """A permit of which a transition is asked for, and what there is to say about it."""
+    """The permit for which a transition is requested, and an optional message."""
 
     namespace: str
     name: str
@@ -81,7 +81,7 @@ class TransitionRequest(Model):
 
 
 class Approve(TransitionRequest):
-    """An approval of what the permit is at that moment. What is given is changed by it; `start` is a time from then."""
+    """An approval of the permit's current content. The fields that are set change the request. `start` is relative to now."""
 
     duration: Length | None = None
     keep_for: Length | None = None
@@ -89,7 +89,7 @@ class Approve(TransitionRequest):
 
 
 class PhaseIs(Model):
-    """Where a permit stands. `reason` is that of its last transition."""
+    """The expected phase of a permit. `reason` is the reason of its last transition."""
 
     namespace: str
     name: str
@@ -103,7 +103,7 @@ class PhaseIs(Model):
 
 
 class Permission(Model):
-    """What somebody may do, as the server's authorizer says: `resource` is `pods`, `pods/log` or `databases.example.com`."""
+    """A permission to check with a SubjectAccessReview. `resource` is `pods`, `pods/log` or `databases.example.com`."""
 
     person: Annotated[Impersonate, Field(alias="as")]
     verb: str
@@ -113,7 +113,7 @@ class Permission(Model):
 
 
 class ConditionIs(Model):
-    """A condition of an object's status, of the present generation. `message` is a text that it contains."""
+    """An expected condition for the object's current generation. `message` is a part of the condition's message."""
 
     api_version: str = f"{GROUP}/v1alpha1"
     kind: str
@@ -131,14 +131,14 @@ class ConditionIs(Model):
 
 
 class Owners(Model):
-    """Which field managers own fields of an object: field path -> manager, or Kind/name or Kind/namespace/name of a parent."""
+    """The expected owners of each field path: a field manager, or a parent as `Kind/name` or `Kind/namespace/name`."""
 
     of: ObjectRef
-    fields: dict[str, Annotated[tuple[str, ...], BeforeValidator(_listed)]]
+    fields: dict[str, Annotated[tuple[str, ...], BeforeValidator(_as_list)]]
 
 
 class Value(Model):
-    """A value that is kept under a name, or compared with one that was kept: for what templates draw by lot."""
+    """A value to store under a name, or to compare with a stored one. Use it for random values from templates."""
 
     of: ObjectRef
     field: str
@@ -147,45 +147,45 @@ class Value(Model):
     differs: str | None = None
 
     @model_validator(mode="after")
-    def _one(self) -> Self:
+    def _check_exactly_one(self) -> Self:
         if sum(word is not None for word in (self.keep, self.same, self.differs)) != 1:
             raise ValueError("set one of keep, same and differs, each with the name of a kept value")
         return self
 
 
 class Expect(Model):
-    """What must come true within `within`, all of it at the same time."""
+    """Expectations that must all be true at the same time, before the timeout `within`."""
 
-    objects: Annotated[tuple[Named, ...], BeforeValidator(_listed)] = ()
-    absent: Annotated[tuple[ObjectRef, ...], BeforeValidator(_listed)] = ()
-    ready: Annotated[tuple[ConditionIs, ...], BeforeValidator(_listed)] = ()
-    owners: Annotated[tuple[Owners, ...], BeforeValidator(_listed)] = ()
-    values: Annotated[tuple[Value, ...], BeforeValidator(_listed)] = ()
-    phases: Annotated[tuple[PhaseIs, ...], BeforeValidator(_listed)] = ()
-    can: Annotated[tuple[Permission, ...], BeforeValidator(_listed)] = ()
-    cannot: Annotated[tuple[Permission, ...], BeforeValidator(_listed)] = ()
+    objects: Annotated[tuple[Named, ...], BeforeValidator(_as_list)] = ()
+    absent: Annotated[tuple[ObjectRef, ...], BeforeValidator(_as_list)] = ()
+    ready: Annotated[tuple[ConditionIs, ...], BeforeValidator(_as_list)] = ()
+    owners: Annotated[tuple[Owners, ...], BeforeValidator(_as_list)] = ()
+    values: Annotated[tuple[Value, ...], BeforeValidator(_as_list)] = ()
+    phases: Annotated[tuple[PhaseIs, ...], BeforeValidator(_as_list)] = ()
+    can: Annotated[tuple[Permission, ...], BeforeValidator(_as_list)] = ()
+    cannot: Annotated[tuple[Permission, ...], BeforeValidator(_as_list)] = ()
     within: Duration = WITHIN
 
     @model_validator(mode="after")
-    def _something(self) -> Self:
+    def _check_not_empty(self) -> Self:
         if not any(getattr(self, name) for name in type(self).model_fields if name != "within"):
             raise ValueError("expects nothing: add objects, absent, ready, owners, values, phases, can or cannot")
         return self
 
 
 VERBS = ("apply", "edit", "delete", "approve", "deny", "expire", "retry", "advance", "expect")
-"""What a step may do."""
+"""The actions of a step."""
 
 _PHASES = {"approve": Phase.APPROVED, "deny": Phase.DENIED, "expire": Phase.EXPIRED, "retry": Phase.RETRYING}
 
 
 class ScriptStep(Model):
-    """One of the verbs. `refused`: the server must say no, with this text in its answer."""
+    """One step, with exactly one action. With `refused`, the server must refuse the request with a message that contains it."""
 
     title: str = ""
-    apply: Annotated[tuple[Annotated[Any, AfterValidator(_appliable)], ...], BeforeValidator(_listed)] = ()
+    apply: Annotated[tuple[Annotated[Any, AfterValidator(_check_apply_entry)], ...], BeforeValidator(_as_list)] = ()
     edit: Named | None = None
-    delete: Annotated[tuple[ObjectRef, ...], BeforeValidator(_listed)] = ()
+    delete: Annotated[tuple[ObjectRef, ...], BeforeValidator(_as_list)] = ()
     approve: Approve | None = None
     deny: TransitionRequest | None = None
     expire: TransitionRequest | None = None
@@ -198,7 +198,7 @@ class ScriptStep(Model):
     refused: str | None = None
 
     @model_validator(mode="after")
-    def _one(self) -> Self:
+    def _check_exactly_one(self) -> Self:
         done = self.verbs
         if len(done) != 1:
             what = f"has {' and '.join(done)}: use a separate step for each" if done else "does nothing"
@@ -211,27 +211,27 @@ class ScriptStep(Model):
 
     @property
     def verbs(self) -> tuple[str, ...]:
-        """What it does: one word."""
+        """The actions that are set. A valid step has exactly one."""
         return tuple(word for word in VERBS if getattr(self, word) not in ((), None))
 
     @property
     def transition(self) -> tuple[Phase, TransitionRequest] | None:
-        """The phase that is asked for, and of which permit; None for another kind of step."""
+        """The requested phase and its permit, or None if the step is not a transition."""
         return next(((_PHASES[verb], getattr(self, verb)) for verb in self.verbs if verb in _PHASES), None)
 
 
-def _account(text: str) -> str:
+def _check_account(text: str) -> str:
     namespace, _, name = text.partition("/")
     if text and not (namespace and name and "/" not in name):
         raise ValueError("must be NAMESPACE/NAME: the ServiceAccount for Template instances")
     return text
 
 
-Acting = Annotated[str, AfterValidator(_account)]
+Acting = Annotated[str, AfterValidator(_check_account)]
 
 
 class Script(Model):
-    """An expect.yaml. The accounts are those of `copyhold run`, for families that have none in their API."""
+    """An expect.yaml. Its ServiceAccounts are used for Templates, like the flags of the same name of `copyhold run`."""
 
     title: str = ""
     template_service_account: Acting = ""

@@ -29,23 +29,23 @@ from policy.ssa.ownership import Holding, field_manager, is_library, library_tit
 
 @dataclass(frozen=True, slots=True)
 class ParentClaim:
-    """What one parent has to do with an object. `problem` is what keeps it from being rendered now."""
+    """The relation of one parent to an object. `problem` is the reason why the parent cannot be rendered now."""
 
     parent: str
-    mark: str = ""  # "created" or "adopted": the hold that is proven; "" for none
+    mark: str = ""  # "created" or "adopted" if managedFields confirm it, otherwise ""
     record: Record | None = None
     sources: tuple[str, ...] = ()
     written: SourceLocation | None = None  # the field in the Template
-    renders: bool = True  # does it say anything of the field?
+    renders: bool = True  # whether the parent renders the field
     influences: tuple[Influence, ...] = ()
     problem: Problem | None = None
-    frozen: bool = False  # it keeps what it was first given: the rest is what would be rendered now
+    frozen: bool = False  # the target is no longer updated; the other fields show the current rendering
     deleting: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Owned:
-    """A field manager that owns the field; `parent` is whom it is, where it is one of ours."""
+    """A field manager that owns the field. `parent` names its parent, if it is one of Copyhold's field managers."""
 
     holder: Holder
     parent: str = ""
@@ -53,28 +53,28 @@ class Owned:
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """All that is known of one object. `value` is that of the field, None when it is absent."""
+    """The explanation of one object. `value` is the value of the field, or None if the field is absent."""
 
     key: Key
     there: bool
     field: str = ""
     value: Any = None
     owned: tuple[Owned, ...] = ()
-    tracked: bool = False  # does it say who owns what? An object of a file mostly does not
+    tracked: bool = False  # whether the object has managedFields; one from a file usually has none
     claims: tuple[ParentClaim, ...] = ()
-    targets: tuple[Record, ...] = ()  # of a parent
+    targets: tuple[Record, ...] = ()  # if the object is a parent
     parent: Parent | None = None
 
 
 async def explain(planner: Planner, word: str, namespace: str = "", field: str = "") -> Explanation:
     """Explain `KIND/NAME` or `KIND/NAMESPACE/NAME`, or one field of it.
 
-    Raises Invalid when there is no such kind, nothing of that name, or no such field, and the problems of reading.
+    Raises Invalid if the kind, the object or the field does not exist, and a Problem if a read fails.
     """
-    resource, key = await _named(planner.reader, word, namespace)
+    resource, key = await _parse_argument(planner.reader, word, namespace)
     planner.progress("reading parents, Templates and namespaces")
     cache = await gather(planner.reader, planner.tenants)
-    asker = _Asker(planner, cache, Inventories(planner.reader, cache), key, steps(field))
+    asker = _Explainer(planner, cache, Inventories(planner.reader, cache), key, steps(field))
     live = await planner.reader.get(resource, key.namespace, key.name)
     claims = await asker.claims(live)
     parent = next((one for one in cache.parents.values() if one.ref.key == key), None)
@@ -98,7 +98,7 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     )
 
 
-def _unlisted(live: Manifest, hold: Holding) -> ParentClaim:
+def _unlisted_claim(live: Manifest, hold: Holding) -> ParentClaim:
     """The claim of a parent that is not among the listed ones."""
     if is_library(hold.manager):
         return ParentClaim(f"{library_title(live, hold.manager)}, through the Python library", hold.mark)
@@ -106,12 +106,12 @@ def _unlisted(live: Manifest, hold: Holding) -> ParentClaim:
 
 
 def _may_render(claim: ParentClaim) -> bool:
-    """Does it render the field, or would it with another parameter; or is that not known?"""
+    """Whether the parent renders the field, or may render it with another value of a parameter."""
     return claim.renders or any(one.reach in (Effect.REACHES, Effect.UNCLEAR) for one in claim.influences)
 
 
-async def _named(reader: ClusterReader, word: str, namespace: str) -> tuple[Resource, Key]:
-    """The kind and the identity that are meant. Raises Invalid."""
+async def _parse_argument(reader: ClusterReader, word: str, namespace: str) -> tuple[Resource, Key]:
+    """Parse `KIND/NAME` or `KIND/NAMESPACE/NAME`. Raises Invalid."""
     kind, _, rest = word.partition("/")
     before, _, name = rest.rpartition("/")
     if not kind or not name:
@@ -124,8 +124,8 @@ async def _named(reader: ClusterReader, word: str, namespace: str) -> tuple[Reso
 
 
 @dataclass(frozen=True, slots=True)
-class _Asker:
-    """Looks at one target, and at one field of it (an empty path: at all of it)."""
+class _Explainer:
+    """Explains one field of a target, or the whole target if `path` is empty."""
 
     planner: Planner
     cache: Cache
@@ -134,22 +134,22 @@ class _Asker:
     path: Path
 
     async def claims(self, live: Manifest | None) -> list[ParentClaim]:
-        """Of those who hold it or have it on record; where nobody does, of those who would make it."""
+        """The claims of the parents that own or have recorded the target. If there are none, of those that would create it."""
         held = {hold.parent: hold for hold in observe(live).holdings} if live is not None else {}
         parents = sorted(self.cache.parents.values(), key=lambda one: (str(one.kind), one.namespace, one.name))
         found = []
         for parent in parents:
             try:
                 record = (await self.inventory.of(parent)).get(self.key)
-            except Gone:  # since it was listed
+            except Gone:  # it was deleted after the list
                 continue
-            except Problem as problem:  # of a parent that may have nothing to do with it, but nobody can tell
+            except Problem as problem:  # without its inventory, it is unknown whether this parent is involved
                 found.append(ParentClaim(str(parent), problem=problem))
                 continue
             if parent.uid in held or record is not None:
                 found.append(await self._claim(parent, held.get(parent.uid), record))
         if live is not None:
-            found += [_unlisted(live, held[uid]) for uid in sorted(held.keys() - self.cache.parents.keys())]
+            found += [_unlisted_claim(live, held[uid]) for uid in sorted(held.keys() - self.cache.parents.keys())]
         if found or (live is not None and not isinstance(self.planner.reader, Folder)):
             return found
         makers = [await self._claim(parent, None, None) for parent in parents if not parent.kind.gated]
@@ -180,9 +180,9 @@ class _Asker:
         )
 
     def owned(self, live: Manifest) -> Iterator[Owned]:
-        """The field managers that own the field; of the whole object, all of them."""
+        """The field managers that own the field, or all field managers if `path` is empty."""
         names = {parent.manager: str(parent) for parent in self.cache.parents.values()}
         for holder in holders(live, self.path):
-            # Instances that share a manager are told apart by their labels.
+            # Instances that share a field manager are distinguished by their labels.
             holds = [hold.manager for hold in observe(live).holdings if field_manager(hold.manager) == holder.manager]
             yield Owned(holder, names.get(holder.manager) or (names.get(holds[0], "") if len(holds) == 1 else ""))

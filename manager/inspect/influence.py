@@ -30,7 +30,7 @@ from policy.tenancy import select
 
 
 class Effect(StrEnum):
-    """What became of a field when a parameter had another value."""
+    """The effect that changing a parameter has on a field."""
 
     REACHES = "reaches it"
     DECIDES = "decides its name, or whether it is created"
@@ -40,7 +40,7 @@ class Effect(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Influence:
-    """One parameter: where its value comes from, and what it reaches. `paths` are fields, when no field was asked for."""
+    """The origin and the effect of one parameter. `paths` are the fields that it changes, if no field was specified."""
 
     name: str
     origin: str
@@ -50,7 +50,7 @@ class Influence:
 
 @dataclass(frozen=True, slots=True)
 class Probe:
-    """The renderings of one parent for the unit of one target."""
+    """Renders one parent for the unit of one target."""
 
     plan_ctx: PlanContext
     parent: Parent
@@ -60,7 +60,10 @@ class Probe:
     request: PlanRequest
 
     async def rendered(self, intent: Intent, template: Manifest | None = None) -> Rendering:
-        """What the unit comes to; `template` stands in for the one that the instance names. Raises what holds the parent."""
+        """Render the unit.
+
+        `template` replaces the Template that the instance names. Raises the problem that blocks the parent.
+        """
         source = TemplateSource(lambda _ref: template, charts=library(self.plan_ctx).charts)
         plan_ctx = self.plan_ctx if template is None else replace(self.plan_ctx, instances=source)
         identity = account(intent, self.parent.namespace, plan_ctx.accounts)
@@ -73,7 +76,7 @@ class Probe:
 
 
 async def render_target(trial: Probe) -> tuple[Desired | None, Rendering]:
-    """The target as it is rendered now, and all that is rendered with it. Raises what keeps it from being rendered."""
+    """Render the target, and return it with the rendering of its unit. Raises the problem that prevents rendering it."""
     rendering = await trial.rendered(trial.parent.intent())
     desired = rendering.desired.get(trial.key)
     if desired is None and rendering.problems:
@@ -82,21 +85,21 @@ async def render_target(trial: Probe) -> tuple[Desired | None, Rendering]:
 
 
 async def influences(trial: Probe, desired: Desired, rendering: Rendering, path: Path) -> list[Influence]:
-    """What each parameter of the Template does to the target (empty path), or to one field of it."""
+    """The effect of each parameter of the Template on one field, or on the whole target if `path` is empty."""
     made = next(iter(rendering.instances.values()), None)
     if made is None:
         return []
     found = []
     for parameter in made.parameters:
-        tried = [one async for one in _others(trial, made.template, parameter.name, parameter.value)]
-        reach, paths = _strongest([_reach(desired, one, path) for one in tried])
+        tried = [one async for one in _render_alternatives(trial, made.template, parameter.name, parameter.value)]
+        reach, paths = _strongest([_effect(desired, one, path) for one in tried])
         found.append(Influence(parameter.name, _origin(trial.parent, parameter.name, made.template), reach, paths))
     return found
 
 
-async def _others(trial: Probe, template: Manifest, name: str, value: Any) -> AsyncIterator[Rendering]:
-    """The renderings with other values: of a list or a map all of them, else the first that renders."""
-    intent = _without(trial.parent.intent(), name)
+async def _render_alternatives(trial: Probe, template: Manifest, name: str, value: Any) -> AsyncIterator[Rendering]:
+    """Render with other values of a parameter. For a list or a map it tries all, and otherwise stops at the first success."""
+    intent = _without_parameter(trial.parent.intent(), name)
     for candidate in others(value):
         try:
             rendering = await trial.rendered(intent, with_parameter(template, intent.family, name, candidate))
@@ -109,7 +112,7 @@ async def _others(trial: Probe, template: Manifest, name: str, value: Any) -> As
             return
 
 
-def _reach(desired: Desired, after: Rendering, path: Path) -> tuple[Effect, tuple[str, ...]]:
+def _effect(desired: Desired, after: Rendering, path: Path) -> tuple[Effect, tuple[str, ...]]:
     other = after.desired.get(desired.key)
     if other is None:
         return Effect.DECIDES, ()
@@ -120,13 +123,13 @@ def _reach(desired: Desired, after: Rendering, path: Path) -> tuple[Effect, tupl
 
 
 def _strongest(found: Sequence[tuple[Effect, tuple[str, ...]]]) -> tuple[Effect, tuple[str, ...]]:
-    """What most is said by: fields that change, then that the target goes, then that nothing happens."""
+    """The most informative effect: changed fields first, then a target that is no longer rendered, then no change."""
     order = (Effect.REACHES, Effect.DECIDES, Effect.NOT)
     return min(found, key=lambda one: order.index(one[0]), default=(Effect.UNCLEAR, ()))
 
 
-def _without(intent: Intent, name: str) -> Intent:
-    """The intent of an instance that does not give this parameter."""
+def _without_parameter(intent: Intent, name: str) -> Intent:
+    """The intent of the instance without its value for this parameter."""
     groups = []
     for group in intent.groups:
         if group.instance is not None:
@@ -144,23 +147,23 @@ def _origin(parent: Parent, name: str, template: Manifest) -> str:
 
 
 def with_parameter(template: Manifest, family: Family, name: str, value: Any) -> Manifest:
-    """A Template whose parameter has this value, whatever it asks of one. Pure."""
+    """A copy of the Template in which the parameter has this value and no constraints."""
     given = {"value": json.dumps(value) if isinstance(value, list | dict) else value}
     if isinstance(value, list | dict):
         given["type"] = "array" if isinstance(value, list) else "object"
     place = template.get("spec") or {} if family is Family.V2 else template
     parameters = [
-        {key: part for key, part in one.items() if key not in _DEMANDS} | given if one.get("name") == name else one
+        {key: part for key, part in one.items() if key not in _CONSTRAINTS} | given if one.get("name") == name else one
         for one in place.get("parameters") or ()
     ]
     return template | ({"spec": place | {"parameters": parameters}} if family is Family.V2 else {"parameters": parameters})
 
 
-_DEMANDS = frozenset({"required", "validation", "disableOverride"})
+_CONSTRAINTS = frozenset({"required", "validation", "disableOverride"})
 
 
 def others(value: Any) -> Iterator[Any]:
-    """Values that are like this one and not the same, the likeliest to render first. Pure."""
+    """Values that are similar to this one but different. The one that is most likely to render comes first."""
     if isinstance(value, list):
         yield [next(others(item)) for item in value] or ["other"]
         if value:

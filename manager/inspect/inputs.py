@@ -76,7 +76,7 @@ def in_namespace(item: Found, namespace: str) -> Found:
 
 
 def offline_notes(found: Sequence[Found]) -> Iterator[str]:
-    """What is probably missing or misspelt in files that stand for a whole cluster."""
+    """Notes about objects that are probably missing or misspelt, when the files replace a cluster."""
     refs = [Ref.of(item.manifest) for item in found]
     accounts = {f"{ref.namespace}/{ref.name}" for ref in refs if ref.kind == "ServiceAccount"}
     for item, kind in copyhold_objects(found):
@@ -121,7 +121,7 @@ def _raise(errors: Iterable[tuple[Found, str]]) -> None:
 
 
 def _mistake(ref: Ref, declared: Collection[tuple[str, str]]) -> str:
-    """Why Copyhold would ignore an object of an unknown kind that is probably meant for it, or ""."""
+    """The reason why Copyhold would ignore an object that is probably meant for it, or an empty string."""
     names = {kind.kind for kind in kinds(EVERY)}
     name = ref.kind if ref.kind in names else closest(ref.kind, names)
     candidates = [kind for kind in kinds(EVERY) if kind.kind == name]

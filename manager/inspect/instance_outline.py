@@ -18,14 +18,14 @@ from policy.rbac.placeholders import UNKNOWN
 
 @dataclass(frozen=True, slots=True)
 class InstanceOutline:
-    """What one instance reads and writes now, and why that may be incomplete."""
+    """The sources and targets of one instance, and warnings if they may be incomplete."""
 
     groups: tuple[Group, ...]
     warnings: tuple[str, ...]
 
 
 class _Recording:
-    """A `ClusterReader` that records the reads of a ServiceAccount, and makes them as the user: it has no permissions yet."""
+    """A `ClusterReader` that records the reads of a ServiceAccount. It reads as the user, because the roles do not exist yet."""
 
     def __init__(self, reader: ClusterReader) -> None:
         self.reads: dict[str, set[tuple[Identity, Query]]] = {}  # by the UID of the parent
@@ -81,7 +81,7 @@ async def instance_outlines(planner: Planner, instances: Sequence[Parent]) -> di
 
 
 async def rendered_instances(planner: Planner, parent: Parent) -> list[tuple[Parent, InstanceOutline]]:
-    """The instances among the targets of a GlobalTenantResource, with outlines that hold for any namespace."""
+    """The instances among the targets of a GlobalTenantResource, with outlines that are valid for any namespace."""
     (report,) = await _plans(replace(planner, reader=_Recording(planner.reader)), [parent])
     desired = (target.decision.item.desired for target in report.targets)
     instances = [Parent(kind, each.manifest) for each in desired if each and (kind := instance_kind(each.key[:2]))]

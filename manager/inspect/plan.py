@@ -44,15 +44,15 @@ from policy.stakater.v1deletion import leave
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
 MAX_CONCURRENT_PREVIEWS = 16
-"""Targets that are looked at side by side."""
+"""The number of targets that are previewed concurrently."""
 
 COLLECTED = "by the garbage collector, after its owner is deleted"
-"""What is said of a target that goes with the parent without a request of ours."""
+"""The message for a target that the garbage collector deletes together with its parent."""
 
 
 @dataclass(frozen=True, slots=True)
 class Planner:
-    """What planning looks at. `progress` is told about each parent before it is looked at; without `charts` none is rendered."""
+    """The inputs of planning. `progress` is called before each parent. Without `charts`, no Helm chart is rendered."""
 
     reader: ClusterReader
     renderer: Renderer
@@ -67,9 +67,9 @@ class Planner:
 
 
 async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport, ...]:
-    """The sheet of every parent, or of those that are named (`KIND/NAME`, `KIND/NAMESPACE/NAME`), by kind, namespace and name.
+    """Plan all parents, or those in `names` (`KIND/NAME`, `KIND/NAMESPACE/NAME`), sorted by kind, namespace and name.
 
-    Raises the problems of reading parents, tenants and namespaces, and Invalid for a name that fits no parent.
+    Raises a Problem if parents, tenants or namespaces cannot be read, and Invalid for a name that matches no parent.
     """
     planner.progress("reading parents, tenants and namespaces")
     cache = await gather(planner.reader, planner.tenants)
@@ -83,7 +83,7 @@ async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport,
 
 
 async def gather(reader: ClusterReader, tenants: TenantSource = TenantSource.COPYHOLD) -> Cache:
-    """Parents of all families, Templates, tenants and namespaces. Kinds of ours that are not installed have no objects."""
+    """Read the parents of all API groups, Templates, tenants and namespaces. A kind that is not installed has no objects."""
     cache = Cache(tenant_source=tenants)
     for kind in kinds(EVERY):
         if kind.lower is not None:
@@ -96,7 +96,7 @@ async def gather(reader: ClusterReader, tenants: TenantSource = TenantSource.COP
     cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in found}
     spaces = (await reader.list(NAMESPACES, metadata=True)).items
     if tenants is TenantSource.CAPSULE:
-        spaces = [_admitted(space, cache.tenants) for space in spaces]
+        spaces = [_with_capsule_owner(space, cache.tenants) for space in spaces]
     cache.namespaces = {space["metadata"]["name"]: space for space in spaces}
     cache.changed()
     return cache
@@ -112,8 +112,8 @@ async def _tenants(reader: ClusterReader, source: TenantSource) -> tuple[list[Ma
         return [], why_unknown(problem)
 
 
-def _admitted(namespace: Manifest, tenants: Mapping[str, Manifest]) -> Manifest:
-    """Capsule's label is enough for membership if the namespace or its Tenant has no UID yet."""
+def _with_capsule_owner(namespace: Manifest, tenants: Mapping[str, Manifest]) -> Manifest:
+    """Make a namespace a member of the Tenant in its Capsule label, if the namespace or the Tenant has no UID yet."""
     tenant = tenants.get(labels_of(namespace).get(capsule.TENANT_LABEL, ""))
     if tenant and (is_unapplied(NAMESPACES, namespace) or is_unapplied(CAPSULE_TENANTS, tenant)):
         return as_member(namespace, tenant)
@@ -132,8 +132,8 @@ async def objects_of(reader: ClusterReader, kind: Kind) -> list[Manifest]:
 
 
 def select_parents(found: Iterable[Parent], names: Sequence[str]) -> list[Parent]:
-    """The parents that are named, all without names; by kind, namespace and name. Raises Invalid for a name that fits none."""
-    # What a permit does is shown by its own preview: from its object alone the values of Secrets cannot be known.
+    """The named parents, or all if there are no names, sorted. Raises Invalid for a name that matches no parent."""
+    # Permits have their own preview, because the values of Secrets cannot be known from the permit alone.
     lasting = (parent for parent in found if not parent.kind.gated)
     ordered = sorted(lasting, key=lambda parent: (parent.kind.kind, parent.namespace, parent.name))
     if not names:
@@ -167,7 +167,7 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     records = prediction.records
     try:
         if parent.deleting:
-            nothing = _left(await propose_nothing(plan_ctx, parent, records, request), parent)
+            nothing = _with_garbage_collection(await propose_nothing(plan_ctx, parent, records, request), parent)
             return await _build_report(planner, prediction, PlanState.DELETING, nothing)
         if parent.cordoned:
             return PlanReport(parent, PlanState.CORDONED, notes=("cordoned: nothing is applied or deleted",))
@@ -180,7 +180,8 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
         if not proposal.plan.decisions:
             return PlanReport(parent, PlanState.HELD, problem=problem, notes=tuple(notes))
         return replace(await _build_report(planner, prediction, PlanState.HELD, proposal, notes), problem=problem)
-    unreported = (each for found in proposal.findings.values() for each in found if not each.missing)  # those have a note
+    # Missing sources already have a note.
+    unreported = (each for found in proposal.findings.values() for each in found if not each.missing)
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
     report = await _build_report(planner, prediction, PlanState.PLANNED, proposal, notes)
@@ -199,13 +200,13 @@ def _with_waves(report: PlanReport, survey: Survey) -> PlanReport:
 
 
 def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:
-    """The same for one parent: where no account was given to the command, the one that has acted for the parent so far."""
+    """The planner for one parent. If the command has no ServiceAccount for it, the recorded one is used."""
     acted = {record.account for record in records.values() if record.account}
     return replace(planner, accounts=with_recorded(planner.accounts, parent.kind.family, acted))
 
 
 def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: Callable[[str], None]) -> PlanContext:
-    """What a look at one parent sees beside it."""
+    """The PlanContext for planning one parent without a controller."""
     return PlanContext(
         reader=planner.reader,
         renderer=planner.renderer,
@@ -224,8 +225,8 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
     )
 
 
-def _left(proposal: Proposal, parent: Parent) -> Proposal:
-    """The same, with what is left to garbage collection shown as what it comes to."""
+def _with_garbage_collection(proposal: Proposal, parent: Parent) -> Proposal:
+    """The proposal, with a message for each target that is left to the garbage collector."""
     if parent.kind.family not in (Family.V1, Family.LEGACY):
         return proposal
     decisions = []

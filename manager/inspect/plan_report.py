@@ -23,11 +23,11 @@ QUIET = (
     | {Reason.ABSENT, Reason.CLEANED_UP, Reason.CONDITION_NOT_MET, Reason.DELETING, Reason.REPLACED}
     | {Reason.TERMINATING, Reason.UNCHANGED}
 )
-"""Reasons to skip that are no failure."""
+"""The reasons for skipping a target that do not count as a failure."""
 
 
 class PlanState(StrEnum):
-    """How a parent stands before anything is done."""
+    """The state of a parent in a plan."""
 
     PLANNED = "Planned"
     DELETING = "Deleting"
@@ -37,36 +37,36 @@ class PlanState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class PlannedTarget:
-    """One target: what would be done, and what that would change."""
+    """The decision for one target, and the changes that it would make."""
 
     decision: Decision
     preview: Preview
 
     @property
     def force(self) -> bool:
-        """True when fields that others hold would be taken."""
+        """Whether the apply would take over fields from other field managers."""
         return self.decision.forces
 
     @property
     def verb(self) -> Verb:
-        """The decision's verb, unless the server would answer with a conflict."""
+        """The decision's verb, or Conflict if the server would report a conflict."""
         return Verb.CONFLICT if self.preview.taken and not self.force else self.decision.verb
 
     @property
     def reason(self) -> Reason:
-        """Why, or why not."""
+        """The reason for the verb, or for the failure."""
         if self.preview.problem is not None:
             return self.preview.problem.reason
         return Reason.FIELD_TAKEN if self.verb != self.decision.verb else self.decision.reason
 
     @property
     def message(self) -> str:
-        """What there is to say about it."""
+        """The message of the failure, or else of the decision."""
         return str(self.preview.problem) if self.preview.problem is not None else self.decision.message
 
     @property
     def count(self) -> str:
-        """Under which word of the summary it falls."""
+        """The entry of `COUNTS` under which the target is counted."""
         if self.preview.problem is not None:
             return "failed"
         if self.verb != Verb.SKIP:
@@ -109,13 +109,13 @@ _ERRORS = frozenset({"conflict", "failed"})
 
 
 def summary(reports: Iterable[PlanReport]) -> dict[str, int]:
-    """How many targets fall under each word of COUNTS."""
+    """The number of targets for each entry of `COUNTS`."""
     counted = Counter(target.count for report in reports for target in report.targets)
     return {word: counted[word] for word in COUNTS}
 
 
 def exit_code(reports: Sequence[PlanReport]) -> int:
-    """0: nothing to do, 2: changes, 1: something would not come true."""
+    """0 if there is nothing to do, 2 if there are changes, and 1 if anything would fail."""
     counts = summary(reports)
     if any(report.problem or report.problems for report in reports) or any(counts[word] for word in _ERRORS):
         return 1

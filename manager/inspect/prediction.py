@@ -34,7 +34,7 @@ class Prediction:
 
     @classmethod
     async def of(cls, plan_ctx: PlanContext, parent: Parent, stored: Mapping[Key, Record], now: datetime) -> "Prediction":
-        """Start from the stored records, with a change to Orphan and a confirmation."""
+        """Start from the stored records, after applying any change to Orphan and any confirmation."""
         matched, unmatched = await match_orphans(plan_ctx, parent, stored, now)
         records = RecordIndex({**stored, **matched})
         records.update(confirmed_records(parent, records))
@@ -48,7 +48,7 @@ class Prediction:
     async def targets(
         self, proposal: Proposal, preview: Callable[[Decision], Awaitable[PlannedTarget]]
     ) -> tuple[list[PlannedTarget], list[str]]:
-        """The previews, with the removals as the rule would judge them. Also returns the messages about delayed deletions."""
+        """Preview all targets, with the removal rule applied. Also returns the messages about delayed deletions."""
         plan, plan_ctx, parent = proposal.plan, self.plan_ctx, self.facts.parent
         targets = await gathered(preview(each) for each in plan.decisions if each.verb not in PRUNES)
         facts = replace(self.facts, records=_after(targets, plan), units=proposal.selection.units)

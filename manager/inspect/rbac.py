@@ -40,7 +40,7 @@ _SHIPPED = {
 
 @dataclass(slots=True)
 class RbacOutput:
-    """The objects to apply, and what the user must check or add. Each warning names its parent."""
+    """The objects to apply, and warnings about missing or risky permissions. Each warning names its parent."""
 
     objects: dict[Key, Manifest] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
@@ -70,7 +70,7 @@ async def named(reader: ClusterReader, text: str) -> Manifest:
 
 
 async def rbac(planner: Planner, refs: Sequence[Ref]) -> RbacOutput:
-    """The objects for these parents and permit templates. A permit stands for its template. Raises problems."""
+    """The RBAC objects for these parents and permit templates. A permit is replaced by its template. Raises a Problem."""
     cache = await gather(planner.reader, planner.tenants)
     builder = _Builder(planner, cache, Inventories(planner.reader, cache))
     subjects = {each.ref.key: each for ref in refs if (each := await builder.subject(ref))}
@@ -232,7 +232,7 @@ class _Builder:
         return found
 
     async def _warn_of_obsolete(self, subject: Parent, name: str) -> None:
-        """An apply does not remove the objects of an earlier output that this one lacks."""
+        """Warn about objects of an earlier output that this one lacks, because an apply does not delete them."""
         reader = self.planner.reader
         for kind in sorted(ROLES | BINDINGS):
             listing = await reader.list(await reader.any_version(*kind), fields=f"metadata.name={name}", metadata=True)
@@ -247,6 +247,6 @@ def _is_printed(manifest: Manifest) -> bool:
 
 
 def _role_name(subject: Parent) -> str:
-    """No name of an object has a colon, so no two objects share a role. Three API groups have the kind TemplateInstance."""
+    """A unique role name, because object names contain no colon. Three API groups have the kind TemplateInstance."""
     kind = subject.kind.singular if subject.kind.family is Family.NATIVE else str(subject.kind).lower()
     return ":".join(filter(None, ("copyhold", kind, subject.namespace, subject.name)))

@@ -34,7 +34,7 @@ def manifests(reports: Sequence[PlanReport], *, show_secrets: bool) -> Iterator[
 
 
 def errors(reports: Sequence[PlanReport]) -> Iterator[str]:
-    """Why some manifests are missing or invalid."""
+    """The errors that make manifests missing or invalid."""
     for report in reports:
         messages = [str(report.problem)] if report.problem is not None else []
         messages += [f"{each.unit}: {each.problem}" if each.unit else str(each.problem) for each in report.problems]
@@ -56,17 +56,17 @@ def notes(reports: Sequence[PlanReport]) -> Iterator[str]:
 
 
 def _hide(desired: Desired, report: PlanReport) -> Manifest:
-    """A template can transform a Secret's value in any way, so every value of an object that it renders is hidden."""
+    """Hide Secret values. A template can transform them in any way, so every value of an object that it renders is hidden."""
     manifest, metadata = desired.manifest, desired.manifest["metadata"]
     if desired.write_options.secret and _templates_see_secrets(report):
         identity = {name: metadata[name] for name in ("name", "namespace") if name in metadata}
-        head = {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": _masked(metadata) | identity}
-        return {**_masked(manifest), **head}
+        head = {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": _mask(metadata) | identity}
+        return {**_mask(manifest), **head}
     if (desired.ref.group, desired.ref.kind) != ("", "Secret"):
         return manifest
     if report.reads_secrets and "annotations" in metadata:  # some tools keep a copy of the data in an annotation
-        manifest = manifest | {"metadata": metadata | {"annotations": _masked(metadata["annotations"])}}
-    return manifest | ({"data": _masked(manifest["data"])} if "data" in manifest else {})
+        manifest = manifest | {"metadata": metadata | {"annotations": _mask(metadata["annotations"])}}
+    return manifest | ({"data": _mask(manifest["data"])} if "data" in manifest else {})
 
 
 def _templates_see_secrets(report: PlanReport) -> bool:
@@ -75,7 +75,7 @@ def _templates_see_secrets(report: PlanReport) -> bool:
     return any(group.instance is not None or any(query.kind == "Secret" for query in group.context) for group in groups)
 
 
-def _masked(value: Any) -> Any:
+def _mask(value: Any) -> Any:
     if isinstance(value, dict):
-        return {key: _masked(item) for key, item in value.items()}
-    return [_masked(item) for item in value] if isinstance(value, list) else HIDDEN
+        return {key: _mask(item) for key, item in value.items()}
+    return [_mask(item) for item in value] if isinstance(value, list) else HIDDEN

@@ -18,15 +18,15 @@ from policy.ssa.payload import Desired
 
 @dataclass(frozen=True, slots=True)
 class SourceLocation:
-    """`place` is within the Template: `manifests[0].data.colour`, `gotemplate, line 7`. `text` is empty for a Secret."""
+    """A location in a Template, such as `manifests[0].data.colour` or `gotemplate, line 7`. `text` is empty for a Secret."""
 
     place: str
     text: str = ""
 
 
 def locate(rendering: Rendering, desired: Desired, path: Path) -> SourceLocation | None:
-    """Where the field, or the part of the target that it stands in, is written; None where that is not to be told. Pure."""
-    found = ((made, one) for made in rendering.instances.values() for one in made.documents if _is(one, desired))
+    """The location in the Template that renders the field or a map around it, or None if that is unknown."""
+    found = ((made, one) for made in rendering.instances.values() for one in made.documents if _is_document_of(one, desired))
     made, document = next(found, (None, None))
     if made is None or document is None or not path:
         return None
@@ -40,19 +40,19 @@ def _place(made: RenderedInstance, document: Document, path: Path) -> SourceLoca
     return _line(made, document.origin, path) if document.origin is not None else _field(made, document.source, path)
 
 
-def _is(document: Document, desired: Desired) -> bool:
+def _is_document_of(document: Document, desired: Desired) -> bool:
     ref, key = Ref.of(document.manifest), desired.key
     return (ref.group, ref.kind, ref.name) == (key.group, key.kind, key.name) and ref.namespace in ("", key.namespace)
 
 
 def _field(made: RenderedInstance, source: str, path: Path) -> SourceLocation | None:
-    """The source of a manifest is itself a path below `resources`; a text above the field may stand for a map with it."""
+    """Locate a field in a manifest. `source` is a path below `resources`. A string above the field may render a map with it."""
     resources = made.template.get("resources") or {}
     for length in range(len(path), 0, -1):
         text = at(resources, (*steps(source), *path[:length]))
         if text is not None:
             return (
-                SourceLocation(source + _shown(path[:length]), _text(text))
+                SourceLocation(source + _format_path(path[:length]), _text(text))
                 if length == len(path) or isinstance(text, str)
                 else None
             )
@@ -74,7 +74,7 @@ def _source(template: Manifest) -> str:
     return text
 
 
-def _shown(path: Path) -> str:
+def _format_path(path: Path) -> str:
     return "".join(f"[{part}]" if part.isdecimal() or "=" in part else step(part) for part in path)
 
 

@@ -13,16 +13,16 @@ from manager.controller.cache import Cache
 
 
 def unknown_fields(parent: Parent) -> Iterator[str]:
-    """A note for each unknown field of an object that comes from a file; of one that was stored there are none. Pure.
+    """A note for each unknown field of a parent. Only a parent from a file can have any.
 
-    A kind of our own refuses them: that is a problem, and needs no note.
+    The native kinds need no note, because they report unknown fields as errors.
     """
     if parent.kind.family is not Family.NATIVE:
         yield from _notes(parent.kind, parent.object, str(parent))
 
 
 def unknown_template_fields(parent: Parent, cache: Cache) -> Iterator[str]:
-    """The same for the Templates that it names. Raises Invalid where the parent cannot be read. Pure."""
+    """A note for each unknown field of the Templates that a parent names. Raises Invalid if the parent is invalid."""
     for ref in {group.instance.template for group in parent.intent().groups if group.instance is not None}:
         template, kind = cache.template(ref), find(ref.group, ref.kind)
         if template is not None and kind is not None:

@@ -24,19 +24,19 @@ from manager.kube.dynamic import DynamicClient
 from manager.kube.resources import CRDS
 
 MANAGER = f"{GROUP}/install"
-"""The field manager of our CustomResourceDefinitions."""
+"""The field manager of Copyhold's CRDs."""
 
 READY_TIMEOUT = 60.0
-"""Seconds that a server may take until it serves a new kind and obeys a new policy: a real one takes about two."""
+"""Seconds to wait until the server serves a new kind and enforces a new policy. A real cluster takes about two."""
 
 POLL_INTERVAL = 0.05
 TRIAL = "copyhold-trial"
-"""The name of the objects with which policies are tried, as dry runs."""
+"""The name of the objects in the dry runs that test the policies."""
 
 
 @dataclass(frozen=True, slots=True)
 class Installed:
-    """What was put into a cluster: the CustomResourceDefinitions that were not there before, and whether policies were not."""
+    """The CRDs that an installation has created, and whether it has created the admission policies."""
 
     definitions: tuple[str, ...] = ()
     policies: bool = False
@@ -50,28 +50,28 @@ async def install(
     update: bool = False,
     families: frozenset[Family] = NATIVE,
 ) -> Installed:
-    """Install what is missing, and with `update` bring what is there to this version; answers when it is in force.
+    """Install the missing CRDs and policies, and wait until they take effect. `update` also updates the existing ones.
 
-    `namespace` is the manager's own, `allowed` are accounts as `namespace/name` (see `admission.keep`), `families` those whose
-    kinds are wanted beside the native ones. Raises problems.
+    `namespace` is the controller's. `allowed` are ServiceAccounts as `namespace/name` (see `admission.keep`). `families` are the
+    API groups to install besides the native one. Raises a Problem if a request fails.
     """
     wanted = kinds(families | NATIVE)
-    created = [kind.crd_name for kind in wanted if await _defined(cluster, kind, update=update)]
+    created = [kind.crd_name for kind in wanted if await _apply_crd(cluster, kind, update=update)]
     for kind in wanted:
-        await _until(lambda kind=kind: _served(cluster, kind))  # type: ignore[misc]
+        await _until(lambda kind=kind: _is_served(cluster, kind))  # type: ignore[misc]
     policy = await kind_of(cluster, POLICY)
     if policy is None:
-        return Installed(tuple(created))  # our webhook says what they would say, from when the manager serves it
+        return Installed(tuple(created))  # the controller's webhook replaces the policies
     there = (await cluster.list(policy, labels=SELECTOR, metadata=True)).items
     if update or not there:
         owners = await find_owners(cluster)
         await keep(cluster, manager_namespace=namespace, allowed=allowed, families=families | NATIVE, owners=owners)
-    await _until(lambda: _obeyed(cluster))
+    await _until(lambda: _policies_are_enforced(cluster))
     return Installed(tuple(created), not there)
 
 
 async def remove(cluster: ApiCluster, installed: Installed) -> None:
-    """Take away what `install` put there. Policies first: one whose parameters have no kind refuses everything that it sees."""
+    """Remove what `install` has created. The policies come first, because one without its parameter kind denies all requests."""
     if installed.policies:
         await remove_policies(cluster)
     for name in installed.definitions:
@@ -85,7 +85,7 @@ async def remove(cluster: ApiCluster, installed: Installed) -> None:
 async def temporary_install(
     cluster: ApiCluster, *, namespace: str, families: frozenset[Family] = NATIVE, allowed: tuple[str, ...] = ()
 ) -> AsyncIterator[Installed]:
-    """Our kinds and policies within the block; what was there before stays as it is."""
+    """Install Copyhold's CRDs and policies for the duration of the block. Those that already exist are left unchanged."""
     made = await install(cluster, namespace=namespace, allowed=allowed, families=families)
     try:
         yield made
@@ -93,8 +93,8 @@ async def temporary_install(
         await remove(cluster, made)
 
 
-async def _defined(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
-    """Write the definition if it is missing or to be updated; answers whether it was missing."""
+async def _apply_crd(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
+    """Apply the CRD if it is missing or `update` is set. Returns whether it was missing."""
     live = await cluster.get(CRDS, "", kind.crd_name, metadata=True)
     if live is not None and not update:
         return False
@@ -103,34 +103,34 @@ async def _defined(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
     return (await cluster.apply(CRDS, "", kind.crd_name, body, manager=MANAGER, force=True)).created
 
 
-async def _served(cluster: ApiCluster, kind: Kind) -> bool:
-    """Listed by discovery, and answering: a server begins to serve a kind a moment after it says so."""
+async def _is_served(cluster: ApiCluster, kind: Kind) -> bool:
+    """Check that a kind is in discovery and can be listed. A server lists it in discovery a moment before it serves it."""
     cluster.doubt()
     resource = await cluster.resource(kind.api_version, kind.kind)
     await cluster.list(resource, labels=f"{GROUP}/none", metadata=True)
     return True
 
 
-async def _obeyed(cluster: ApiCluster) -> bool:
-    """Try two policies with dry runs: protection refuses, and the one that reads Tenants has found that kind."""
+async def _policies_are_enforced(cluster: ApiCluster) -> bool:
+    """Test two policies with dry runs: the one that reads Tenants must accept, and the protection policy must deny."""
     client = DynamicClient(cluster)
     space = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": TRIAL, "labels": {TENANT_LABEL: TRIAL}}}
     await client.create(space, dry_run=True)
     try:
-        await client.create(_held(), dry_run=True)
+        await client.create(_protected_object(), dry_run=True)
     except Forbidden as problem:
         return problem.reason == Reason.REFUSED
     return False
 
 
-def _held() -> Manifest:
-    """An object that says of itself that a parent protects it."""
+def _protected_object() -> Manifest:
+    """An object with the label and the annotation of a protected target."""
     marks = {"labels": {PROTECTED: "true"}, "annotations": {f"{TARGET_PREFIX}{TRIAL}": f"ConfigMap./{TRIAL}"}}
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": TRIAL, "namespace": "default", **marks}}
 
 
 async def _until(attempt: Callable[[], object]) -> None:
-    """Wait until an attempt succeeds. Raises its last problem, or Unavailable, when that takes too long."""
+    """Retry until an attempt succeeds. After `READY_TIMEOUT`, raise its last problem or Unavailable."""
     deadline = monotonic() + READY_TIMEOUT
     while True:
         problem: Problem = Unavailable("the API server does not enforce Copyhold's admission policies yet: try again in a minute")

@@ -17,7 +17,7 @@ from policy.ssa.ownership import applied_by, is_library
 
 @dataclass(frozen=True, slots=True)
 class LeftTarget:
-    """One target of a deleted parent, and what happens to it."""
+    """One target of a deleted parent, and the cleanup for it."""
 
     resource: Resource
     owned: OwnedObject
@@ -30,7 +30,10 @@ class LeftTarget:
 
 
 async def select(cluster: ApiCluster, found: Search, parent: str, *, delete: bool) -> list[LeftTarget]:
-    """The found objects of deleted parents, or of the deleted `parent`. The parents are listed last, so that a new one counts."""
+    """The found objects of all deleted parents, or of the deleted `parent`.
+
+    The parents are listed after the search, so that a new parent does not count as deleted.
+    """
     alive = await living(cluster)
     owners: dict[frozenset[str], Mapping[str, str]] = {}
     left = []
@@ -45,7 +48,7 @@ async def select(cluster: ApiCluster, found: Search, parent: str, *, delete: boo
 
 
 async def clean_up(cluster: ApiCluster, targets: Sequence[LeftTarget]) -> list[tuple[str, Problem]]:
-    """Unlock or delete the targets, and return what failed."""
+    """Unlock or delete the targets, and return the failures."""
     administrator, slots = await whoami(cluster), asyncio.Semaphore(MAX_CONCURRENT_RELEASES)
     failures: list[tuple[str, Problem]] = []
 

@@ -39,7 +39,7 @@ from policy.ssa.permit_marks import permit_marks
 MESSAGE = "Copyhold was uninstalled"
 
 CONTROLLER_TIMEOUT = 15.0
-"""Seconds that a running controller has to revoke the permits."""
+"""Seconds to wait for a running controller to revoke the permits."""
 
 
 def grants(parent: Parent) -> bool:
@@ -64,7 +64,7 @@ async def ask_controller(cluster: ApiCluster, tell: Tell) -> None:
 
 
 async def end_access(cluster: ApiCluster, namespace: str, now: Callable[[], datetime], warn: Tell) -> list[UninstallFailure]:
-    """Revoke the targets of all permits, also of deleted ones, and return what failed. `namespace` is the controller's."""
+    """Revoke the targets of all permits, including deleted ones, and return the failures. `namespace` is the controller's."""
     options = ExecuteOptions(cluster, now, (await living(cluster)).__contains__)
     failures: list[UninstallFailure] = []
     for permit in await every(cluster, grants):

@@ -25,26 +25,26 @@ from policy.ssa.ownership import applied_by, disowning, is_library, library_pref
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
 
 MAX_ATTEMPTS = 5
-"""How often an object that changes meanwhile is looked at again."""
+"""The maximum number of attempts for an object that changes concurrently."""
 
 _OWN = (ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, PARENT_PREFIX, TARGET_PREFIX)
 
 
-# Whose marks an object bears.
+# Finding the parents of an object.
 
 
 def parents_of(manifest: Manifest) -> dict[str, str]:
-    """The parents whose marks or managedFields entries an object bears: UID -> field manager, proven or not."""
+    """The field managers, by UID, of all parents that an object's labels, annotations or managedFields name."""
     metadata = manifest["metadata"]
     keys = (*(metadata.get("labels") or {}), *(metadata.get("annotations") or {}))
     found = {key.rpartition("/")[2]: "" for key in keys if key.startswith(_OWN)}
     found |= {holder.rpartition("/")[2]: holder for holder in applied_by(manifest)}
-    # Without an entry there is only a name to make up: the patch needs the UID at its end.
+    # A parent without a managedFields entry gets a placeholder. The patch only needs the UID at its end.
     return {uid: manager or f"{GROUP}/unknown/{uid}" for uid, manager in sorted(found.items())}
 
 
 async def living(cluster: ApiCluster) -> dict[str, str]:
-    """Every parent that exists: UID -> how messages call it. Raises the problems of listing: what cannot be read may live."""
+    """The display names of all existing parents, by UID. Raises a failed list, because its parents may exist."""
     found: dict[str, str] = {}
     for kind in parents(EVERY):
         for manifest in await _metadata(cluster, kind):
@@ -53,7 +53,7 @@ async def living(cluster: ApiCluster) -> dict[str, str]:
 
 
 async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[str, str], set[str]]:
-    """The library's owners of an object that count as existing, as in `living`, and the UIDs of those that may not exist.
+    """The Python library's owners of an object, as in `living`, and the UIDs of those whose existence is uncertain.
 
     An owner counts as deleted only if a list of its kind lacks it.
     """
@@ -90,16 +90,16 @@ async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
 
 @dataclass(frozen=True, slots=True)
 class OwnedObject:
-    """An object, the living parents whose marks it bears (UID -> name), and the dead ones."""
+    """An object, the names of its existing parents by UID, and the UIDs of its deleted parents."""
 
     manifest: Manifest
     living: Mapping[str, str]
     dead: tuple[str, ...]
-    proven: frozenset[str]  # the UIDs that hold it by managedFields
+    proven: frozenset[str]  # the UIDs of the parents that managedFields confirm
 
 
 def check_parents(manifest: Manifest, alive: Mapping[str, str]) -> OwnedObject:
-    """Who of those whose marks an object bears still exists. Pure."""
+    """Divide the parents of an object into existing and deleted ones."""
     uids = parents_of(manifest)
     return OwnedObject(
         manifest,
@@ -109,18 +109,18 @@ def check_parents(manifest: Manifest, alive: Mapping[str, str]) -> OwnedObject:
     )
 
 
-# Freeing it.
+# Unlocking an object.
 
 
 @dataclass(frozen=True, slots=True)
 class Administrator:
-    """Who sends: the user and groups by which the server knows the owner of the credentials."""
+    """The user and the groups of the current credentials."""
 
     user: str
     groups: tuple[str, ...]
 
     def headers(self, parent: str) -> str:
-        """Impersonate oneself, with the UID of the parent whose marks are dropped. Raises Invalid."""
+        """The headers with which the user impersonates itself, with the parent's UID as the extra. Raises Invalid."""
         values = (self.user, *self.groups, parent)
         if not all(value.isascii() and value.isprintable() for value in values):
             raise Invalid(Reason.INVALID, f"user {self.user!r} or its groups cannot be written into a header")
@@ -130,7 +130,7 @@ class Administrator:
 
 
 async def whoami(cluster: ApiCluster) -> Administrator:
-    """Whom the server takes us for. Raises the problems of the request."""
+    """The current user, from a SelfSubjectReview. Raises a Problem if the request fails."""
     review = await cluster.create(REVIEW, "", {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "metadata": {}})
     info = (review.get("status") or {}).get("userInfo") or {}
     return Administrator(info.get("username") or "", tuple(info.get("groups") or ()))
@@ -145,18 +145,18 @@ async def free(
     uids: Collection[str],
     exists: Callable[[str], bool],
 ) -> bool:
-    """Drop the marks and entries of these parents from an object, and owner references to them; True when there were any.
+    """Remove the labels, annotations, managedFields and owner references of these parents. Returns whether there were any.
 
-    `exists` says which others still count: the marks that parents share go with the last of them. Each request tests the
-    resourceVersion of what it was decided on. Raises Stale when the object keeps changing, and the problems of the requests.
+    `exists` tells which other parents still exist. Shared labels are removed with the last parent. Each patch tests the
+    resourceVersion. Raises Stale if the object keeps changing, and a Problem if a request fails.
     """
     wrote = False
     for uid in sorted(uids):
-        wrote |= await _free_of(cluster, administrator, resource, namespace, name, uid, exists)
+        wrote |= await _remove_parent(cluster, administrator, resource, namespace, name, uid, exists)
     return wrote
 
 
-async def _free_of(
+async def _remove_parent(
     cluster: ApiCluster,
     administrator: Administrator,
     resource: Resource,

@@ -41,19 +41,22 @@ from policy.plan.deletion import ORPHANING
 from policy.ssa.ownership import is_library
 
 POLL_INTERVAL = 1.0
-"""Seconds between two looks at what is left."""
+"""Seconds between two checks while waiting."""
 
 STALL_TIMEOUT = 15.0
-"""Seconds without progress after which it is said that the manager may not be running."""
+"""Seconds without progress after which a warning says that the controller may not be running."""
 
 SKEW = 30.0
-"""Seconds by which the clocks of this machine and of the manager's may differ."""
+"""Seconds by which the clocks of this machine and of the controller may differ."""
 
 MAX_CONCURRENT_RELEASES = 16
-"""Targets that are let go side by side."""
+"""The number of targets that are unlocked concurrently."""
 
 OWNING = frozenset({Family.V1, Family.LEGACY})
-"""The families whose instances own what they make, and what their original has made, of which nothing is on record."""
+"""The API groups whose instances own their targets through owner references.
+
+That includes the targets that Template Operator has created, which are in no inventory.
+"""
 
 
 Tell = Callable[[str], None]
@@ -61,34 +64,34 @@ Only = Callable[[Parent], bool]
 
 
 def everyone(_: Parent) -> bool:
-    """All parents."""
+    """A filter that accepts all parents."""
     return True
 
 
 def of(families: frozenset[Family]) -> Only:
-    """The parents of these families."""
+    """A filter for the parents of these API groups."""
     return lambda parent: parent.kind.family in families
 
 
 @dataclass(frozen=True, slots=True)
 class UninstallFailure:
-    """Something that could not be done, and why. The rest was done."""
+    """A step that failed, and its error. The other steps were still run."""
 
     what: str
     problem: Problem
 
 
-# Is a manager running?
+# Detecting a running controller.
 
 
 async def managers(cluster: ApiCluster, namespace: str, now: datetime, families: frozenset[Family] = NATIVE) -> list[str]:
-    """The replicas whose Leases in the manager's namespace are alive, and which serve one of the families."""
+    """The replicas that have a current Lease in the controller's namespace, and that serve one of these API groups."""
     leases = (await cluster.list(LEASES, namespace)).items
     return alive((lease for lease in leases if served_by(lease) & families), now)
 
 
 def alive(leases: Iterable[Manifest], now: datetime) -> list[str]:
-    """The holders of our Leases that were renewed within their duration (and the skew of clocks). Pure."""
+    """The holders of Copyhold's Leases that were renewed within their duration plus `SKEW`."""
     found = set()
     for lease in leases:
         spec = lease.get("spec") or {}
@@ -102,9 +105,9 @@ def alive(leases: Iterable[Manifest], now: datetime) -> list[str]:
 
 
 async def stop(cluster: ApiCluster, namespace: str, name: str, tell: Tell, seconds: float) -> None:
-    """Scale the manager's Deployment to zero, and wait until its replicas are gone and their Leases have run out.
+    """Scale the controller's Deployment to zero, and wait until its Pods are deleted and their Leases have expired.
 
-    Waits at most so many seconds: `managers` says afterwards whether it was enough. A Deployment that is gone runs nothing.
+    It returns after `seconds` at the latest, so call `managers` afterwards to check. A missing Deployment counts as stopped.
     """
     started = monotonic()
     try:
@@ -121,7 +124,7 @@ async def stop(cluster: ApiCluster, namespace: str, name: str, tell: Tell, secon
 
 
 async def _replicas(cluster: ApiCluster, namespace: str, name: str) -> int:
-    """How many replicas a Deployment still has, as its controller says. Raises Gone when it does not exist."""
+    """The number of replicas in a Deployment's status. Raises Gone if it does not exist."""
     found = await cluster.get(DEPLOYMENTS, namespace, name)
     if found is None:
         raise Gone(f"Deployment {namespace}/{name} does not exist")
@@ -133,19 +136,19 @@ async def _replicas(cluster: ApiCluster, namespace: str, name: str) -> int:
 
 
 async def every(cluster: ApiCluster, only: Only = everyone) -> list[Parent]:
-    """The parents that are there and ours, by kind, namespace and name."""
+    """All parents that Copyhold manages, sorted by kind, namespace and name."""
     found = [Parent(kind, manifest) for kind in parents(EVERY) for manifest in await _all(cluster, kind)]
-    ours = (parent for parent in found if _is_ours(parent) and only(parent))
+    ours = (parent for parent in found if _is_managed(parent) and only(parent))
     return sorted(ours, key=lambda parent: (parent.kind.kind, parent.namespace, parent.name))
 
 
-def _is_ours(parent: Parent) -> bool:
-    """Have we ever looked after it? Instances of Template Operator may be the original's, which remembers nothing in `size`."""
+def _is_managed(parent: Parent) -> bool:
+    """Whether Copyhold has ever reconciled a parent. Template Operator does not write `status.size` on its instances."""
     return parent.kind.family is Family.NATIVE or "size" in parent.status
 
 
 async def _all(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
-    resource = await _served(cluster, kind.api_version, kind.kind)
+    resource = await _find_resource(cluster, kind.api_version, kind.kind)
     return [] if resource is None else await _list(cluster, resource)
 
 
@@ -156,7 +159,7 @@ async def _list(cluster: ApiCluster, resource: Resource, labels: str = "") -> li
         return []  # a terminating CRD is deleted after its last object
 
 
-async def _served(cluster: ApiCluster, api_version: str, kind: str) -> Resource | None:
+async def _find_resource(cluster: ApiCluster, api_version: str, kind: str) -> Resource | None:
     try:
         return await cluster.resource(api_version, kind)
     except Blocked as problem:
@@ -170,14 +173,14 @@ async def _delete(cluster: ApiCluster, parent: Parent, *, orphan: bool = False) 
     try:
         await cluster.delete(resource, parent.namespace, parent.name, uid=parent.uid, resource_version="", orphan=orphan)
     except Stale:
-        return  # gone, or replaced by a namesake that was not there when we looked
+        return  # it is already deleted, or was replaced by another object with the same name
 
 
 # --remove
 
 
 async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, seconds: float) -> list[UninstallFailure]:
-    """Delete all parents and wait until the manager has taken them down, at most so many seconds. Answers what is left."""
+    """Delete all parents, and wait up to `seconds` until the controller has finalized them. Returns those that remain."""
     found = await every(cluster, only)
     for parent in found:
         if not parent.deleting:
@@ -192,7 +195,7 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
         if {parent.uid: parent.resource_version for parent in left} != before:
             changed, warned = now, False
         if left and (now - started > seconds or all(map(_retained_until, left))):
-            return [UninstallFailure(str(parent), _stuck(parent)) for parent in left]
+            return [UninstallFailure(str(parent), _stuck_problem(parent)) for parent in left]
         if left and now - changed > STALL_TIMEOUT and not warned:
             warned = True
             warn(
@@ -203,13 +206,13 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
 
 
 def _retained_until(parent: Parent) -> str:
-    """Until when the controller keeps an ended permit as a record. Empty for every other parent."""
+    """The time until which the controller retains an ended permit. Empty for every other parent."""
     retained = parent.kind.gated and is_finished(parent.status) and not is_old_denial(parent.object)
     until = kept_until(parent.status, deleting=True) if retained else None
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 
 
-def _stuck(parent: Parent) -> Problem:
+def _stuck_problem(parent: Parent) -> Problem:
     if until := _retained_until(parent):
         remedy = "save it with `copyhold permit export`, and then run `copyhold uninstall --keep --stop copyhold`"
         return Blocked(Reason.WAITING, f"its access is revoked, but its keepFor retains it until {until}: {remedy}")
@@ -226,22 +229,24 @@ def _state(parent: Parent) -> str:
 
 
 async def keep(cluster: ApiCluster, administrator: Administrator, only: Only, tell: Tell) -> list[UninstallFailure]:
-    """Let every target go and drop the parents. A parent of which a target could not be let go stays; it is in the answer."""
+    """Unlock all targets, delete the parents, and return the failures. A parent stays if one of its targets failed."""
     found = await every(cluster, only)
     left = {parent.uid for parent in await every(cluster)}
     failures: list[UninstallFailure] = []
     for number, parent in enumerate(found, 1):
         tell(f"{number} of {len(found)}: {parent}")
-        failed = await _let_go(cluster, administrator, parent, left - {parent.uid})
+        failed = await _unlock_targets(cluster, administrator, parent, left - {parent.uid})
         failures += failed
         if not failed:
-            await _forget(cluster, parent)
+            await _drop_parent(cluster, parent)
             left.discard(parent.uid)
     return failures
 
 
-async def _let_go(cluster: ApiCluster, administrator: Administrator, parent: Parent, others: set[str]) -> list[UninstallFailure]:
-    """Our marks off every target of a parent; marks that it shares with others stay for them."""
+async def _unlock_targets(
+    cluster: ApiCluster, administrator: Administrator, parent: Parent, others: set[str]
+) -> list[UninstallFailure]:
+    """Remove a parent's labels and annotations from its targets. Those that it shares with `others` stay."""
     slots = asyncio.Semaphore(MAX_CONCURRENT_RELEASES)
 
     async def one(record: Record) -> UninstallFailure | None:
@@ -266,7 +271,7 @@ async def _let_go(cluster: ApiCluster, administrator: Administrator, parent: Par
 
 
 async def targets_of(cluster: ApiCluster, parent: Parent) -> dict[Key, Record]:
-    """What memory says; where memory is damaged, what bears the parent's label and proof."""
+    """The inventory of a parent. If that is damaged, the targets are found by their labels and managedFields."""
     try:
         return dict((await Inventory.load(cluster, parent)).records)
     except Gone:
@@ -278,7 +283,7 @@ async def targets_of(cluster: ApiCluster, parent: Parent) -> dict[Key, Record]:
 
 
 async def served_resource(cluster: ApiCluster, record: Record) -> Resource | None:
-    """Where a target lives now; None when its kind is gone, and its objects with it."""
+    """The resource of a target in a served version. None if its kind was removed, which also deleted the target."""
     resource = resource_of(record)
     try:
         served = await cluster.any_version(resource.group, resource.kind)
@@ -289,10 +294,11 @@ async def served_resource(cluster: ApiCluster, record: Record) -> Resource | Non
     return replace(served, verbs=resource.verbs)
 
 
-async def _forget(cluster: ApiCluster, parent: Parent) -> None:
+async def _drop_parent(cluster: ApiCluster, parent: Parent) -> None:
     """Delete a parent, remove its finalizer, and delete its TargetRecords. After an interruption, the sweep finds those.
 
-    The deletion orphans, so that a controller that still runs prunes nothing. Only an owner has to wait for garbage collection.
+    The deletion uses orphan propagation, so that a controller that still runs prunes nothing. Only a parent that owns its targets
+    through owner references has to wait for the garbage collector.
     """
     if not parent.deleting:
         await _delete(cluster, parent, orphan=True)
@@ -318,7 +324,7 @@ async def unfinalize(cluster: ApiCluster, resource: Resource, key: Key, uid: str
 
 
 async def _drop_shards(cluster: ApiCluster, uid: str) -> None:
-    resource = await _served(cluster, API_VERSION, KIND)
+    resource = await _find_resource(cluster, API_VERSION, KIND)
     if resource is None:
         return
     for shard in await _list(cluster, resource, labels=f"{RECORD_OF}={uid}"):
@@ -332,17 +338,17 @@ async def _drop_shards(cluster: ApiCluster, uid: str) -> None:
             continue
 
 
-# What is left after the parents.
+# The cleanup after the parents.
 
 
 async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -> list[UninstallFailure]:
-    """After the last parent is gone: marks that are still there, finalizers of Templates, TargetRecords, admission policies."""
+    """After the last parent is deleted, remove leftover labels, Template finalizers, TargetRecords and admission policies."""
     tell("removing the remaining labels and annotations")
-    failures = await _unmark(cluster, administrator)
+    failures = await _remove_leftover_labels(cluster, administrator)
     tell("removing Copyhold's finalizer from Templates")
     failures += [UninstallFailure(what, problem) for what, problem in await unhold(cluster, lambda: datetime.now(UTC))]
     tell("deleting the inventories")
-    records = await _served(cluster, API_VERSION, KIND)
+    records = await _find_resource(cluster, API_VERSION, KIND)
     owners = [record["parent"] for record in await _list(cluster, records)] if records is not None else []
     for uid in {owner["uid"] for owner in owners if not is_of_library(owner)} - (await living(cluster)).keys():
         await _drop_shards(cluster, uid)
@@ -352,19 +358,19 @@ async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -
 
 
 async def clean_up_after(cluster: ApiCluster, families: frozenset[Family]) -> list[UninstallFailure]:
-    """After the last instance of these families is gone: our admission for them, and finalizers of their Templates."""
+    """After the last instance of these API groups is deleted, remove their admission rules and their Templates' finalizers."""
     failures = [*await hand_over(cluster, families), *await unhold(cluster, lambda: datetime.now(UTC), families)]
     return [UninstallFailure(what, problem) for what, problem in failures]
 
 
-async def _unmark(cluster: ApiCluster, administrator: Administrator) -> list[UninstallFailure]:
+async def _remove_leftover_labels(cluster: ApiCluster, administrator: Administrator) -> list[UninstallFailure]:
     found = await search(cluster)
     failures = [UninstallFailure(*failure) for failure in found.failures]
     for resource, manifest in found.objects:
         ref = Ref.of(manifest)
         uids = [uid for uid, holder in parents_of(manifest).items() if not is_library(holder)]  # those need no controller
         try:
-            await free(cluster, administrator, resource, ref.namespace, ref.name, uids, _nobody)
+            await free(cluster, administrator, resource, ref.namespace, ref.name, uids, _never_exists)
         except Gone:
             continue
         except Problem as problem:
@@ -372,7 +378,7 @@ async def _unmark(cluster: ApiCluster, administrator: Administrator) -> list[Uni
     return failures
 
 
-def _nobody(_: str) -> bool:
+def _never_exists(_: str) -> bool:
     return False
 
 
@@ -381,7 +387,7 @@ def _nobody(_: str) -> bool:
 
 async def check_crds_unused(cluster: ApiCluster) -> None:
     """Raise Blocked while an owner of the Python library has TargetRecords."""
-    records = await _served(cluster, API_VERSION, KIND)
+    records = await _find_resource(cluster, API_VERSION, KIND)
     for record in (await cluster.list(records)).items if records is not None else ():
         if is_of_library(owner := record["parent"]):
             name = Key(owner["group"], owner["kind"], owner.get("namespace", ""), owner["name"])
@@ -390,7 +396,7 @@ async def check_crds_unused(cluster: ApiCluster) -> None:
 
 
 async def delete_crds(cluster: ApiCluster) -> tuple[str, ...]:
-    """Delete the definitions of our kinds, and with them whatever objects are left (Tenants); answers their names."""
+    """Delete Copyhold's CRDs, and return their names. That also deletes the remaining objects, such as Tenants."""
     resource = await cluster.resource("apiextensions.k8s.io/v1", "CustomResourceDefinition")
     deleted = []
     for kind in kinds():
@@ -402,6 +408,6 @@ async def delete_crds(cluster: ApiCluster) -> tuple[str, ...]:
 
 
 def farewell(namespace: str, *, crds: bool) -> Sequence[str]:
-    """How to delete what is left: the definitions, and the namespace with whatever was installed into it."""
+    """The kubectl commands that delete what remains: the CRDs, and the controller's namespace."""
     definitions = f"kubectl delete customresourcedefinitions {' '.join(kind.crd_name for kind in kinds())}"
     return (*([definitions] if crds else []), f"kubectl delete namespace {namespace}")

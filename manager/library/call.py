@@ -59,7 +59,7 @@ def _now() -> datetime:
 
 @dataclass(slots=True)
 class Report:
-    """What a reconcile has done. It outlives an attempt that must be repeated."""
+    """The results of a reconcile. They are kept if an attempt must be repeated."""
 
     ready: bool = False
     reason: str = ""
@@ -148,7 +148,7 @@ class Call:
         done.requeue_after = min((each for each in (delay, end) if each is not None), default=None)
 
     def _is_deleted(self, live: Manifest | None) -> bool:
-        """Whether the given owner was stored once, and is absent or replaced now."""
+        """Whether the caller's owner has a UID, and has since been deleted or replaced."""
         return bool(self.given.uid) and (live is None or live["metadata"]["uid"] != self.given.uid)
 
     def _is_outdated(self, live: Manifest) -> bool:
@@ -160,7 +160,7 @@ class Call:
     async def _parent(
         self, cluster: OwnerCluster, resource: Resource, manifest: Manifest, now: datetime
     ) -> tuple[Parent, tuple[Group, ...], list[str]]:
-        """The owner as a parent whose groups and policies are in effect; all groups; and the warnings about the difference."""
+        """The owner as a parent with the groups and policies that take effect, all groups, and warnings about the difference."""
         ref, metadata = self.given.ref, manifest["metadata"]
         namespace, deleting = ref.namespace if resource.namespaced else "", "deletionTimestamp" in metadata
         try:

@@ -30,9 +30,9 @@ VERSIONS = 32
 
 
 async def orphaned(cluster: OwnerCluster, parent: Parent, records: Mapping[Key, Record], *, seen: bool) -> dict[Key, Record]:
-    """The records that change to `deletion: Orphan`. Temporary targets end even so. Only reads, and raises Unavailable.
+    """The records that change to `deletion: Orphan`. Temporary targets are still pruned. Only reads, and raises Unavailable.
 
-    `seen`: the caller's copy of the owner has the finalizer.
+    `seen` is True if the caller's copy of the owner has the finalizer.
     """
     removable = [one for one in records.values() if one.policy.deletion is Deletion.REMOVE and not one.policy.until]
     if not parent.deleting or not removable:
@@ -42,7 +42,7 @@ async def orphaned(cluster: OwnerCluster, parent: Parent, records: Mapping[Key, 
 
 
 async def _had_finalizer(cluster: OwnerCluster, parent: Parent) -> bool:
-    """Go back through the owner's versions until its deletion. A list at the revision before a version has the previous one."""
+    """Search the owner's earlier versions for the finalizer. A list at the revision before a version returns the previous one."""
     path = collection_path(await cluster.resource(parent.kind.api_version, parent.kind.kind), parent.namespace)
     for _ in range(VERSIONS):
         if ORPHANING in parent.finalizers or not parent.deleting or not parent.resource_version.isdecimal():
@@ -59,7 +59,7 @@ async def _had_finalizer(cluster: OwnerCluster, parent: Parent) -> bool:
 
 
 async def _is_unlinked(cluster: OwnerCluster, parent: Parent, records: Mapping[Key, Record]) -> bool:
-    """Whether the garbage collector has removed the references to the owner: one is lost, and none is left."""
+    """Whether the garbage collector has removed the references to the owner: one target lost it, and no target has it."""
     actor = Actor(identity, parent.uid) if (identity := parent.intent().identity) else None
 
     async def read(record: Record) -> tuple[Record, Manifest | None]:

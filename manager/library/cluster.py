@@ -66,7 +66,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
             remedy = "add `subresources: {status: {}}` to the version in the CRD"
             raise errors.InvalidOwner(f"{self._given.ref}: its CRD has no status subresource: {remedy}")
         if not isinstance((self._owner.get("status") or {}).get("conditions") or [], list):
-            raise self._unfit("status.conditions is not a list")
+            raise self._schema_error("status.conditions is not a list")
 
     @property
     def parent(self) -> Manifest:
@@ -132,7 +132,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
         return self.parent
 
     async def apply(self, resource: Resource, namespace: str, name: str, body: bytes, **options: Any) -> Applied:
-        """Server-side apply. A missing namespace blocks the target: it is no race with a watch, as it is for the controller."""
+        """Server-side apply. A missing namespace blocks the target, because there is no watch that could be lagging."""
         try:
             return await super().apply(resource, namespace, name, body, **options)
         except Gone as problem:
@@ -154,7 +154,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
         sent = owner_patch(self._owner.get("status") or {}, sample(format_time(datetime.now(UTC)), sharded=sharded), self._type)
         answer = await self._patch_owner({"status": sent}, "status", dry_run=True)
         if lost := pruned_fields(sent, answer.get("status") or {}, self._type):
-            raise self._unfit(f"its CRD would prune {' and '.join(f'status.{name}' for name in lost)}")
+            raise self._schema_error(f"its CRD would prune {' and '.join(f'status.{name}' for name in lost)}")
         self._checked.add(sharded)
 
     async def _patch_owner(self, patch: Manifest, subresource: str, *, dry_run: bool = False) -> Manifest:
@@ -163,12 +163,12 @@ class OwnerCluster(ApiCluster, LibraryReader):
             return await super().merge_patch(*self._where, patch, subresource=subresource, dry_run=dry_run)
         except Rejected as problem:
             if subresource:
-                raise self._unfit(f"the API server rejects its status ({problem})") from problem
+                raise self._schema_error(f"the API server rejects its status ({problem})") from problem
             raise
         except Blocked as problem:
             raise self._refusal(problem) from problem
 
-    def _unfit(self, cause: str) -> errors.InvalidOwner:
+    def _schema_error(self, cause: str) -> errors.InvalidOwner:
         remedy = "in the CRD, add these properties to the schema of status, and require no other property"
         return errors.InvalidOwner(f"{self._given.ref}: {cause}: {remedy}:\n{indent(SCHEMA, '  ')}")
 

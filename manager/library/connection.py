@@ -27,7 +27,7 @@ class ApiClient(Protocol):
 
 
 ConfigSource: TypeAlias = str | os.PathLike[str] | ApiClient | Configuration | None
-"""What `connect` accepts as `kubeconfig`."""
+"""The types that `connect` accepts as `kubeconfig`."""
 
 
 async def endpoint_of(kubeconfig: object, context: object) -> Endpoint:

@@ -15,19 +15,19 @@ from policy.plan.order import Plan
 
 
 async def note_ends(plan_ctx: PlanContext, state: ParentState, groups: Sequence[Group], now: datetime) -> Plan:
-    """Give the records the ends of their groups, and return the plan for those that have ended. Only reads."""
+    """Copy the `until` of each group to its records, and return the plan for the targets that have ended. Only reads."""
     state.put_all(with_ends(state.records, groups, now))
     return await _plan(plan_ctx, state, frozenset(key for key, one in state.records.items() if has_ended(one.policy, now)), now)
 
 
 async def prune_ended(ctx: ReconcileContext, state: ParentState, plan: Plan) -> Result:
-    """Execute that plan. The reconcile saves the records, and reports what remains."""
+    """Execute the plan from `note_ends`. The reconcile saves the records, and reports the targets that remain."""
 
     async def again(stale: frozenset[Key]) -> Plan:
         return await _plan(ctx.scheduler.plan_context(state.parent), state, stale, ctx.clock.now())
 
     async def unsaved() -> None:
-        """A removal needs no record in advance."""
+        """Save nothing, because a removal needs no record in advance."""
 
     return await apply_plan(ctx, state, plan, ApplyHooks(unsaved, again))
 

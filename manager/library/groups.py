@@ -1,4 +1,4 @@
-"""`Group` and `Policy`: what a caller wants to apply."""
+"""`Group` and `Policy`, which describe the objects that a caller wants to apply."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, fields, replace

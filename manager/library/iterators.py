@@ -1,4 +1,4 @@
-"""Reads an argument that may be an iterator. One that was consumed before would look like the wish to prune."""
+"""Reads an argument that may be an iterator. A consumed iterator looks empty, which would prune all targets."""
 
 from collections.abc import Iterable, Iterator
 from inspect import GEN_CREATED, getgeneratorstate, isgenerator
@@ -24,7 +24,7 @@ def listed(values: Iterable[T], name: str) -> tuple[T, ...]:
 
 
 def _is_used(iterator: Iterator[Any]) -> bool | None:
-    """None if its type does not show that. Built-in iterators show their sources and their position to pickle."""
+    """Whether an iterator has been used, or None if that is unknown. `__reduce__` shows the state of built-in iterators."""
     if isgenerator(iterator):
         return getgeneratorstate(iterator) != GEN_CREATED
     if type(iterator) in _OF_SEQUENCES:

@@ -1,4 +1,4 @@
-"""Loads what the controller would have in its cache: the owner's inventory, and the namespaces of its targets."""
+"""Loads the data that the controller would have in its cache: the owner's inventory, and the namespaces of its targets."""
 
 import asyncio
 from collections.abc import Iterable, Sequence
@@ -49,7 +49,7 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent, groups: Seque
         optimistic=False,
         recheck=partial(skip_refused, cluster),
     )
-    records = await _recovered(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
+    records = await _recover_records(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
     return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
 
 
@@ -68,7 +68,7 @@ async def _never(_uid: str, _key: Key) -> bool:
 
 
 async def _namespaces(cluster: Cluster, names: Iterable[str]) -> dict[str, Manifest]:
-    """The existing namespaces. One that the caller may not read is taken to exist."""
+    """The existing namespaces. A namespace that the caller may not read is assumed to exist."""
 
     async def read(name: str) -> Manifest | None:
         try:
@@ -79,7 +79,7 @@ async def _namespaces(cluster: Cluster, names: Iterable[str]) -> dict[str, Manif
     return {each["metadata"]["name"]: each for each in await asyncio.gather(*map(read, names)) if each is not None}
 
 
-async def _recovered(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, groups: Sequence[Group]) -> dict[Key, Record]:
+async def _recover_records(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, groups: Sequence[Group]) -> dict[Key, Record]:
     """Find the owner's targets by their labels and managedFields. The given targets are found even without the verb list."""
     found = await recover(cluster, parent)
     if parent.namespace:  # the caller may have only a Role

@@ -19,14 +19,14 @@ _API_PATH = re.compile(rb"""['"]/apis?/((?:[\w.-]+/)?v\d\w*)/""")
 
 
 def is_model(value: object) -> bool:
-    """Whether the value has a conversion method. This asks the class, because a dynamic object has every attribute."""
+    """Whether the value has a conversion method. This checks the class, because a dynamic object has every attribute."""
     return isinstance(value, BaseModel) or callable(getattr(type(value), "to_dict", None))
 
 
 def converted(value: object, place: Place) -> Any:
     """The fields of a model by their JSON names, or else the value itself. The fields can be models too. Raises InvalidInput."""
     try:
-        return _converted(value)
+        return _convert(value)
     except Exception as error:  # its message can quote a Secret, so it is not chained
         failure = f"the conversion of this {type(value).__name__} raised {type(error).__name__}"
         raise InvalidInput(f"{path(place)}: {failure}: call its to_dict() or model_dump() to see the cause") from None
@@ -48,7 +48,7 @@ def with_kind(value: object, fields: Mapping[str, Any], place: Place) -> Mapping
     return {**fields, "apiVersion": fields.get("apiVersion") or api_version, "kind": fields.get("kind") or kind}
 
 
-def _converted(value: Any) -> Any:
+def _convert(value: Any) -> Any:
     model = type(value)
     if isinstance(value, _SECRETS):
         return value.get_secret_value()
@@ -56,7 +56,7 @@ def _converted(value: Any) -> Any:
         return {key: inner for name, key in _json_names(model).items() if (inner := getattr(value, name)) is not None}
     if isinstance(value, BaseModel):
         options: dict[str, Any] = {"by_alias": True, "exclude_none": True, "warnings": False}  # a warning quotes the value
-        return _unmasked(value.model_dump(mode="json", fallback=_converted, **options), value.model_dump(**options))
+        return _unmask(value.model_dump(mode="json", fallback=_convert, **options), value.model_dump(**options))
     return model.to_dict(value) if is_model(value) else value
 
 
@@ -66,16 +66,16 @@ def _json_names(model: Any) -> Mapping[str, str]:
     return dict(model.attribute_map)
 
 
-def _unmasked(dumped: Any, original: Any) -> Any:
-    """A dump in JSON mode, in which the secrets of a dump in Python mode replace their asterisks."""
+def _unmask(dumped: Any, original: Any) -> Any:
+    """Replace the asterisks in a dump in JSON mode with the secrets from a dump in Python mode."""
     if isinstance(original, _SECRETS):
         return original if dumped in (str(original), "**********") else dumped  # else a serializer has revealed it
     if is_model(original):  # of another client: the dump in Python mode has left it as it is
-        original = _converted(original)
+        original = _convert(original)
     if isinstance(dumped, dict) and isinstance(original, dict) and len(dumped) == len(original):
-        return dict(zip(dumped, map(_unmasked, dumped.values(), original.values()), strict=True))
+        return dict(zip(dumped, map(_unmask, dumped.values(), original.values()), strict=True))
     if isinstance(dumped, list) and isinstance(original, Collection) and len(dumped) == len(original):
-        return list(map(_unmasked, dumped, original))
+        return list(map(_unmask, dumped, original))
     return dumped
 
 

@@ -23,7 +23,7 @@ class _Convertible(Protocol):
 
 
 class _LightkubeResource(Protocol):
-    """What mypy infers for the items of a list with several kinds of lightkube. That base class has no `to_dict`."""
+    """The type that mypy infers for the items of a list with several lightkube kinds. That base class has no `to_dict`."""
 
     _api_info: Any
 
@@ -39,7 +39,7 @@ _ACCEPTED = "a mapping, a pydantic model, or an object of kubernetes, kr8s or li
 
 @dataclass(frozen=True, slots=True)
 class GivenOwner:
-    """What a call reads from the caller's copy of the owner. The rest is read from the API server."""
+    """The fields that a call reads from the caller's copy of the owner. The rest is read from the API server."""
 
     ref: Ref
     uid: str
@@ -54,7 +54,7 @@ def is_object(value: object) -> bool:
 
 
 def given_owner(owner: object) -> GivenOwner:
-    """Raises InvalidInput unless the value identifies an object, and InvalidOwner unless that is another project's."""
+    """Read the owner. Raises InvalidInput if it is incomplete, and InvalidOwner for a built-in kind or one of Copyhold's."""
     owner = _fields(owner, ("owner",)) or {}
     metadata = converted(owner.get("metadata"), ("owner", "metadata"))
     if not isinstance(metadata, Mapping):

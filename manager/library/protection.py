@@ -26,7 +26,7 @@ UNVERIFIED = f"policy.protect may have no effect, because the caller cannot read
 
 @dataclass(frozen=True, slots=True)
 class Protection:
-    """What a call can do. `warning` applies if a group asks for protection."""
+    """Whether and how a call can protect its targets. `warning` applies if a group asks for protection."""
 
     protects: bool
     origins: bool  # whether admission accepts the origin annotation from this caller

@@ -1,6 +1,6 @@
-"""Keeps a target that the API server refuses again and again from rewriting the owner's status at each call.
+"""Keeps a target that the API server always refuses from rewriting the owner's status at each call.
 
-A create is recorded as pending first. An operator that reacts to status changes would be triggered by that, without end.
+A create is first recorded as pending. That would trigger an operator that reacts to status changes, in an endless loop.
 """
 
 import asyncio
@@ -16,7 +16,7 @@ from policy.plan.records import announce, settle
 
 
 async def skip_refused(cluster: Cluster, plan: Plan) -> Plan:
-    """Skip the first write to each target that has been refused before, if a server-side dry run is refused in the same words."""
+    """Skip the first write to each target that was refused before, if a server-side dry run fails with the same message."""
     if any(each.item.record is None or each.item.record.ok for each in plan.writes):
         return plan  # the status changes anyway, and this write may create what the refused target lacks
     denials = Denials()

@@ -34,7 +34,7 @@ def with_skipped(records: Mapping[Key, Record], wanted: Mapping[Key, Ref]) -> di
 
 
 def ready_condition(facts: StatusInput) -> Manifest:
-    """The Ready condition of a parent, except that nothing is rendered, and that a deleted owner is never Ready."""
+    """The Ready condition as for a parent, except that nothing is rendered and a deleted owner is never Ready."""
     before = ready_in(facts.parent.status)
     hold = facts.hold
     if unnamed := [str(each.problem) for each in facts.problems if each.ref is None]:  # the others have a record
@@ -54,7 +54,7 @@ def finalized_message(warnings: Iterable[str]) -> str:
 
 
 def attempts(parent: Parent, now: datetime, *, is_ready: bool = False) -> int:
-    """The number of retries that the age of an unchanged Ready condition stands for. The back-off then needs no state."""
+    """Estimate the number of retries from the age of an unchanged Ready condition, so that the back-off needs no state."""
     ready = ready_in(parent.status)
     if ready is None or (ready.get("status") == "True") != is_ready:
         return 0

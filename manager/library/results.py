@@ -1,4 +1,4 @@
-"""`Result`, `Item` and `Change`: what a call returns."""
+"""`Result`, `Item` and `Change`, which a call returns."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -33,21 +33,21 @@ class Item(_Target):
     reason: str
     """`Succeeded`, or another reason such as `ConditionNotMet`, `Foreign` or `Forbidden`."""
     message: str
-    """What is wrong, and what to do."""
+    """The problem and its remedy."""
     created: bool
     """True if the owner has created the object, and False if it has adopted the object or has never written it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Change(_Target):
-    """What a call would do, or has done, to one target. A failure that concerns no single target names the owner."""
+    """A planned or completed change to one target. A failure that concerns no single target names the owner."""
 
     action: Action
     """The write. `Conflict` and `Fail` mean that the target cannot be written."""
     reason: str
-    """Why, such as `Missing`, `Changed`, `Drifted` or `NotWanted`."""
+    """The reason for the action, such as `Missing`, `Changed`, `Drifted` or `NotWanted`."""
     message: str = ""
-    """For `Conflict` and `Fail`: what is wrong, and what to do."""
+    """For `Conflict` and `Fail`: the problem and its remedy."""
     fields: tuple[str, ...] = ()
     """In a plan: the paths of the fields that would change or conflict in an existing object. Values are never included."""
 
@@ -67,7 +67,7 @@ class Result:
     changes: list[Change]
     """The writes of this call to targets."""
     warnings: list[str]
-    """What Copyhold could not do although `ready` may be True, such as protecting the targets."""
+    """Problems that do not affect `ready`, such as targets that Copyhold could not protect."""
     requeue_after: float | None
     """Call again after this many seconds. None means that only new input or drift needs another call."""
     finalized: bool
@@ -81,7 +81,7 @@ def result_of(done: Report) -> Result:
         reason=done.reason,
         message=done.message,
         items=[_item(record) for record in done.records],
-        changes=[_written(outcome) for outcome in done.writes],
+        changes=[_change_of_outcome(outcome) for outcome in done.writes],
         warnings=[*done.warnings, *done.hints],
         requeue_after=done.requeue_after,
         finalized=done.finalized,
@@ -91,7 +91,7 @@ def result_of(done: Report) -> Result:
 def changes_of(targets: Iterable[PlannedTarget], problems: Iterable[tuple[Ref, Problem]]) -> list[Change]:
     """The result of a plan."""
     failed = [Change(*_names(ref), "Fail", str(problem.reason), str(problem)) for ref, problem in problems]
-    planned = [_planned(target) for target in targets if target.count not in ("unchanged", "skipped")]
+    planned = [_change_of_plan(target) for target in targets if target.count not in ("unchanged", "skipped")]
     return [*dict.fromkeys(failed), *planned]  # each manifest of a duplicate target has the same problem
 
 
@@ -103,13 +103,13 @@ def _item(record: Record) -> Item:
     return Item(*_names(record.ref), record.ok, str(record.reason), record.message, record.created)
 
 
-def _written(outcome: Outcome) -> Change:
+def _change_of_outcome(outcome: Outcome) -> Change:
     decision = outcome.decision
     action = Verb.APPLY if decision.verb == Verb.SKIP else decision.verb  # only Copyhold's labels and annotations changed
     return Change(*_names(decision.source.ref), cast(Action, str(action)), str(decision.reason))
 
 
-def _planned(target: PlannedTarget) -> Change:
+def _change_of_plan(target: PlannedTarget) -> Change:
     preview = target.preview
     action = "Fail" if target.count == "failed" else target.count.capitalize()
     paths = dict.fromkeys((*(change.path for change in preview.changes), *preview.taken, *preview.falls))

@@ -1,4 +1,4 @@
-"""What the library needs to be called from several threads: a loop for blocking calls, and one call at a time for an owner."""
+"""Makes the library thread-safe: an event loop for blocking calls, and one call at a time for each owner."""
 
 import asyncio
 import threading
@@ -72,13 +72,13 @@ class LoopThread:
             if self._closed or not self._thread.is_alive():
                 call.close()
                 raise InvalidInput(CLOSED)
-            future = asyncio.run_coroutine_threadsafe(self._tracked(call), self._loop)
+            future = asyncio.run_coroutine_threadsafe(self._track(call), self._loop)
         try:
             return future.result()
         finally:
             future.cancel()
 
-    async def _tracked(self, call: Coroutine[Any, Any, T]) -> T:
+    async def _track(self, call: Coroutine[Any, Any, T]) -> T:
         self._calls.add(task := asyncio.current_task())
         try:
             return await call

@@ -111,9 +111,8 @@ class Retries:
     def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
         """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
         since = self.unwanted.pop(decision.key, now)
-        offered = (
-            decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
-        )  # it was delayed before
+        # A target that waits for a handover has been delayed before.
+        offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
         if decision.verb != Verb.REMOVE or offered or since + delay - now <= TIMER_SLACK:
             return 0.0
         self.unwanted[decision.key] = since

@@ -30,7 +30,7 @@ from manager.telemetry.metrics import Metrics
 EVENTS = Resource("events.k8s.io", "v1", "Event", "events", namespaced=True)
 CONTROLLER = f"{GROUP}/manager"
 DEFAULT_NAMESPACE = "default"
-"""Where Events about cluster-scoped objects have to be (validation of the server)."""
+"""The namespace that the API server requires for Events about cluster-scoped objects."""
 
 SERIES_GAP = timedelta(minutes=10)
 PATCH_GAP = timedelta(minutes=1)
@@ -48,28 +48,28 @@ log = structlog.get_logger()
 
 
 class EventType(StrEnum):
-    """The two types that the API knows."""
+    """The two types of Events."""
 
     NORMAL = "Normal"
     WARNING = "Warning"
 
 
 class EventResult(StrEnum):
-    """What became of a notice: the values of the metric `copyhold_events_total`."""
+    """The outcome of a notice, as a label value of the metric `copyhold_events_total`."""
 
     CREATED = "created"
     FOLDED = "folded"  # counted in a series
     PATCHED = "patched"  # the count of a series was written
     THROTTLED = "throttled"  # the parent has no token left
     QUEUE_FULL = "queue_full"
-    FAILED = "failed"  # the server did not take it
+    FAILED = "failed"  # the write failed
 
 
 @dataclass(frozen=True, slots=True)
 class Notice:
-    """Something worth telling about a parent. `action` is one word for what the manager did or tried, e.g. `Apply`.
+    """The content of an Event about a parent. `action` is one word for the controller's action, such as `Apply`.
 
-    `labels` are those of the Event, for whoever selects by them.
+    `labels` are set on the Event, so that clients can select it.
     """
 
     parent: Ref
@@ -83,28 +83,28 @@ class Notice:
 
 @dataclass(frozen=True, slots=True)
 class Bucket:
-    """A token bucket as a value: `tokens` at the time `at`."""
+    """An immutable token bucket that has `tokens` at the time `at`."""
 
     tokens: float
     at: datetime
 
     def filled(self, now: datetime) -> "Bucket":
-        """The bucket at `now`; a clock that went back fills nothing."""
+        """The refilled bucket at `now`. If the clock went back, no tokens are added."""
         return Bucket(min(float(BURST), self.tokens + max(now - self.at, timedelta()) / REFILL), now)
 
     @property
     def grants(self) -> bool:
-        """True when there is a whole token, but for rounding: `ready_at` is exact to a microsecond."""
+        """Whether there is a whole token. It allows for rounding, because `ready_at` has a precision of one microsecond."""
         return self.tokens >= 1 - 1e-6
 
     def ready_at(self) -> datetime:
-        """When there is a whole token."""
+        """The time at which there is a whole token."""
         return self.at + max(1 - self.tokens, 0.0) * REFILL
 
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """One Event on the server: where it is, how often it happened, and what of that is written."""
+    """One Event on the server. `count` is how often it happened, and `written` is the count that the server has."""
 
     namespace: str
     name: str
@@ -116,18 +116,16 @@ class Series:
 
     @property
     def dirty(self) -> bool:
-        """True when the server does not know the count yet."""
+        """Whether the count on the server is outdated."""
         return self.created and self.count > self.written
 
 
 class Recorder:
-    """Writes Events as the manager itself.
+    """Writes Events with the controller's own permissions.
 
-    `instance` names this replica. `clock` gives the time in UTC and `pause` waits for some seconds between tries.
-
-    Guarantees: `record` does not wait and does not raise; no write happens unless something was recorded.
-    Caveats: counts of a series are written up to `PATCH_GAP` later; a replica that ends without `flush(final=True)` may leave
-    some unwritten.
+    `instance` names this replica. `clock` returns the time in UTC, and `pause` sleeps between attempts. `record` never waits or
+    raises, and nothing is written unless it was recorded. The count of a series is written up to `PATCH_GAP` later, so a replica
+    that ends without `flush(final=True)` may lose counts.
     """
 
     def __init__(
@@ -152,7 +150,7 @@ class Recorder:
         self._numbers = count()
 
     def record(self, notice: Notice) -> None:
-        """Tell, or count what was told already."""
+        """Queue an Event, or increase the count of a recent identical one."""
         now = self._clock()
         notice = replace(notice, note=_cut(notice.note, NOTE_BOUND), action=_cut(notice.action or notice.reason, WORD_BOUND))
         known = self._series.get(notice)
@@ -162,13 +160,13 @@ class Recorder:
             self._wake.set()
         elif len(self._queue) >= QUEUE_BOUND:
             self._count(EventResult.QUEUE_FULL)
-        elif not self._take(notice.uid, now):
+        elif not self._take_token(notice.uid, now):
             self._count(EventResult.THROTTLED)
         else:
             self._begin(notice, now)
 
     async def run(self) -> None:
-        """Write what is recorded, until cancelled."""
+        """Write the recorded Events until cancelled."""
         while True:
             self._wake.clear()
             await self.flush()
@@ -180,20 +178,20 @@ class Recorder:
                 continue
 
     async def flush(self, *, final: bool = False) -> None:
-        """Write what waits: all creates and the series that are due, or all of those too when it is the `final` time."""
+        """Write all queued Events, and the series that are due. With `final`, write all series."""
         while self._queue:
             await self._create(*self._queue.popleft())
         for notice in sorted(self._dirty, key=lambda each: self._series[each].written_at):
             if notice not in self._dirty:
-                # Dropped while another write was under way.
+                # It was dropped during an earlier write.
                 continue
             now = self._clock()
-            if final or (self._due(notice) <= now and self._take(notice.uid, now)):
+            if final or (self._due(notice) <= now and self._take_token(notice.uid, now)):
                 await self._patch(notice)
 
     def _begin(self, notice: Notice, now: datetime) -> None:
         namespace = notice.parent.namespace or DEFAULT_NAMESPACE
-        # Time and a number: two replicas do not meet at one microsecond and one number, and if they do, one Event is lost.
+        # A timestamp and a counter. If two replicas ever choose the same name, one Event is lost.
         end = f".{int(now.timestamp() * 1_000_000):x}{next(self._numbers) & 0xFFF:03x}"
         name = notice.parent.name[: NAME_BOUND - len(end)].rstrip("-.") + end
         self._keep(notice, Series(namespace, name, last=now, written_at=now))
@@ -210,7 +208,7 @@ class Recorder:
             self._count(EventResult.CREATED)
             self._keep(notice, replace(known, created=True))
         else:
-            # Nothing is there that a count could be written to: the next time is told anew.
+            # There is no Event to patch, so the next occurrence creates a new one.
             self._drop(notice)
 
     async def _post(self, notice: Notice, namespace: str, manifest: Manifest) -> Manifest:
@@ -235,7 +233,7 @@ class Recorder:
             self._drop(notice)
 
     async def _try(self, notice: Notice, send: Callable[[], Awaitable[Manifest]]) -> bool:
-        """Send, again after a pause when nobody is to blame; False when the Event is lost."""
+        """Send a request, and retry it after a transient error. Returns False if the Event is lost."""
         for attempt in range(TRIES):
             try:
                 await send()
@@ -244,16 +242,16 @@ class Recorder:
                 if attempt + 1 < TRIES:
                     await self._pause(min(problem.retry_after or 2.0**attempt, RETRY_BOUND))
             except Gone as problem:
-                # The namespace is going, or somebody deleted the Event.
-                return self._lost(notice, problem)
+                # The namespace is being deleted, or the Event was deleted.
+                return self._record_loss(notice, problem)
             except Stale:
-                # Our own earlier try was carried out although its answer was lost.
+                # An earlier attempt succeeded, but its response was lost.
                 return True
             except Problem as problem:
-                return self._lost(notice, problem)
-        return self._lost(notice, None)
+                return self._record_loss(notice, problem)
+        return self._record_loss(notice, None)
 
-    def _lost(self, notice: Notice, problem: Problem | None) -> bool:
+    def _record_loss(self, notice: Notice, problem: Problem | None) -> bool:
         self._count(EventResult.FAILED)
         log.warning("event_lost", parent=notice.parent, reason=notice.reason, problem=problem)
         return False
@@ -272,7 +270,7 @@ class Recorder:
         self._series.pop(notice, None)
         self._dirty.discard(notice)
 
-    def _take(self, uid: str, now: datetime) -> bool:
+    def _take_token(self, uid: str, now: datetime) -> bool:
         bucket = self._buckets.get(uid, Bucket(float(BURST), now)).filled(now)
         granted = bucket.grants
         self._buckets[uid] = replace(bucket, tokens=max(bucket.tokens - granted, 0.0))
@@ -317,7 +315,7 @@ def _micro(moment: datetime) -> str:
 
 
 def _cut(text: str, bound: int) -> str:
-    """At most `bound` bytes of UTF-8: the server counts bytes, and refuses."""
+    """Truncate to `bound` bytes of UTF-8. The server counts bytes, and rejects a longer text."""
     data = text.encode(errors="backslashreplace")
     if len(data) <= bound:
         return data.decode()

@@ -27,19 +27,19 @@ _REJECTIONS = {
 }
 
 Ready = Callable[[], list[str]]
-"""What is missing until the manager can work, one short line each; empty when it is ready."""
+"""Returns one short line for each failing check, or an empty list if all pass."""
 
 
 @dataclass(frozen=True, slots=True)
 class Exposition:
-    """How metrics are written out: a function that another thread may call, and the content type of what it returns."""
+    """A thread-safe function that returns the metrics, and their content type."""
 
     text: Callable[[], bytes]
     content_type: str
 
 
 class Health(Listener):
-    """The server. `ready` and `live` are asked on each probe, and must be quick."""
+    """The server. `ready` and `live` are called for each probe, and must be fast."""
 
     def __init__(self, ready: Ready, metrics: Exposition, *, read_seconds: float = READ_SECONDS, live: Ready = list) -> None:
         super().__init__(connections=CONNECTIONS_BOUND, read=read_seconds, idle=WRITE_SECONDS)
@@ -48,7 +48,7 @@ class Health(Listener):
         self._metrics = metrics
 
     async def start(self, host: str, port: int) -> int:
-        """Listen, and return the port (which is chosen by the system when 0 was asked for). Raises OSError when it is taken."""
+        """Listen, and return the port. For port 0, the system chooses one. Raises OSError if the port is in use."""
         return await self._listen(_Probe, host, port)
 
     async def answer(self, received: Received) -> Answer:
@@ -59,7 +59,7 @@ class Health(Listener):
         if received.method not in ("GET", "HEAD"):
             return plain(HTTPStatus.METHOD_NOT_ALLOWED, "only GET and HEAD", allow="GET, HEAD")
         if path == "/metrics":
-            # Ten thousand parents are a third of a second of text: not on the loop that renews the Leases.
+            # Formatting the metrics of ten thousand parents takes a third of a second, which must not block the event loop.
             return Answer(HTTPStatus.OK, await asyncio.to_thread(self._metrics.text), self._metrics.content_type)
         missing = self._ready() if path == "/readyz" else self._live()
         if missing:

@@ -26,26 +26,26 @@ _CONTENT = "data stringdata binarydata body manifest manifests object objects co
 _CREDENTIALS = "token accesstoken bearertoken idtoken authorization headers cookie password passwd secret"
 _FILES = "privatekey clientkeydata kubeconfig"
 WITHHELD = frozenset(f"{_CONTENT} {_CREDENTIALS} {_FILES}".split())
-"""Keys that never pass, compared without case, `-` and `_`."""
+"""The keys that are never logged. The comparison ignores case, `-` and `_`."""
 
 LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warning": logging.WARNING, "error": logging.ERROR}
 TEXT_BOUND = 2048
-"""Characters of one text value."""
+"""The maximum number of characters in one text value."""
 ITEMS_BOUND = 50
-"""Entries of one list or mapping."""
+"""The maximum number of entries in one list or mapping."""
 DEPTH_BOUND = 4
 FRAMES_BOUND = 20
 
-# Their text is an error number and a file name, or was written under the rule that it holds no content.
-_SPEAKING = (Problem, OSError)
+# The exceptions whose text is logged. It is an error number and a file name, or is written never to contain object content.
+_SAFE_ERRORS = (Problem, OSError)
 _IDENTITIES = (Key, Ref, PurePath, Problem)
 
 
 def configure(level: str = "info", json: bool | None = None, *, stream: TextIO | None = None) -> None:
-    """Set up logging of the process: to `stream` (stderr), from `level` (debug, info, warning, error) upwards.
+    """Send the log of this process to `stream` (default: stderr). `level` is debug, info, warning or error.
 
-    `json` None means JSON lines unless the stream is a terminal. Libraries that use `logging` come out of the same chain, from
-    warning upwards whatever the level is: at debug some of them log the bodies of requests. Raises ValueError for another level.
+    If `json` is None, the format is JSON unless the stream is a terminal. Libraries that use `logging` pass the same filters.
+    They always log from warning upwards, because some of them log request bodies at debug. Raises ValueError for another level.
     """
     if level not in LEVELS:
         raise ValueError(f"log level {level!r} is not one of {', '.join(LEVELS)}")
@@ -61,17 +61,17 @@ def configure(level: str = "info", json: bool | None = None, *, stream: TextIO |
 
 
 class _Forward(logging.Handler):
-    """Hands what libraries log to our chain."""
+    """Forwards the log records of libraries to structlog."""
 
     def emit(self, record: logging.LogRecord) -> None:
         level = min(max(record.levelno, logging.WARNING), logging.ERROR)
-        # The arguments stay out: an exception or an object among them would be formatted with its content.
+        # The arguments are left out, because an exception or an object among them would be formatted with its content.
         logger = structlog.get_logger(library=record.name)
         logger.log(level, str(record.msg).split("\n", 1)[0], exc_info=record.exc_info)
 
 
 def _withhold(_: WrappedLogger, __: str, event: EventDict) -> EventDict:
-    """Take out what may carry content or credentials, and say which keys that were."""
+    """Remove the keys that may carry content or credentials, and list their names."""
     names: list[str] = []
     kept = _without(event, names)
     if names:
@@ -85,7 +85,7 @@ def _without(value: Mapping[str, Any], names: list[str]) -> dict[str, Any]:
         if str(key).replace("-", "").replace("_", "").lower() in WITHHELD:
             names.append(_text(str(key), 64))
         else:
-            # An exception with its traceback comes as a tuple and is for `_exception` alone.
+            # `exc_info` can be a tuple, which only `_exception` handles.
             kept[key] = inner if key == "exc_info" else _without_inside(inner, names)
     return kept
 
@@ -99,7 +99,7 @@ def _without_inside(value: Any, names: list[str]) -> Any:
 
 
 def _plain(_: WrappedLogger, __: str, event: EventDict) -> EventDict:
-    """Turn every value into bounded plain data."""
+    """Convert every value to plain data of limited size."""
     return {key: inner if key == "exc_info" else _value(inner, DEPTH_BOUND) for key, inner in event.items()}
 
 
@@ -126,7 +126,7 @@ def _value(value: Any, depth: int) -> Any:
 
 
 def _text(text: str, bound: int = TEXT_BOUND) -> str:
-    """One line of printable text: a line break or an escape sequence in a name must not forge a second event."""
+    """One line of printable text, so that a line break or an escape sequence in a name cannot forge a second event."""
     cut = text if len(text) <= bound else f"{text[:bound]}... ({len(text)} characters)"
     if cut.isprintable():
         return cut
@@ -134,13 +134,13 @@ def _text(text: str, bound: int = TEXT_BOUND) -> str:
 
 
 def _exception(_: WrappedLogger, __: str, event: EventDict) -> EventDict:
-    """Write an exception as type, text where that is harmless, causes, and frames without source lines and variables."""
+    """Log an exception's type, its text if that is safe, its causes, and its frames without source lines and variables."""
     given = event.pop("exc_info", None)
     error = sys.exception() if given is True else given[1] if isinstance(given, tuple) else given
     if not isinstance(error, BaseException):
         return event
     frames = traceback.extract_tb(error.__traceback__)[-FRAMES_BOUND:]
-    event["raised"] = " from ".join(_named(each) for each in _causes(error))
+    event["raised"] = " from ".join(_describe_error(each) for each in _causes(error))
     event["frames"] = [f"{frame.filename}:{frame.lineno} {frame.name}" for frame in frames]
     return event
 
@@ -152,9 +152,9 @@ def _causes(error: BaseException) -> list[BaseException]:
     return chain
 
 
-def _named(error: BaseException) -> str:
+def _describe_error(error: BaseException) -> str:
     name = type(error).__name__
-    return f"{name}: {_text(str(error))}" if isinstance(error, _SPEAKING) else name
+    return f"{name}: {_text(str(error))}" if isinstance(error, _SAFE_ERRORS) else name
 
 
 def _json_line(_: WrappedLogger, __: str, event: EventDict) -> str:
@@ -162,14 +162,14 @@ def _json_line(_: WrappedLogger, __: str, event: EventDict) -> str:
 
 
 def _console(*, colors: bool) -> Processor:
-    # The default formatter would print local variables, which are objects.
+    # The default formatter would print local variables, which can contain object content.
     return structlog.dev.ConsoleRenderer(
         colors=colors, timestamp_key="time", exception_formatter=structlog.dev.plain_traceback, pad_event_to=24
     )
 
 
-def _ordered(_: WrappedLogger, __: str, event: MutableMapping[str, Any]) -> EventDict:
-    """Time, level and event first, for whoever reads the lines as they are."""
+def _order_keys(_: WrappedLogger, __: str, event: MutableMapping[str, Any]) -> EventDict:
+    """Put the time, the level and the event first, so that raw lines are easy to read."""
     first = {key: event[key] for key in ("time", "level", "event") if key in event}
     return first | {key: value for key, value in event.items() if key not in first}
 
@@ -181,5 +181,5 @@ CHAIN: tuple[Processor, ...] = (
     _withhold,
     _plain,
     _exception,
-    _ordered,
+    _order_keys,
 )

@@ -44,10 +44,10 @@ REMOVAL_BUCKETS = (0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600)
 
 @dataclass(frozen=True, slots=True)
 class Share:
-    """What one parent adds to the sums.
+    """The metric values of one parent.
 
-    `conditions` maps a condition's type to whether it is True; `targets` maps (kind, state) to a number, where a kind is
-    `Deployment.apps` and a state a word of a small fixed set; `contested` and `blocked` are numbers of targets.
+    `conditions` maps a condition's type to whether it is True. `targets` counts targets by kind, such as `Deployment.apps`, and
+    by state, which is one of a few fixed words. `contested` and `blocked` are numbers of targets.
     """
 
     conditions: Mapping[str, bool] = field(default_factory=dict)
@@ -235,9 +235,9 @@ class Metrics:
             self._last_success.labels(kind).set(succeeded_at)
 
     def parent(self, parent: Ref, share: Share) -> None:
-        """Replace what this parent adds to the sums."""
-        share = replace(share, targets=self._bounded(share.targets))
-        self._move(parent, self._shares.get(parent, Share()), share)
+        """Replace the metric values of a parent."""
+        share = replace(share, targets=self._limit_kinds(share.targets))
+        self._update_sums(parent, self._shares.get(parent, Share()), share)
         self._shares[parent] = share
 
     def forget(self, parent: Ref) -> None:
@@ -246,7 +246,7 @@ class Metrics:
         del self._shares[parent]
 
     def conflict(self, kind: str) -> None:
-        """Count an apply for a parent of `kind` that met another field manager."""
+        """Count an apply that conflicted with another field manager, for a parent of `kind`."""
         self._conflicts.labels(kind).inc()
 
     def watch_restarted(self, resource: str, cause: str) -> None:
@@ -288,11 +288,11 @@ class Metrics:
         del self._permits[permit]
 
     def approved(self, seconds: float) -> None:
-        """Count an approval, so many seconds after the permit was ready for review."""
+        """Record an approval. `seconds` is the time since the permit became ready for review."""
         self._approval_seconds.observe(seconds)
 
     def removed(self, seconds: float) -> None:
-        """Count a permit whose access is gone, so many seconds after its end."""
+        """Record a revocation. `seconds` is the time since the end of the permit."""
         self._removal_seconds.observe(seconds)
 
     def template(self, template: Ref, *, ready: bool) -> None:
@@ -312,7 +312,7 @@ class Metrics:
         """All series, in the format that `CONTENT_TYPE` names. May be called from another thread."""
         return generate_latest(self.registry)
 
-    def _bounded(self, targets: Mapping[tuple[str, str], int]) -> dict[tuple[str, str], int]:
+    def _limit_kinds(self, targets: Mapping[tuple[str, str], int]) -> dict[tuple[str, str], int]:
         counted: Sums[tuple[str, str]] = Sums()
         for (kind, state), number in targets.items():
             if kind not in self._kinds and len(self._kinds) < KINDS_BOUND:
@@ -320,7 +320,7 @@ class Metrics:
             counted[kind if kind in self._kinds else OTHER, state] += number
         return dict(counted)
 
-    def _move(self, parent: Ref, before: Share, after: Share) -> None:
+    def _update_sums(self, parent: Ref, before: Share, after: Share) -> None:
         self._contested.labels(kind_word(parent)).inc(after.contested - before.contested)
         self._blocked.labels(kind_word(parent)).inc(after.blocked - before.blocked)
         for each in before.targets.keys() | after.targets.keys():
@@ -341,5 +341,5 @@ def _version() -> str:
     try:
         return version("copyhold")
     except PackageNotFoundError:
-        # Run from a checkout that was never installed.
+        # A checkout that is not installed.
         return "unknown"

@@ -4,7 +4,7 @@ from prometheus_client import CollectorRegistry, Counter, Gauge
 
 
 class NotificationMetrics:
-    """Every replica counts. Only the replica that sends reports the gauges."""
+    """All replicas report the counter. Only the replica that sends the notifications reports the gauges."""
 
     def __init__(self, registry: CollectorRegistry) -> None:
         def gauge(name: str, text: str) -> Gauge:
