@@ -10,9 +10,10 @@ from apis.reasons import Reason
 
 @dataclass(frozen=True, slots=True)
 class Accounts:
-    """What the operator configured: the default for cluster-scoped parents, and the guarded accounts that may be named.
+    """The administrator's ServiceAccount settings.
 
-    `families` without accounts in their API act as one each.
+    `default` is for cluster-scoped parents. `allowed` may be used although they are in a guarded namespace. `families` has one
+    shared ServiceAccount for each API group whose objects cannot name one.
     """
 
     default: Identity | None = None
@@ -22,7 +23,7 @@ class Accounts:
 
     @property
     def guarded(self) -> frozenset[str]:
-        """Namespaces whose accounts are refused unless they are allowed."""
+        """The namespaces whose ServiceAccounts are refused unless they are explicitly allowed."""
         return frozenset({"kube-system", self.manager_namespace})
 
     @property
@@ -32,9 +33,9 @@ class Accounts:
 
 
 def account(intent: Intent, namespace: str, accounts: Accounts) -> Identity:
-    """The ServiceAccount that acts for a parent in `namespace` ("" for a cluster-scoped one).
+    """The ServiceAccount to impersonate for a parent in `namespace` ("" for a cluster-scoped one).
 
-    Raises Blocked with the remedy when there is none, or when it is one that is never lent.
+    Raises Blocked, with the remedy, if there is none or if it is refused.
     """
     if intent.family is not Family.NATIVE:
         return of_family(intent.family, accounts)
@@ -42,7 +43,7 @@ def account(intent: Intent, namespace: str, accounts: Accounts) -> Identity:
 
 
 def with_recorded(accounts: Accounts, family: Family, acted: Collection[str]) -> Accounts:
-    """The same, and where nobody is configured, whoever has acted so far (`NAMESPACE/NAME`, by the records of one parent)."""
+    """Use the ServiceAccount from a parent's records if none is configured. `acted` has the recorded `NAMESPACE/NAME`."""
     if len(acted) != 1:
         return accounts
     (one,) = acted
@@ -61,7 +62,7 @@ _FLAGS = {
 
 
 def of_family(family: Family, accounts: Accounts) -> Identity:
-    """The one account of a family whose API has none. Whoever configured it may have it in a guarded namespace."""
+    """The shared ServiceAccount of an API group. It may be in a guarded namespace, because an administrator has chosen it."""
     chosen = accounts.families.get(family)
     if chosen is None:
         remedy = f"start the controller with {_FLAGS[family]} NAMESPACE/NAME, or pass that flag to the command that you ran"
@@ -71,7 +72,7 @@ def of_family(family: Family, accounts: Accounts) -> Identity:
 
 
 def resolve_account(named: Identity | None, namespace: str, accounts: Accounts, field: str = "spec.serviceAccount") -> Identity:
-    """The account that was named in `field`, else the default in `namespace`, else the configured one; Blocked as `account`."""
+    """The ServiceAccount in `field`, or else `default` in `namespace`, or else the configured default. Raises Blocked."""
     chosen = named or (Identity(namespace, "default") if namespace else accounts.default)
     if chosen is None:
         message = f"no ServiceAccount is set: set {field}, or start the controller with --default-service-account NAMESPACE/NAME"
@@ -89,6 +90,6 @@ def resolve_account(named: Identity | None, namespace: str, accounts: Accounts, 
 
 
 def by_family(template: Identity | None, template_v2: Identity | None) -> dict[Family, Identity]:
-    """Who acts for the families that have no accounts in their API."""
+    """The shared ServiceAccounts of Template Operator's API groups."""
     given = {Family.V1: template, Family.LEGACY: template, Family.V2: template_v2}
     return {family: account for family, account in given.items() if account is not None}

@@ -8,30 +8,35 @@ Address: TypeAlias = IPv4Address | IPv6Address
 Network: TypeAlias = IPv4Network | IPv6Network
 
 METADATA = frozenset(map(ip_address, ("169.254.169.254", "fd00:ec2::254", "100.100.100.200", "168.63.129.16")))
-"""Where clouds give a machine its credentials; only the first is link-local."""
+"""The metadata services of cloud providers, which hand out credentials. Only the first is link-local."""
 
-_THIS_NETWORK = ip_network("0.0.0.0/8")  # some systems take all of it for this host
+_THIS_NETWORK = ip_network("0.0.0.0/8")  # some systems route all of it to the local host
 _NAT64 = ip_network("64:ff9b::/96")
 
 
 def refusal(address: Address, allowed: Sequence[Network] = (), servers: Collection[Address] = ()) -> str:
-    """What keeps us from connecting to an address: `a loopback address` and the like; empty when nothing does.
+    """The reason why an address is refused, such as `a loopback address`, or an empty string.
 
-    `servers` are the addresses of API servers. An IPv6 address that stands for one of IPv4 is judged as that one.
+    `servers` are the addresses of API servers. An IPv6 address that embeds an IPv4 address is checked as that address.
     """
-    meanings = _meanings(address)
-    if any(meant in network for meant in (_plain(address), *meanings) for network in allowed if meant.version == network.version):
+    meanings = _destinations(address)
+    if any(
+        meant in network
+        for meant in (_without_zone(address), *meanings)
+        for network in allowed
+        if meant.version == network.version
+    ):
         return ""
     return next(filter(None, (_refusal(meant, servers) for meant in meanings)), "")
 
 
-def _plain(address: Address) -> Address:
-    """Without its zone (`%eth0`), which no network contains."""
+def _without_zone(address: Address) -> Address:
+    """The address without its zone (`%eth0`), so that it can be compared with networks."""
     return type(address)(int(address))
 
 
-def _meanings(address: Address) -> list[Address]:
-    """What a connection to the address may reach: itself, or the one of IPv4 that it stands for, or both."""
+def _destinations(address: Address) -> list[Address]:
+    """The addresses that a connection may reach: the address itself, its embedded IPv4 address, or both."""
     if isinstance(address, IPv4Address):
         return [address]
     plain = IPv6Address(int(address))

@@ -1,4 +1,4 @@
-"""The rules for what a copy does not inherit from its source. docs/concepts/copies.md lists the same rules."""
+"""The rules for the fields that a copy does not inherit from its source. docs/concepts/copies.md lists the same rules."""
 
 import re
 from collections.abc import Callable, Collection, Iterator
@@ -24,7 +24,7 @@ class When:
 
 @dataclass(frozen=True, slots=True)
 class CopyRule:
-    """What Copyhold removes from copies of `kinds` (`Kind.group`; none means all kinds).
+    """The fields that Copyhold removes from copies of `kinds` (`Kind.group`; none means all kinds).
 
     `keys` are glob patterns for labels and annotations. `fields` are paths. With `entries`, the fields are lists, and only the
     entries whose name matches a pattern are removed; `<name>` is the name of the source. With `sticky`, a copy that already has
@@ -44,7 +44,7 @@ def _spec(source: Manifest) -> Manifest:
     return source.get("spec") or {}
 
 
-def _autoscaled(source: Manifest) -> bool:
+def _is_autoscaled(source: Manifest) -> bool:
     return any(
         (entry.get("manager"), entry.get("subresource")) == ("kube-controller-manager", "scale")
         for entry in source["metadata"].get("managedFields") or ()
@@ -54,7 +54,7 @@ def _autoscaled(source: Manifest) -> bool:
 _HAS_IP = When("it is not headless", lambda source: _spec(source).get("clusterIP") != "None")
 _TOKEN = When("it is a ServiceAccount token", lambda source: source.get("type") == "kubernetes.io/service-account-token")
 _GENERATED = When("`manualSelector` is not true", lambda source: not _spec(source).get("manualSelector"))
-_AUTOSCALED = When("a HorizontalPodAutoscaler scaled it last", _autoscaled)
+_AUTOSCALED = When("a HorizontalPodAutoscaler scaled it last", _is_autoscaled)
 _SLICED = When(
     "Kubernetes manages it",
     lambda source: (source["metadata"].get("labels") or {}).get("endpointslice.kubernetes.io/managed-by", "").endswith(".k8s.io"),

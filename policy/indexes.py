@@ -14,7 +14,7 @@ Label = tuple[str, ...]
 
 
 class Tracked(dict[K, V]):
-    """A dict that notes which keys were set or removed, so that an index of it can catch up later."""
+    """A dict that records which keys were set or removed, so that an index of it can be updated later."""
 
     __slots__ = ("changed",)
 
@@ -58,14 +58,14 @@ def tracked(entries: Mapping[K, V]) -> Tracked[K, V]:
 
 
 class Index(Generic[T]):
-    """Finds names, such as the UIDs of parents, by the terms under which they are filed."""
+    """An inverted index from terms to names, such as the UIDs of parents."""
 
     def __init__(self) -> None:
         self._terms: dict[str, tuple[T, ...]] = {}
         self._names: dict[T, str | set[str]] = {}  # most terms have one name, and a set would take 200 bytes
 
     def put(self, name: str, terms: Iterable[T]) -> None:
-        """File a name under exactly these terms. No terms remove it."""
+        """Set the terms of a name. An empty list removes the name."""
         before, after = set(self._terms.pop(name, ())), set(terms)
         if after:
             self._terms[name] = tuple(after)
@@ -100,7 +100,7 @@ def label_terms(labels: Mapping[str, str]) -> list[Label]:
 
 
 def selector_terms(selector: Selector | None, index: Index[Label]) -> list[Label]:
-    """Terms of which every matching object has at least one. Of several such lists, it returns the rarest in `index`."""
+    """Terms of which every matching object has at least one. If there is a choice, it takes the rarest ones in `index`."""
     choices = [_required(each) for each in (selector.requirements if selector else ()) if each.operator in ("In", "Exists")]
     return min(choices, key=lambda terms: sum(len(index.get(term)) for term in terms)) if choices else [()]
 

@@ -39,19 +39,19 @@ from policy.election.membership import stable_hash
 from policy.kube.timestamps import parse_time
 from policy.record_index import RecordIndex
 
-INLINE = 200  # records that a status may hold
-FAILED = 50  # failed items that a status shows beside its shards
-SHARD = 1_000  # records that a shard is meant for
-FULL = 2_000  # records at which a split by namespace has failed
+INLINE = 200  # the most records in a status
+FAILED = 50  # the most failed items that a status lists beside its shards
+SHARD = 1_000  # the intended number of records in a shard
+FULL = 2_000  # above this many records in one shard, the split is by name instead of by namespace
 
 MESSAGE = 1_024  # bytes of one message, as JSON
 MESSAGES = 256 * 1_024  # bytes of all messages in one status or one shard
-INFLATED = 32 * 1_024 * 1_024  # bytes that a shard may unfold to
+INFLATED = 32 * 1_024 * 1_024  # the maximum size of a decompressed shard
 
 OBJECT = 1_024 * 1_024  # bytes up to which items may fill a parent; etcd accepts 1.5 MiB, and users need room to edit
 
 FORMAT = 1
-LEVEL = 3  # of deflate: as fast as 1, and 6 is half as fast again for 5 % less
+LEVEL = 3  # of deflate: as fast as 1, while 6 is much slower and saves only 5 %
 
 REASONS = {reason.value: reason for reason in Reason}
 
@@ -62,14 +62,14 @@ Records = Mapping[Key, Record]
 
 
 def status_items(records: Iterable[Record]) -> list[Manifest]:
-    """The items of `status.processedItems`, ordered by identity; empty values are left out and long messages are cut."""
+    """The items of `status.processedItems`, sorted by key. Empty values are left out, and long messages are truncated."""
     ordered = sorted(records, key=lambda record: record.key)
     limit = _message_limit(ordered)
     return [_item(record, limit) for record in ordered]
 
 
 def records_of(items: Iterable[Manifest]) -> dict[Key, Record]:
-    """The records that `status_items` wrote. Raises Blocked (Unresolved) for an item that it cannot have written."""
+    """Parse the output of `status_items`. Raises Blocked (Unresolved) for an invalid item."""
     try:
         return {record.key: record for record in map(_record_of, items)}
     except (KeyError, TypeError, ValueError, AttributeError) as error:
@@ -77,7 +77,7 @@ def records_of(items: Iterable[Manifest]) -> dict[Key, Record]:
 
 
 def unreadable(what: str) -> Blocked:
-    """The problem of a memory that cannot be read: nothing is concluded from it, least of all that it is empty."""
+    """The problem for an inventory that cannot be read. Such an inventory must never be treated as empty."""
     remedy = (
         "nothing is applied or removed until you restore it from a backup; without a backup, delete the parent with "
         "--cascade=orphan, remove Copyhold's finalizer from it, and unlock its targets with `copyhold release --all`"
@@ -87,7 +87,7 @@ def unreadable(what: str) -> Blocked:
 
 def _item(record: Record, limit: int) -> Manifest:
     ref, policy = record.ref, record.policy
-    item = _filled(
+    item = _non_empty(
         group=ref.group,
         version=ref.version,
         kind=ref.kind,
@@ -101,7 +101,7 @@ def _item(record: Record, limit: int) -> Manifest:
         fields=record.fields,
         seen=record.seen,
     )
-    item["status"] = {"type": "Ready", "status": _verdict(record), "reason": str(record.reason)} | _filled(
+    item["status"] = {"type": "Ready", "status": _ready_status(record), "reason": str(record.reason)} | _non_empty(
         message=cut(record.message, limit),
         created=record.created,
         clusterScoped=record.cluster_scoped,
@@ -118,14 +118,14 @@ def _item(record: Record, limit: int) -> Manifest:
     } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
     if policy.until:
         item["status"]["policy"]["until"] = policy.until
-    return item | {"change": _stored(record.change)} if record.change else item
+    return item | {"change": _encode_change(record.change)} if record.change else item
 
 
-def _stored(change: Change) -> Manifest:
-    return _filled(**change._asdict() | {"heirs": list(change.heirs)})
+def _encode_change(change: Change) -> Manifest:
+    return _non_empty(**change._asdict() | {"heirs": list(change.heirs)})
 
 
-def _change(stored: Manifest) -> Change:
+def _decode_change(stored: Manifest) -> Change:
     known = {name: stored[name] for name in Change._fields if name in stored}
     return Change(**known | {"heirs": tuple(stored.get("heirs", ()))})
 
@@ -153,34 +153,34 @@ def _record_of(item: Manifest) -> Record:
         reason=_reason(status["reason"]),
         message=status.get("message", ""),
         gone=status.get("gone", ""),
-        change=_change(item["change"]) if "change" in item else None,
+        change=_decode_change(item["change"]) if "change" in item else None,
     )
-    return _ending(record, policy["until"]) if "until" in policy else record
+    return _with_until(record, policy["until"]) if "until" in policy else record
 
 
-def _ending(record: Record, until: str) -> Record:
+def _with_until(record: Record, until: str) -> Record:
     parse_time(until)  # raises ValueError, like any other damage
     return replace(record, policy=replace(record.policy, until=until))
 
 
 @cache
 def _policy(creation: str, protect: bool, force: bool, deletion: str, immediate: bool) -> Policy:
-    """Records share their policies and, through `intern`, their repeated strings."""
+    """A cached Policy, so that records share it. Their repeated strings are shared through `intern`."""
     return Policy(Creation(creation), protect, force, Deletion(deletion), rollout=Pace.IMMEDIATE if immediate else Pace.WAVES)
 
 
-def _filled(**values: str | bool) -> Manifest:
+def _non_empty(**values: str | bool) -> Manifest:
     return {name: value for name, value in values.items() if value}
 
 
-def _verdict(record: Record) -> str:
+def _ready_status(record: Record) -> str:
     if record.ok:
         return "True"
     return "Unknown" if record.reason in (Reason.WAITING, Reason.UNRESOLVED) else "False"
 
 
 def _reason(word: str) -> Reason:
-    # A newer version may have written a word that this one does not know; it is a comment on the target, not its identity.
+    # A newer version may have written an unknown reason. That is harmless, because the reason does not identify the target.
     return REASONS.get(word, Reason.WAITING)
 
 
@@ -188,18 +188,18 @@ def _reason(word: str) -> Reason:
 
 
 def cut(message: str, limit: int) -> str:
-    """The message, or as much of its beginning as fits `limit` bytes of JSON with an ellipsis."""
+    """The message, truncated with an ellipsis to `limit` bytes of JSON."""
     message = message.encode("utf-8", "replace").decode()
-    if _weight(message) <= limit:
+    if _json_size(message) <= limit:
         return message
     low, high = 0, min(len(message), limit)
     while low < high:
         middle = (low + high + 1) // 2
-        low, high = (middle, high) if _weight(message[:middle] + "…") <= limit else (low, middle - 1)
+        low, high = (middle, high) if _json_size(message[:middle] + "…") <= limit else (low, middle - 1)
     return message[:low] + "…"
 
 
-def _weight(message: str) -> int:
+def _json_size(message: str) -> int:
     return len(orjson.dumps(message)) - 2
 
 
@@ -212,7 +212,7 @@ def _message_limit(records: Iterable[Record]) -> int:
 
 
 class ShardBy(StrEnum):
-    """What decides in which shard a record is. `Namespace` keeps a namespace's work in one shard; `Name` always spreads."""
+    """The key by which records are assigned to shards. `NAMESPACE` keeps a namespace in one shard. `NAME` spreads evenly."""
 
     NAMESPACE = "namespace"
     NAME = "name"
@@ -220,13 +220,16 @@ class ShardBy(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """How many shards there are (a power of two, 0 for inline) and what spreads the records over them."""
+    """The number of shards (a power of two, or 0 for inline), and how records are assigned to them."""
 
     shards: int = 0
     by: ShardBy = ShardBy.NAMESPACE
 
     def number(self, key: Key) -> int:
-        """The number of the shard that holds `key`: between `shards` and twice that, so that no two layouts share a number."""
+        """The number of the shard for `key`.
+
+        It is between `shards` and twice that, so that each shard count has its own numbers.
+        """
         text = key.namespace if self.by is ShardBy.NAMESPACE else "\n".join(key)
         return self.shards + stable_hash(text) % self.shards
 
@@ -235,15 +238,15 @@ class Layout:
         return range(self.shards, 2 * self.shards)
 
     def name(self, uid: str, number: int) -> str:
-        """The name of the TargetRecord of parent `uid`; layouts never share names either."""
+        """The name of a TargetRecord of the parent `uid`. No two layouts share a name."""
         return f"{uid}-{number}" if self.by is ShardBy.NAMESPACE else f"{uid}-name-{number}"
 
     def names(self, uid: str) -> tuple[str, ...]:
-        """The names of all shards of parent `uid`: they tell the layout."""
+        """The names of all shards of the parent `uid`. The layout can be derived from them."""
         return tuple(self.name(uid, number) for number in self.numbers())
 
     def split(self, records: Records) -> dict[int, dict[Key, Record]]:
-        """The records of each shard; an empty shard is there, too."""
+        """The records of each shard, including the empty shards."""
         parts: dict[int, dict[Key, Record]] = {number: {} for number in self.numbers()}
         known: dict[str, int] = {}
         for key, record in records.items():
@@ -258,16 +261,16 @@ class Layout:
 
 
 def choose(current: Layout, records: Records, *, inline: bool = True, any_count: bool = False, expected: int = 0) -> Layout:
-    """The layout for these records: shards double as they fill and are joined only when three quarters would be empty.
+    """The layout for these records. Shards double as they fill, and are merged only when they would be three quarters empty.
 
-    `inline` False is for kinds whose status has no place for items: they have shards from the first record on.
-    During a fan-out, the shards are made for the `expected` number of records, so that they do not double again and again.
+    `inline` is False for kinds whose status has no field for items. They use shards from the first record on. During a fan-out,
+    the shards are sized for the `expected` number of records, so that they do not double repeatedly.
     """
     count = len(records)
     if count == 0 or (inline and (any_count or max(count, expected) <= INLINE)):
         return Layout()
     shards = _shards_for(current, max(count, expected))
-    # Back to a split by namespace only when it would be even: not to and fro at the border.
+    # Return to a split by namespace only if it would be even, so that the layout does not flap at the limit.
     bound = SHARD if current.by is ShardBy.NAME and not expected else FULL
     return Layout(shards, ShardBy.NAMESPACE if _largest(shards, records) <= bound else ShardBy.NAME)
 
@@ -296,7 +299,7 @@ def _power_of_two(at_least: int) -> int:
 
 @dataclass(frozen=True, slots=True)
 class Shard:
-    """One shard as it is stored. `digest` is over the inflated rows, so that another zlib gives the same."""
+    """One stored shard. `digest` covers the decompressed rows, so it does not depend on the version of zlib."""
 
     name: str
     number: int
@@ -305,23 +308,21 @@ class Shard:
     data: str = field(repr=False)
 
 
-TABLED = (
-    12  # the first columns of a row are indices into the table of strings: they repeat; the others are the strings themselves
-)
+TABLED = 12  # the leading columns, whose values repeat, are indexes into a table of strings
 
 _COLUMNS = (
     *("ref.group", "ref.version", "ref.kind", "ref.namespace", "resource", "unit", "tenant", "account", "reason"),
     *("policy.creation", "policy.deletion", "message"),
-    # Here follows the column of flags.
+    # The column of flags is inserted here.
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
 
 
 def encode(name: str, number: int, records: Records) -> Shard:
-    """The shard of these records; the same for the same records in any order."""
+    """Encode records as a shard. The result does not depend on their order."""
     ordered = [records[key] for key in sorted(records)]
     limit = _message_limit(ordered)
-    # By column, because like beside like deflates best.
+    # The rows are stored by column, because similar values next to each other compress best.
     columns = [list(map(attrgetter(name), ordered)) for name in _COLUMNS] if ordered else []
     table: dict[str, int] = {}
     if ordered:
@@ -329,7 +330,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
     rare = {  # earlier releases ignore them
-        "changes": [(at, _stored(record.change)) for at, record in enumerate(ordered) if record.change],
+        "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
     }
     raw = orjson.dumps(
@@ -339,7 +340,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
 
 
 def decode(shard: Shard) -> dict[Key, Record]:
-    """The records of a shard. Raises Blocked (Unresolved) unless it is whole: digest, count and form."""
+    """The records of a shard. Raises Blocked (Unresolved) if its digest, count or format is wrong."""
     try:
         inflate = decompressobj()
         raw = inflate.decompress(b64decode(shard.data, validate=True), INFLATED)
@@ -354,9 +355,9 @@ def decode(shard: Shard) -> dict[Key, Record]:
         strings = body["strings"]
         records = [_record(row, strings) for row in zip(*body["columns"], strict=True)]
         for at, change in body.get("changes", ()):
-            records[at] = replace(records[at], change=_change(change))
+            records[at] = replace(records[at], change=_decode_change(change))
         for at, until in body.get("ends", ()):
-            records[at] = _ending(records[at], until)
+            records[at] = _with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
         raise unreadable(f"TargetRecord {shard.name} has rows that cannot be read ({type(error).__name__})") from error
     if len(records) != shard.count:
@@ -416,7 +417,7 @@ def _digest(raw: bytes) -> str:
 
 @dataclass(frozen=True, slots=True)
 class ShardIndex:
-    """What the status says about the shards: their layout and their names, in the order of their numbers."""
+    """The layout of the shards and their names in numerical order, as the status lists them."""
 
     layout: Layout
     names: tuple[str, ...] = ()
@@ -431,9 +432,9 @@ def is_of_predecessor(uid: str, status: Manifest) -> bool:
 
 
 def index_of(uid: str, status: Manifest) -> ShardIndex:
-    """The index that the status of parent `uid` holds; without one the records are inline.
+    """The shard index in the status of the parent `uid`. If there is none, the records are inline.
 
-    Raises Blocked (Unresolved) for an index that `plan_write` cannot have written.
+    Raises Blocked (Unresolved) for an invalid index.
     """
     index = status.get("records")
     if index is None or is_of_predecessor(uid, status):
@@ -454,7 +455,7 @@ def index_of(uid: str, status: Manifest) -> ShardIndex:
 
 @dataclass(frozen=True, slots=True)
 class StoredShard:
-    """One shard as we know it to be stored."""
+    """The last known content of a stored shard."""
 
     records: Records = field(repr=False)
     digest: str
@@ -470,12 +471,12 @@ class StoredInventory:
 
 @dataclass(frozen=True, slots=True)
 class WritePlan:
-    """The writes of one change of memory, in the order of the fields; `status` holds the fields that memory has in the status."""
+    """The writes for one change of an inventory, in the order of the fields. `status` has the inventory's status fields."""
 
     puts: tuple[Shard, ...]
     status: Manifest
     drops: tuple[str, ...]
-    stored: StoredInventory = field(repr=False)  # what is true when all is written
+    stored: StoredInventory = field(repr=False)  # the state after all writes
 
 
 def stored_size(value: object) -> int:
@@ -499,13 +500,13 @@ def plan_write(
     Items take at most `room` bytes. With `any_count`, only that limits their number.
     """
     items = status_items(after.values()) if inline and (any_count or len(after) <= INLINE) else []
-    # Records return from shards only with room to spare, so that they do not move with every message.
+    # Records return from shards to the status only if they need half of the space, so that the layout does not flap.
     fits = stored_size(items) <= (room // 2 if before.layout.shards else room)
     layout = choose(before.layout, after, inline=inline and fits, any_count=any_count, expected=expected)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
     if not layout.shards:
         return WritePlan((), {"size": len(after)} | ({"processedItems": items} if inline else {}), drops, StoredInventory())
-    puts, stored = _rewritten(uid, before, layout, layout.split(after))
+    puts, stored = _encode_changed(uid, before, layout, layout.split(after))
     failed = {key: record for key, record in after.items() if not record.ok}
     return WritePlan(puts, _index_status(stored, len(after), failed, room if inline else None), drops, stored)
 
@@ -529,14 +530,14 @@ def plan_update(
             touched[number].pop(key, None)
     if any(len(records) > FULL for records in touched.values()):
         return None
-    puts, stored = _rewritten(uid, before, layout, touched)
+    puts, stored = _encode_changed(uid, before, layout, touched)
     return WritePlan(puts, _index_status(stored, len(after), after.failed, room if inline else None), (), stored)
 
 
-def _rewritten(
+def _encode_changed(
     uid: str, before: StoredInventory, layout: Layout, shards: Mapping[int, Records]
 ) -> tuple[tuple[Shard, ...], StoredInventory]:
-    """Those of these shards that differ from the stored ones, and the inventory after they are written."""
+    """Encode the shards that differ from the stored ones. Also returns the inventory after they are written."""
     puts: list[Shard] = []
     parts = dict(before.parts) if layout == before.layout else {}
     for number, records in sorted(shards.items()):
@@ -554,6 +555,6 @@ def _index_status(stored: StoredInventory, count: int, failed: Records, room: in
 
 
 def _failed_items(records: Records, room: int) -> list[Manifest]:
-    ranked = ((record.reason == Reason.PROGRESSING, key) for key, record in records.items() if _verdict(record) == "False")
+    ranked = ((record.reason == Reason.PROGRESSING, key) for key, record in records.items() if _ready_status(record) == "False")
     items = status_items(records[key] for _, key in nsmallest(FAILED, ranked))
     return [item for item, size in zip(items, accumulate(map(stored_size, items)), strict=True) if size <= room]

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 MIB = 1 << 20
 
 CONTROLLER = 256 * MIB
-"""The least that is reserved for the controller: what it uses with about 100,000 targets. It gets an eighth of a larger limit."""
+"""The minimum for the controller, which is enough for about 100,000 targets. It gets an eighth of a larger limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,7 @@ def divide(limit: int, wanted: Budget, files: int) -> Budget:
     chosen = {name: replace(share, count=min(share.count, 1)) for name, share in shares.items()}
     spare = available - Budget(**chosen).total
     if spare < 0:
-        return _shrunk(chosen, -spare)
+        return _shrink(chosen, -spare)
     # A second pull comes before a second helm, so that one slow repository does not delay all charts.
     for name, most in (("render", wanted.render.count), ("pull", 2), ("helm", wanted.helm.count), ("pull", wanted.pull.count)):
         each, count = chosen[name].each, chosen[name].count
@@ -67,8 +67,8 @@ def needed(budget: Budget, files: int) -> int:
     return -(-max(rest + CONTROLLER, -(-rest * 8 // 7)) // MIB) * MIB
 
 
-def _shrunk(shares: dict[str, Share], missing: int) -> Budget:
-    """Take `missing` bytes from the shares, in proportion to what each has above its smallest size."""
+def _shrink(shares: dict[str, Share], missing: int) -> Budget:
+    """Take `missing` bytes from the shares, in proportion to their excess over the smallest size."""
     above = {name: max(share.each - SMALLEST[name], 0) * share.count for name, share in shares.items()}
     total = sum(above.values()) or 1
     cuts = {name: -(-size * min(missing, total) // total) for name, size in above.items()}

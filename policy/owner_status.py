@@ -78,7 +78,7 @@ def sample(now: str, *, sharded: bool) -> Manifest:
 
 
 def pruned_fields(sent: Manifest, answered: Manifest, type_: str = READY) -> list[str]:
-    """The fields of a patch from `owner_patch` that the server would not store whole."""
+    """The fields of a patch from `owner_patch` that the server would prune, completely or in part."""
     lost = [name for name in _NAMES if name in sent and not _contains(answered.get(name), sent[name])]
     return [*lost, *([] if "status" in (ready_in(answered, type_) or {}) else ["conditions"])]
 

@@ -11,11 +11,11 @@ from policy.indexes import Tracked
 K = TypeVar("K", bound=Hashable)
 
 UNJUDGED_NOTE = "counts as healthy, because its status reports no health that Copyhold knows: set policy.readyExpr"
-"""The message of a record whose target gave `policy.wait` nothing to judge by. It is short, so the inventory never cuts it."""
+"""The message of a target whose health `policy.wait` cannot determine. It is short, so the inventory never truncates it."""
 
 
 class Tally(NamedTuple):
-    """What the records are counted by."""
+    """The fields by which records are counted."""
 
     group: str
     version: str

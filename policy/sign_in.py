@@ -1,4 +1,4 @@
-"""The rules of the shared console: where a browser may go after a sign-in, and which sessions make way for a new one."""
+"""The rules of the shared console: where a browser may be redirected after a sign-in, and which sessions a new one evicts."""
 
 import re
 from collections.abc import Sequence

@@ -27,7 +27,7 @@ def is_null(value: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Values:
-    """What references stand for: the parameters, and what the target namespace says of itself. `tenant` "": it has none."""
+    """The values for references: the parameters, and the metadata of the target namespace. `tenant` is empty if it has none."""
 
     given: Mapping[str, str]
     namespace: str
@@ -36,10 +36,10 @@ class Values:
     annotations: Mapping[str, str] = field(default_factory=dict)
 
     def of(self, name: str) -> str | None:
-        """The value of `${name}`, or None where nothing declares it.
+        """The value of `${name}`, or None if it is not declared.
 
-        Raises Blocked(ErrorReplaceParameters) for a label, an annotation or a tenant that the namespace does not have: an empty
-        text in its place would be valid in too many places.
+        Raises Blocked(ErrorReplaceParameters) if the namespace lacks the label, the annotation or the tenant. An empty string
+        would hide the mistake, because it is valid in many places.
         """
         lowered = name.lower()
         if lowered == "namespace":
@@ -53,9 +53,9 @@ class Values:
 
     @property
     def roots(self) -> dict[str, object]:
-        """The root fields of a Go template: what is predefined as it is published, and the parameters of other names.
+        """The root fields of a Go template: the predefined ones of the published API, and the parameters.
 
-        Without a tenant there is no TENANT either, so that a template that asks for it fails.
+        Without a tenant, TENANT is not set, so that a template that reads it fails.
         """
         metadata = {"name": self.namespace, "labels": dict(self.labels), "annotations": dict(self.annotations)}
         found: dict[str, object] = {name: value for name, value in self.given.items() if name != "TENANT"}
@@ -63,7 +63,7 @@ class Values:
         return found | ({"TENANT": self.tenant} if self.tenant else {})
 
     def _metadata(self, name: str, kind: str, key: str) -> str:
-        """A label or an annotation: the key as written, else the only one that differs from it in case alone."""
+        """The value of a label or an annotation. If the exact key is missing, a unique case-insensitive match is used."""
         marks = self.labels if kind == "labels" else self.annotations
         if key in marks:
             return marks[key]

@@ -24,20 +24,20 @@ WITH_TENANTS = (ScopeKind.NAMESPACE, ScopeKind.TENANT)
 """The scopes whose units depend on Tenants."""
 
 KNOWN_SELECTORS = 256
-"""For how many tenant selectors the result is kept."""
+"""The number of tenant selectors whose result is cached."""
 
 UNCLEAR = "nothing is pruned while a Tenant has an invalid spec: an administrator must correct it (see kubectl get tenants)"
 
 CAPSULE_CRD = f"tenants.{capsule.GROUP}"
 
 CAPSULE_MEMBER = f"the label {capsule.TENANT_LABEL}=<tenant> and an owner reference to that Tenant"
-"""What a namespace of a Capsule Tenant has."""
+"""The requirements for a namespace of a Capsule Tenant, for messages."""
 
 USE_CAPSULE = "to use Capsule's Tenants, run Copyhold with --tenants capsule"
 
 
 class TenantSource(StrEnum):
-    """Whose Tenant objects define the tenants."""
+    """The project whose Tenant objects define the tenants."""
 
     COPYHOLD = "copyhold"
     CAPSULE = "capsule"
@@ -45,7 +45,7 @@ class TenantSource(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Unit:
-    """What a parent's groups are rendered for once: a namespace (with or without tenant), a tenant, or nothing in particular."""
+    """The subject of one rendering of a parent's groups: a namespace, a tenant, or nothing for scope None."""
 
     key: str
     tenant: str = ""
@@ -61,7 +61,7 @@ class Tenancy:
     namespaces: Mapping[str, Manifest]
     owner: Mapping[str, str] = field(default_factory=dict)
     claimed: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # tenant -> namespaces that an older tenant has
-    unclear: frozenset[str] = frozenset()  # tenants that cannot be read: nobody knows which namespaces they have
+    unclear: frozenset[str] = frozenset()  # tenants with an invalid spec, whose namespaces are unknown
     # `TenancyIndex` provides the following, which are otherwise computed from the fields above.
     by_tenant: Mapping[str, tuple[str, ...]] | None = field(default=None, compare=False)
     system: frozenset[str] | None = field(default=None, compare=False)
@@ -102,7 +102,7 @@ def age(tenant: Manifest) -> tuple[str, str]:
 
 
 def tenancy(tenants: Iterable[tuple[Manifest, Selector]], namespaces: Iterable[Manifest], unclear: Iterable[str] = ()) -> Tenancy:
-    """Judge who owns what: a namespace that two tenants match belongs to the older one (creation time, then name)."""
+    """Assign namespaces to Tenants. If two Tenants match a namespace, the older one gets it (by creation time, then name)."""
     by_age = sorted(tenants, key=lambda pair: age(pair[0]))
     spaces = {manifest["metadata"]["name"]: manifest for manifest in namespaces}
     owner: dict[str, str] = {}
@@ -174,7 +174,7 @@ def terminating(manifest: Manifest | None) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """The units of a parent, and the tenants that it looks at."""
+    """The units of a parent, and the tenants that it selects."""
 
     units: Mapping[str, Unit]
     tenants: tuple[str, ...] = ()
@@ -183,10 +183,10 @@ class Selection:
 def select(intent: Intent, world: Tenancy, *, reserved: frozenset[str] = frozenset()) -> Selection:
     """The units of a scope.
 
-    No scope reaches a `reserved` namespace (the controller's own). A `kube-*` namespace is a unit only if a group of a
+    No scope includes a `reserved` namespace (the controller's own). A `kube-*` namespace is a unit only if a group of a
     GlobalTenantResource names it exactly.
-    Raises Blocked(NoTenant) when a TenantResource lives in a namespace of no tenant, Unavailable when its home is not known yet,
-    and Blocked(TenantsUnknown) when the scope needs Tenants that cannot be listed.
+    Raises Blocked(NoTenant) for a TenantResource in a namespace without a tenant, Unavailable if the parent's namespace is not
+    cached yet, and Blocked(TenantsUnknown) if the scope needs Tenants that cannot be listed.
     """
     scope = intent.scope
     if scope.kind == ScopeKind.NONE:
@@ -279,10 +279,12 @@ def is_reserved(name: str, reserved: frozenset[str]) -> bool:
 def matches(group: Group, namespace: Manifest) -> bool:
     """Whether a namespace passes the `namespaceSelector` and the `namespaceNames` of a group."""
     selector = group.namespace_selector
-    return _passes(group, namespace["metadata"]["name"]) and (selector is None or selector.matches(labels_of(namespace)))
+    return _passes_name_filter(group, namespace["metadata"]["name"]) and (
+        selector is None or selector.matches(labels_of(namespace))
+    )
 
 
-def _passes(group: Group, name: str) -> bool:
+def _passes_name_filter(group: Group, name: str) -> bool:
     names = group.namespace_names
     if names is None:
         return True
@@ -296,7 +298,7 @@ def exact_names(group: Group) -> set[str]:
     requirements = group.namespace_selector.requirements if group.namespace_selector else ()
     names = {pattern for pattern in include if not any(wildcard in pattern for wildcard in "*?[")}
     names.update(*(each.values for each in requirements if (each.key, each.operator) == (NAME_LABEL, "In")))
-    return {name for name in names if _passes(group, name)}
+    return {name for name in names if _passes_name_filter(group, name)}
 
 
 def fixed_names(group: Group) -> set[str] | None:
@@ -321,7 +323,7 @@ def served_labels(intent: Intent, units: Iterable[Unit], world: Tenancy) -> dict
 
 
 def is_outside(intent: Intent, world: Tenancy, namespace: str) -> bool:
-    """Whether a namespace is certainly outside the tenant of a TenantResource. If its home has no tenant, every namespace is."""
+    """Whether a namespace is certainly outside the tenant of a TenantResource. If it has no tenant, every namespace is."""
     home = intent.scope.home
     if intent.scope.kind != ScopeKind.NAMESPACE or home not in world.namespaces or world.unclear or world.unknown:
         return False
@@ -329,7 +331,7 @@ def is_outside(intent: Intent, world: Tenancy, namespace: str) -> bool:
 
 
 def check_reference(unit: Unit, namespace: str, world: Tenancy, place: str) -> None:
-    """A tenant's parent may name only namespaces of its tenant. Raises Invalid, naming place and namespaces."""
+    """Raise Invalid, with the field path and the allowed namespaces, unless the namespace belongs to the unit's tenant."""
     if world.owner.get(namespace) != unit.tenant:
         allowed = world.members(unit.tenant)
         listed = ", ".join(allowed[:20]) + (" ..." if len(allowed) > 20 else "")
@@ -341,7 +343,7 @@ def check_reference(unit: Unit, namespace: str, world: Tenancy, place: str) -> N
 
 
 def covers(intent: Intent, world: Tenancy, namespace: str, *, reserved: frozenset[str] = frozenset()) -> bool:
-    """Is this namespace a unit of the scope? The same verdict as `select`, for one namespace."""
+    """Whether a namespace is a unit of the scope. This gives the same result as `select`, for one namespace."""
     scope = intent.scope
     if scope.kind == ScopeKind.ALL_NAMESPACES and scope.home:
         return namespace == scope.home and namespace in world.namespaces

@@ -46,7 +46,7 @@ class TenancyIndex:
         self._assign(name)
 
     def put_tenant(self, name: str, manifest: Manifest | None, selector: Selector | None) -> None:
-        """Add or replace a Tenant. No manifest removes it, and no selector means that its spec is invalid."""
+        """Add or replace a Tenant. If `manifest` is None, it is removed. If `selector` is None, its spec is invalid."""
         self._snapshot = None
         before, former = self._tenants.pop(name, None), self._selectors.pop(name, None)
         self._unclear.discard(name)
@@ -56,7 +56,7 @@ class TenancyIndex:
             self._unclear.add(name)
         after = self._tenants.get(name)
         if not before or not after or (labels_of(before), terminating(before)) != (labels_of(after), terminating(after)):
-            self._selected = {one: _reselected(names, name, after, one) for one, names in self._selected.items()}
+            self._selected = {one: _update_selection(names, name, after, one) for one, names in self._selected.items()}
         if before and after and (former, _identity(before)) == (selector, _identity(after)):
             return
         self._tenants_by_selector.put(name, selector_terms(selector, self._tenants_by_selector) if after else ())
@@ -104,7 +104,7 @@ def _identity(tenant: Manifest) -> tuple[object, ...]:
     return age(tenant), tenant["metadata"].get("uid")
 
 
-def _reselected(names: tuple[str, ...], name: str, tenant: Manifest | None, selector: Selector | None) -> tuple[str, ...]:
+def _update_selection(names: tuple[str, ...], name: str, tenant: Manifest | None, selector: Selector | None) -> tuple[str, ...]:
     """The sorted names of the Tenants that a selector matches, after a change of one Tenant."""
     at = bisect_left(names, name)
     rest = names[at + 1 :] if names[at : at + 1] == (name,) else names[at:]

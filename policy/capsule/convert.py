@@ -92,8 +92,8 @@ class _Converter:
     def _fail(self, place: str, message: str) -> None:
         self._result.errors.append(f"{place}: {message}")
 
-    def _kept(self, value: Any, place: str, *, when: bool, reason: str = "") -> Any:
-        """The value if the condition is true. Otherwise it is dropped with a warning."""
+    def _keep_or_warn(self, value: Any, place: str, *, when: bool, reason: str = "") -> Any:
+        """Return the value if `when` is true. Otherwise drop it with a warning."""
         if value and not when:
             where = "a TenantResource" if self._local else f"scope {self._scope}"
             self._warn(place, f"dropped, because {reason or f'Capsule ignores it in {where}'}")
@@ -106,11 +106,13 @@ class _Converter:
         never = spec.resync_period is not None and seconds(spec.resync_period) == 0
         selector = dict(item for item in (spec.tenant_selector or {}).items() if item not in _NO_REQUIREMENTS)
         converted = non_empty(
-            scope=self._kept(spec.scope, "spec.scope", when=not self._local),
-            tenantSelector=self._kept(selector, "spec.tenantSelector", when=not self._local and self._scope != "None"),
+            scope=self._keep_or_warn(spec.scope, "spec.scope", when=not self._local),
+            tenantSelector=self._keep_or_warn(selector, "spec.tenantSelector", when=not self._local and self._scope != "None"),
             serviceAccount=self._account(account),
             dependsOn=list(spec.depends_on),
-            resyncPeriod=self._kept(spec.resync_period, "spec.resyncPeriod", when=never, reason="Copyhold watches for changes"),
+            resyncPeriod=self._keep_or_warn(
+                spec.resync_period, "spec.resyncPeriod", when=never, reason="Copyhold watches for changes"
+            ),
             cordoned=spec.cordoned,
         )
         if spec.settings.adopt and any(block.policy is None for block in spec.resources):
@@ -132,7 +134,7 @@ class _Converter:
                 self._fail("spec.serviceAccount", f"is not set, and Copyhold never uses its controller's permissions: {remedy}")
             return named or (None if given is None else {"name": given.name, "namespace": given.namespace})
         if named:
-            self._kept(named.get("namespace"), "spec.serviceAccount.namespace", when=False)
+            self._keep_or_warn(named.get("namespace"), "spec.serviceAccount.namespace", when=False)
             return {key: value for key, value in named.items() if key != "namespace"}
         for candidate in (given, status_account(self._replication)):
             if home and candidate is not None and candidate.namespace == home:
@@ -152,7 +154,9 @@ class _Converter:
         context = [self._context(one, f"{place}.context.resources[{at}]") for at, one in enumerate(block.context.resources)]
         shared = non_empty(
             policy=self._policy(block),
-            namespaceSelector=self._kept(block.namespace_selector, f"{place}.namespaceSelector", when=self._in_namespaces),
+            namespaceSelector=self._keep_or_warn(
+                block.namespace_selector, f"{place}.namespaceSelector", when=self._in_namespaces
+            ),
             additionalMetadata=self._additional_metadata(block, f"{place}.additionalMetadata"),
             context=non_empty(resources=context),
         )
@@ -164,7 +168,7 @@ class _Converter:
             yield shared | source
 
     def _sources(self, block: Block, place: str) -> Iterator[tuple[str, Manifest]]:
-        items = self._kept(block.namespaced_items, f"{place}.namespacedItems", when=self._in_namespaces) or ()
+        items = self._keep_or_warn(block.namespaced_items, f"{place}.namespacedItems", when=self._in_namespaces) or ()
         copies = [self._copy(item, f"{place}.namespacedItems[{at}]") for at, item in enumerate(items)]
         targets = [self._target(item, f"{place}.rawItems[{at}]") for at, item in enumerate(block.raw_items)]
         if copies or targets:
@@ -173,7 +177,9 @@ class _Converter:
             path = f".generators[{at}]"
             if re.search(r"""\.tenant(\.|\s+["`])rbac\b""", generator.template):
                 self._warn(f"{place}{path}.template", "Copyhold does not provide .tenant.rbac: use .tenant.status.owners")
-            if self._kept(generator, f"{place}{path}", when=bool(generator.template.strip()), reason="its template is empty"):
+            if self._keep_or_warn(
+                generator, f"{place}{path}", when=bool(generator.template.strip()), reason="its template is empty"
+            ):
                 yield path, {"engine": "gotemplate", "missingKey": generator.missing_key, "template": generator.template}
 
     def _additional_metadata(self, block: Block, place: str) -> Manifest:
@@ -183,12 +189,14 @@ class _Converter:
                 path = f"{place}.{name}{step(key)}"
                 if "{{" in key:
                     self._fail(path, "a key cannot have a placeholder here: move it to the metadata of a raw item or generator")
-                elif self._kept(key, path, when=name != "labels" or key not in _RESERVED_LABELS, reason="Capsule reserves it"):
+                elif self._keep_or_warn(
+                    key, path, when=name != "labels" or key not in _RESERVED_LABELS, reason="Capsule reserves it"
+                ):
                     values[key] = self._text(value, path)
         return non_empty(**converted)
 
     def _target(self, item: Manifest, place: str) -> Manifest:
-        target: Manifest = self._templated(item, place)
+        target: Manifest = self._convert_templates(item, place)
         namespace = text_at(target, "metadata", "namespace")
         if kind := permit_kind(Ref.of({name: text_at(item, name) for name in ("apiVersion", "kind")})):
             self._warn(place, f"stays a {kind} of Capsule, which Copyhold's permits do not use: convert it separately")
@@ -199,11 +207,13 @@ class _Converter:
         return target
 
     def _reference(self, item: Manifest, place: str) -> Manifest:
-        reference: Manifest = self._templated({key: value for key, value in item.items() if value != ""}, place)
+        reference: Manifest = self._convert_templates({key: value for key, value in item.items() if value != ""}, place)
         if reference.get("namespace") == "":
             del reference["namespace"]
         if "name" in reference:
-            self._kept(reference.pop("selector", None), f"{place}.selector", when=False, reason="`name` selects the object")
+            self._keep_or_warn(
+                reference.pop("selector", None), f"{place}.selector", when=False, reason="`name` selects the object"
+            )
         return reference
 
     def _copy(self, item: Manifest, place: str) -> Manifest:
@@ -221,18 +231,18 @@ class _Converter:
             self._fail(f"{place}.index", "is not set, so Capsule uses the position: set a name, and use it in the generators")
         return self._reference(item, place)
 
-    def _templated(self, value: Any, place: str) -> Any:
+    def _convert_templates(self, value: Any, place: str) -> Any:
         if isinstance(value, list):
-            return [self._templated(inner, f"{place}[{at}]") for at, inner in enumerate(value)]
+            return [self._convert_templates(inner, f"{place}[{at}]") for at, inner in enumerate(value)]
         if not isinstance(value, dict):
             return self._text(value, place) if isinstance(value, str) else value
-        converted = {self._text(key, place): self._templated(inner, place + step(key)) for key, inner in value.items()}
+        converted = {self._text(key, place): self._convert_templates(inner, place + step(key)) for key, inner in value.items()}
         if len(converted) < len(value):
             self._fail(place, "two keys are the same after their placeholders are replaced: remove one")
         return converted
 
     def _text(self, text: str, place: str) -> str:
-        """The Jinja2 template that renders what Capsule renders. The warning quotes nothing, because the text may be secret."""
+        """Convert Capsule's placeholders to Jinja2. The warning quotes nothing, because the text may be secret."""
         if any(found[1] is not None and found[1].strip() not in self._placeholders for found in _SYNTAX.finditer(text)):
             known = " and ".join(f"{{{{{name}}}}}" for name in self._placeholders)
             self._warn(place, f"an unknown placeholder is replaced with nothing, as in Capsule: scope {self._scope} has {known}")

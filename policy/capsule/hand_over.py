@@ -22,7 +22,7 @@ UPGRADE = "upgrade to Capsule 0.13 or later, and wait until it is Ready"
 
 
 def argument(parent: Parent) -> str:
-    """How the command line names a replication."""
+    """The command-line argument that names a replication."""
     return "/".join(filter(None, (parent.kind.short_names[0], parent.namespace, parent.name)))
 
 
@@ -78,7 +78,7 @@ def as_written(replication: Parent) -> Parent:
 
 
 def entanglements(replication: Parent, staying: Sequence[Parent]) -> Iterator[str]:
-    """Why the replication cannot be handed over while these others stay with Capsule."""
+    """The reasons why the replication cannot be handed over while these others stay with Capsule."""
     targets = listed_targets(replication.object).keys()
     for other in staying:
         remedy = f"add --hand-over {argument(other)}"
@@ -105,6 +105,6 @@ def unrendered_fields(found: Manifest, prefix: str, manifest: Manifest) -> list[
 
 
 def _with_values(fields: Manifest, value: object) -> Manifest:
-    """A field set can name fields that are not stored, such as a null or `stringData`."""
+    """The part of a field set that has stored values. It can also name others, such as a null or `stringData`."""
     stored = ((key, inner, part) for key, inner in fields.items() if (part := part_of(value, key)) not in (None, {}, []))
     return {key: below for key, inner, part in stored if (below := _with_values(inner, part)) or not isinstance(part, dict)}

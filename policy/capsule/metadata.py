@@ -15,7 +15,7 @@ _TOOL_KEY = re.compile(r"([a-z0-9.-]+\.)?(capsule\.clastix\.io|projectcapsule\.d
 
 
 def without_unset(value: Any, raw: Container[str]) -> Any:
-    """The API server drops a null field, except inside the `raw` fields, which have no schema."""
+    """Drop null fields as the API server does, except inside the `raw` fields, which have no schema."""
     if isinstance(value, list):
         return [without_unset(inner, raw) for inner in value]
     if not isinstance(value, dict):
@@ -41,7 +41,7 @@ def converted_metadata(written: Manifest, *, namespaced: bool) -> tuple[Manifest
         warnings += [
             f"metadata.{name}{step(key)}: dropped, because the key belongs to Capsule"
             for key in sorted(given.get(name, {}).keys() - metadata[name].keys())
-            if not key.startswith("kubectl.") and key not in capsule.MEMBER_LABELS  # no user has written those
+            if not key.startswith("kubectl.") and key not in capsule.MEMBER_LABELS  # Capsule and kubectl set those
         ]
     others = sorted(non_empty(**given).keys() - metadata.keys() - SERVER_SET)
     warnings += [f"metadata.{name}: dropped: add it to the output if the new object needs it" for name in others]

@@ -27,14 +27,14 @@ def is_capsules(ref: Ref) -> bool:
 
 
 def permit_kind(ref: Ref) -> str | None:
-    """The permit kind of Capsule that an object is or resembles. A misspelt one must not pass as another document."""
+    """The permit kind of Capsule that an object is or resembles. A misspelt kind must not be copied as an unrelated document."""
     if not is_capsules(ref):
         return None
     return ref.kind if ref.kind in _KINDS else closest(ref.kind, _KINDS)
 
 
 def refusal(manifest: Manifest) -> str:
-    """Why an object of a permit kind cannot be converted as it is, or "" for a template of today's API."""
+    """The reason why an object of a permit kind cannot be converted, or "" for a template of Capsule's current API."""
     ref = Ref.of(manifest)
     kind = permit_kind(ref) or ""
     if kind in _NAMES:

@@ -30,7 +30,7 @@ class Context(Model):
 
 
 class Policy(Model):
-    """The defaults are the same as Copyhold's."""
+    """The policy of a block. The defaults are the same as Copyhold's."""
 
     creation: Literal["Owner", "Merge"] = "Owner"
     protect: StrictBool = True
@@ -48,7 +48,7 @@ class Block(Model):
 
 
 class Approvals(Model):
-    """An empty list means the same as none."""
+    """`spec.approvals`. An empty list means the same as an absent one."""
 
     auto: StrictBool = False
     approvers: tuple[Manifest, ...] = ()

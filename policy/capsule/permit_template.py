@@ -32,7 +32,7 @@ _OTHER_REQUEST_FIELD = re.compile(
 
 
 class Form(Enum):
-    """Where a Go template stands. Each place has another root."""
+    """The type of field that contains a Go template. Each type has different data at its root."""
 
     TARGET = auto()
     TEMPLATE = auto()
@@ -169,7 +169,7 @@ class _Converter:
             self._warn(f"{place}.selector", "dropped, because `name` selects the object")
         names = non_empty(name=reference.name, namespace=reference.namespace, selector=not reference.name and reference.selector)
         identity = {"index": reference.index, "apiVersion": version, "kind": reference.kind}
-        return {**identity, **self._templated(names, place, Form.QUERY), "optional": reference.optional}
+        return {**identity, **self._convert_templates(names, place, Form.QUERY), "optional": reference.optional}
 
     def _durations(self) -> Manifest:
         """In Capsule, zero means the same as no value."""
@@ -208,13 +208,13 @@ class _Converter:
         secret = "Secret" in str(block)
         return non_empty(
             policy=block.policy.model_dump(exclude_unset=True, exclude={"condition"}),
-            targets=self._templated(list(block.targets), f"{place}.targets", Form.TARGET, secret=secret),
-            template=self._templated(block.template, f"{place}.template", Form.TEMPLATE, secret=secret),
+            targets=self._convert_templates(list(block.targets), f"{place}.targets", Form.TARGET, secret=secret),
+            template=self._convert_templates(block.template, f"{place}.template", Form.TEMPLATE, secret=secret),
         )
 
-    def _templated(self, value: Any, place: str, form: Form, *, secret: bool = False) -> Any:
+    def _convert_templates(self, value: Any, place: str, form: Form, *, secret: bool = False) -> Any:
         def convert(inner: Any, path: str) -> Any:
-            return self._templated(inner, place + path, form, secret=secret)
+            return self._convert_templates(inner, place + path, form, secret=secret)
 
         if isinstance(value, list):
             return [convert(inner, f"[{at}]") for at, inner in enumerate(value)]

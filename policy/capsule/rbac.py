@@ -1,6 +1,6 @@
 """Builds the ServiceAccount, ClusterRole and bindings that a converted replication needs.
 
-Its rules name no objects, unlike those of `copyhold rbac`, because a hand-over must cover whatever Capsule has created.
+Unlike those of `copyhold rbac`, its rules name no objects, because a hand-over must cover every object that Capsule created.
 """
 
 from collections.abc import Iterator, Mapping
@@ -16,7 +16,7 @@ from policy.ssa.predecessor import listed_targets
 
 
 def account_of(parent: Parent) -> Identity:
-    """The ServiceAccount of a converted parent. Only a TenantResource can name none."""
+    """The ServiceAccount of a converted parent. A TenantResource that names none uses `default`."""
     return parent.intent().identity or Identity(parent.namespace, "default")
 
 

@@ -1,4 +1,4 @@
-"""The health checks of a replica, and what follows from the failure of each."""
+"""The health checks of a replica, and the consequence of each failure."""
 
 from collections.abc import Collection, Mapping, Sequence
 from enum import StrEnum
@@ -21,15 +21,15 @@ Findings = Mapping[Check, Sequence[str]]
 """One line for each failure of a check."""
 
 LIVENESS = frozenset({Check.TASKS, Check.WORKERS})
-"""Only a restart repairs these. No outage of the API server makes them fail."""
+"""The checks that only a restart repairs. An outage of the API server never makes them fail."""
 
 READINESS = frozenset(Check) - {Check.WEBHOOK}
-"""A webhook whose configuration cannot be updated may still work, so its replica stays in the Service."""
+"""The checks of the readiness probe. A webhook whose configuration cannot be updated may still work, so it is left out."""
 
 SHARD_HOLDING = LIVENESS | {Check.API, Check.WATCHES}
 """While one of these fails, the replica leaves its shards to the others."""
 
 
 def failures(findings: Findings, checks: Collection[Check]) -> list[str]:
-    """The lines of these checks."""
+    """The failure messages of these checks."""
     return [line for check in Check if check in checks for line in findings.get(check, ())]

@@ -58,7 +58,7 @@ class Terms:
 
 @dataclass(frozen=True, slots=True)
 class Lease:
-    """A Lease as the server stores it; `holder` is empty when nobody has it."""
+    """A Lease as the server stores it. `holder` is empty if the Lease is free."""
 
     name: str
     holder: str
@@ -66,25 +66,25 @@ class Lease:
     uid: str = ""
     transitions: int = 0
     duration: float = 4.0
-    acquired: str = ""  # wall clock, for readers only
+    acquired: str = ""  # wall clock time, only for display
     outdated: bool = False  # an older release wrote it
 
 
 @dataclass(frozen=True, slots=True)
 class ObservedLease:
-    """A Lease and since when this replica knows it in this version.
+    """A Lease, and the time at which this replica first saw this version.
 
-    `stale`: a write found another version, so wait for the next look. A Lease without version was there and is not any more.
+    `stale` means that a write conflicted, so the Lease must be read again. A Lease without a version has been deleted.
     """
 
     lease: Lease
     since: float
-    written: float | None = None  # when our own last write of it was answered
+    written: float | None = None  # when this replica's last write got its response
     stale: bool = False
 
 
 class LeasePhase(Enum):
-    """Where a tenure is: `DRAINING` still renews, so that what was begun can end; `DRAINED` has closed the fence."""
+    """The phase of a tenure. `DRAINING` still renews, so that running reconciles can finish. `DRAINED` has closed the fence."""
 
     HOLDING = auto()
     DRAINING = auto()
@@ -93,30 +93,30 @@ class LeasePhase(Enum):
 
 @dataclass(frozen=True, slots=True)
 class LeaseTerm:
-    """One uninterrupted time for which this replica has a shard."""
+    """A tenure: an uninterrupted period in which this replica holds a shard."""
 
     acquired: float
-    renewed: float  # start of the last request that was answered
+    renewed: float  # start of the last successful request
     tried: float  # start of the last request
     phase: LeasePhase = LeasePhase.HOLDING
     drain_by: float = 0.0
-    inherited: bool = False  # the holder before us did not give it back: its last write may still be under way
+    inherited: bool = False  # the previous holder did not release it, so its last write may still arrive
 
 
 class LeaseVerb(Enum):
-    """What one replica can do about a Lease: requests to the server, all but the last."""
+    """The actions on a Lease. All except DRAIN are requests to the server."""
 
-    HEARTBEAT = auto()  # write our member Lease
+    HEARTBEAT = auto()  # write this replica's member Lease
     ACQUIRE = auto()
     RENEW = auto()
     RELEASE = auto()
-    DELETE = auto()  # a member Lease: our own when we leave, or one that has long been silent
-    DRAIN = auto()  # tell the rest of the process to end what it does for this shard
+    DELETE = auto()  # a member Lease: this replica's when it stops, or one that has long expired
+    DRAIN = auto()  # ask the main loop to finish its work for this shard
 
 
 @dataclass(frozen=True, slots=True)
 class LeaseAction:
-    """One thing to do. `lease` is the Lease to be replaced or deleted, None when it must be created; `shard` -1 for members."""
+    """One action. `lease` is the Lease to replace or delete, or None to create it. `shard` is -1 for a member Lease."""
 
     do: LeaseVerb
     name: str
@@ -126,7 +126,7 @@ class LeaseAction:
 
 @dataclass(frozen=True, slots=True)
 class ElectionState:
-    """All that one replica knows: who it is, what it has seen and what it has."""
+    """The state of one replica (its "view"): its identity, the Leases that it has seen, and its tenures."""
 
     me: str
     shards: int = 4
@@ -155,7 +155,7 @@ def member_name(identity: str) -> str:
 
 
 def open_until(view: ElectionState, shard: int) -> float | None:
-    """When the fence of a shard closes, or None when it is not open: not ours, or already given up."""
+    """The time at which the fence of a shard closes, or None if this replica does not hold the shard or has drained it."""
     tenure = view.tenures.get(shard)
     if tenure is None or tenure.phase is LeasePhase.DRAINED:
         return None
@@ -163,18 +163,20 @@ def open_until(view: ElectionState, shard: int) -> float | None:
 
 
 def members(view: ElectionState, now: float) -> list[str]:
-    """The members that live, as far as we have seen: those whose Lease changed within its duration, and ourselves."""
+    """The live members: those whose Lease has changed within its duration, and this replica unless it wants no shard."""
     others = {
-        seen.lease.holder for name, seen in view.seen.items() if name.startswith(MEMBER_PREFIX) and not _expired(view, seen, now)
+        seen.lease.holder
+        for name, seen in view.seen.items()
+        if name.startswith(MEMBER_PREFIX) and not _is_expired(view, seen, now)
     }
     return sorted((others | {view.me} if not view.absent else others - {view.me}) - {""})
 
 
-# Learning
+# Updating the view
 
 
 def observe(view: ElectionState, leases: Iterable[Lease], asked: float, now: float) -> ElectionState:
-    """The view after a list that was asked for at `asked` and answered at `now`; what we wrote since is newer than the list."""
+    """The view after a list that was sent at `asked` and returned at `now`. This replica's later writes take precedence."""
     seen = {name: known for name, known in view.seen.items() if known.written is not None and known.written >= asked}
     for lease in leases:
         known = view.seen.get(lease.name)
@@ -186,7 +188,7 @@ def observe(view: ElectionState, leases: Iterable[Lease], asked: float, now: flo
             seen[lease.name] = ObservedLease(lease, now)
     for name, known in view.seen.items():
         if name not in seen:
-            seen |= _deleted(known.lease, known.since if not known.lease.version else now)
+            seen |= _tombstone(known.lease, known.since if not known.lease.version else now)
     return replace(view, seen=seen, looked=True)
 
 
@@ -196,11 +198,11 @@ def on_event(view: ElectionState, lease: Lease, now: float, *, deleted: bool = F
     if known is not None and (older(lease.version, known.lease.version) or (lease == known.lease and not deleted)):
         return view
     others = {name: each for name, each in view.seen.items() if name != lease.name}
-    return replace(view, seen=others | (_deleted(lease, now) if deleted else {lease.name: ObservedLease(lease, now)}))
+    return replace(view, seen=others | (_tombstone(lease, now) if deleted else {lease.name: ObservedLease(lease, now)}))
 
 
-def _deleted(lease: Lease, since: float) -> dict[str, ObservedLease]:
-    """What is kept of a deleted Lease. The holder of a shard may not know of the deletion, so the shard is not free yet."""
+def _tombstone(lease: Lease, since: float) -> dict[str, ObservedLease]:
+    """The entry to keep for a deleted Lease. The holder of a shard may not know of the deletion, so the shard is not free yet."""
     held = lease.holder and lease.name.startswith(SHARD_PREFIX)
     return {lease.name: ObservedLease(replace(lease, version="", uid=""), since)} if held else {}
 
@@ -210,11 +212,11 @@ def sent(view: ElectionState, action: LeaseAction, now: float) -> ElectionState:
     if action.do is LeaseVerb.HEARTBEAT:
         return replace(view, beaten=now)
     tenure = view.tenures.get(action.shard)
-    return _with(view, action.shard, replace(tenure, tried=now)) if tenure is not None else view
+    return _with_tenure(view, action.shard, replace(tenure, tried=now)) if tenure is not None else view
 
 
 def on_response(view: ElectionState, action: LeaseAction, lease: Lease | None, asked: float, now: float) -> ElectionState:
-    """The view after a request was carried out: `lease` is what the server stores now, None when it was deleted."""
+    """The view after a request succeeded. `lease` is the stored Lease, or None if it was deleted."""
     seen = {name: known for name, known in view.seen.items() if name != action.name}
     if lease is not None:
         watched = view.seen.get(action.name)
@@ -222,20 +224,22 @@ def on_response(view: ElectionState, action: LeaseAction, lease: Lease | None, a
         seen[action.name] = watched if watched is not None and overtaken else ObservedLease(lease, now, written=now)
     view = replace(view, seen=seen)
     if action.do is LeaseVerb.ACQUIRE:
-        # Whoever is leaving by now has it only to release it.
+        # A replica that is stopping or suspended by now releases the shard at once.
         phase = LeasePhase.DRAINED if view.absent else LeasePhase.HOLDING
         inherited = action.lease is not None and action.lease.holder != ""
-        return _with(view, action.shard, LeaseTerm(acquired=now, renewed=asked, tried=asked, phase=phase, inherited=inherited))
+        return _with_tenure(
+            view, action.shard, LeaseTerm(acquired=now, renewed=asked, tried=asked, phase=phase, inherited=inherited)
+        )
     if action.do is LeaseVerb.RELEASE:
-        return _without(view, action.shard)
+        return _without_tenure(view, action.shard)
     tenure = view.tenures.get(action.shard)
     if action.do is LeaseVerb.RENEW and tenure is not None and now < tenure.renewed + view.terms.fence:
-        return _with(view, action.shard, replace(tenure, renewed=asked))
+        return _with_tenure(view, action.shard, replace(tenure, renewed=asked))
     return view  # too late for this tenure: the next step ends it
 
 
 def on_failure(view: ElectionState, action: LeaseAction, *, stale: bool) -> ElectionState:
-    """The view after a request failed. `stale`: the Lease is not what we believed, so it is left alone until it is seen again."""
+    """The view after a request failed. With `stale`, the Lease has changed, so it is not written until it is read again."""
     known = view.seen.get(action.name)
     if not stale or (known is not None and known.lease.version != (action.lease.version if action.lease else "")):
         return view  # after a conflict, the watch may already have delivered the other version
@@ -249,11 +253,11 @@ def on_drained(view: ElectionState, shard: int) -> ElectionState:
     tenure = view.tenures.get(shard)
     if tenure is None or tenure.phase is not LeasePhase.DRAINING:
         return view
-    return _with(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
+    return _with_tenure(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
 
 
 def stopping(view: ElectionState) -> ElectionState:
-    """The view from the moment on that this replica wants to leave."""
+    """The view of a replica that begins to stop."""
     return replace(view, stopping=True)
 
 
@@ -266,37 +270,37 @@ def is_released(view: ElectionState) -> bool:
 
 
 def step(view: ElectionState, now: float) -> tuple[ElectionState, tuple[LeaseAction, ...]]:
-    """What to do now, at most one request for each Lease, and the view with what was decided in it."""
-    view = _close(view, now)
+    """The updated view and the actions that are due, with at most one request for each Lease."""
+    view = _end_lost_tenures(view, now)
     living = members(view, now)
     view, draining = _drain(view, living, now)
-    actions = [*draining, *_member(view, now)]
+    actions = [*draining, *_member_actions(view, now)]
     for shard in range(view.shards):
-        action = _shard(view, shard, living, now)
+        action = _shard_action(view, shard, living, now)
         if action is not None:
             actions.append(action)
     return view, tuple(actions)
 
 
-def _close(view: ElectionState, now: float) -> ElectionState:
-    """End the tenures whose fence has closed, and those whose Lease somebody else has."""
+def _end_lost_tenures(view: ElectionState, now: float) -> ElectionState:
+    """End the tenures whose fence has closed, and those whose Lease another replica holds."""
     for shard, tenure in view.tenures.items():
         known = view.seen.get(shard_name(shard))
         taken = known is not None and not known.stale and known.lease.holder != view.me
         if taken or now >= tenure.renewed + view.terms.fence:
-            view = _without(view, shard)
+            view = _without_tenure(view, shard)
     return view
 
 
 def _drain(view: ElectionState, living: list[str], now: float) -> tuple[ElectionState, list[LeaseAction]]:
-    """Tenures that another member should have begin to drain; those whose time to drain is over count as drained."""
+    """Start draining the shards that are assigned to another member, and end the drains that have timed out."""
     begun: list[LeaseAction] = []
     for shard, tenure in view.tenures.items():
         if tenure.phase is LeasePhase.HOLDING and not _keeps(view, owner(shard, living, view.shards)):
-            view = _with(view, shard, replace(tenure, phase=LeasePhase.DRAINING, drain_by=now + view.terms.drain))
+            view = _with_tenure(view, shard, replace(tenure, phase=LeasePhase.DRAINING, drain_by=now + view.terms.drain))
             begun.append(LeaseAction(LeaseVerb.DRAIN, shard_name(shard), shard))
         elif tenure.phase is LeasePhase.DRAINING and now >= tenure.drain_by:
-            view = _with(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
+            view = _with_tenure(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
     return view, begun
 
 
@@ -306,7 +310,7 @@ def _keeps(view: ElectionState, assigned: str | None) -> bool:
     return assigned == view.me or (not view.absent and seen is not None and seen.lease.outdated)
 
 
-def _member(view: ElectionState, now: float) -> list[LeaseAction]:
+def _member_actions(view: ElectionState, now: float) -> list[LeaseAction]:
     mine = view.seen.get(member_name(view.me))
     name = member_name(view.me)
     if view.absent:
@@ -316,13 +320,13 @@ def _member(view: ElectionState, now: float) -> list[LeaseAction]:
     if view.looked and due and not (mine is not None and mine.stale):
         actions.append(LeaseAction(LeaseVerb.HEARTBEAT, name, lease=mine.lease if mine is not None else None))
     for other, seen in view.seen.items():
-        silent = now >= seen.since + view.terms.forget and _expired(view, seen, now)
+        silent = now >= seen.since + view.terms.forget and _is_expired(view, seen, now)
         if other.startswith(MEMBER_PREFIX) and other != name and not seen.stale and silent:
             actions.append(LeaseAction(LeaseVerb.DELETE, other, lease=seen.lease))
     return actions
 
 
-def _shard(view: ElectionState, shard: int, living: list[str], now: float) -> LeaseAction | None:
+def _shard_action(view: ElectionState, shard: int, living: list[str], now: float) -> LeaseAction | None:
     name = shard_name(shard)
     known, tenure = view.seen.get(name), view.tenures.get(shard)
     if not view.looked or (known is not None and known.stale):
@@ -330,12 +334,12 @@ def _shard(view: ElectionState, shard: int, living: list[str], now: float) -> Le
     lease = known.lease if known is not None and known.lease.version else None
     if tenure is None:
         if owner(shard, living, view.shards) == view.me:
-            return LeaseAction(LeaseVerb.ACQUIRE, name, shard, lease) if _free(view, known, now) else None
+            return LeaseAction(LeaseVerb.ACQUIRE, name, shard, lease) if _is_free(view, known, now) else None
         # Without a release, the next holder would wait for a whole Lease duration.
         return LeaseAction(LeaseVerb.RELEASE, name, shard, lease) if known is not None and _is_mine(view, known) else None
     if tenure.phase is LeasePhase.DRAINED:
         return LeaseAction(LeaseVerb.RELEASE, name, shard, lease)
-    # Once tried and not answered, again after `retry`.
+    # After a failed attempt, the next one follows after `retry`.
     due = tenure.renewed + view.terms.renew if tenure.tried == tenure.renewed else tenure.tried + view.terms.retry
     return LeaseAction(LeaseVerb.RENEW, name, shard, lease) if now >= due else None
 
@@ -344,18 +348,18 @@ def _is_mine(view: ElectionState, seen: ObservedLease) -> bool:
     return seen.lease.holder == view.me and bool(seen.lease.version)
 
 
-def _free(view: ElectionState, seen: ObservedLease | None, now: float) -> bool:
-    # Held in our name without a tenure: the answer to our own acquisition was lost, or our fence closed before anybody took it.
-    return seen is None or seen.lease.holder in ("", view.me) or _expired(view, seen, now)
+def _is_free(view: ElectionState, seen: ObservedLease | None, now: float) -> bool:
+    # The Lease can name this replica without a tenure: the response to its acquisition was lost, or its fence has closed.
+    return seen is None or seen.lease.holder in ("", view.me) or _is_expired(view, seen, now)
 
 
-def _expired(view: ElectionState, seen: ObservedLease, now: float) -> bool:
+def _is_expired(view: ElectionState, seen: ObservedLease, now: float) -> bool:
     return now >= seen.since + max(seen.lease.duration, view.terms.lease)
 
 
-def _with(view: ElectionState, shard: int, tenure: LeaseTerm) -> ElectionState:
+def _with_tenure(view: ElectionState, shard: int, tenure: LeaseTerm) -> ElectionState:
     return replace(view, tenures=dict(view.tenures) | {shard: tenure})
 
 
-def _without(view: ElectionState, shard: int) -> ElectionState:
+def _without_tenure(view: ElectionState, shard: int) -> ElectionState:
     return replace(view, tenures={number: tenure for number, tenure in view.tenures.items() if number != shard})

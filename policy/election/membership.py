@@ -17,22 +17,21 @@ def shard_of(uid: str, shards: int) -> int:
 
 
 def owner(shard: int, members: Iterable[str], shards: int) -> str | None:
-    """The member that should have `shard`, one of `shards`; None when there are no members.
+    """The member to which `shard` is assigned, or None if there are no members. The order of `members` does not matter.
 
-    Nobody has two shards more than another: with a few shards, the highest hash alone would leave one of two replicas without
-    work every eighth time. Within that, the highest hashes decide, so that few shards move when a member comes or goes. The
-    order of `members` does not matter.
+    The numbers of shards of any two members differ by at most one. With four shards, a plain rendezvous hash would leave one of
+    two replicas idle in one case out of eight. Within that limit the highest hash wins, so few shards move when members change.
     """
     return _owners(shards, tuple(sorted(members))).get(shard)
 
 
 @lru_cache(maxsize=16)
 def _owners(shards: int, members: tuple[str, ...]) -> Mapping[int, str]:
-    """The owner of each shard: pairs from the highest hash downwards, as long as the member may have one more."""
+    """The owner of each shard. Pairs are taken in descending order of their hash, while the member has capacity."""
     if not members:
         return {}
     pairs = [(stable_hash(f"{shard}/{member}"), member, shard) for member in members for shard in range(shards)]
-    share, larger = divmod(shards, len(members))  # so many shards each, and so many members with one more
+    share, larger = divmod(shards, len(members))  # shards for each member, and members that get one more
     count = dict.fromkeys(members, 0)
     found: dict[int, str] = {}
     for _, member, shard in sorted(pairs, reverse=True):

@@ -11,7 +11,7 @@ from typing import Any
 def canonical(value: Any) -> bytes:
     """The canonical JSON of a value."""
     text = json.dumps(whole(value), ensure_ascii=False, sort_keys=True, separators=(",", ":"))
-    return text.encode(errors="surrogatepass")  # half a surrogate pair is no Unicode, and still one text only
+    return text.encode(errors="surrogatepass")  # a lone surrogate is not valid Unicode, but must still encode uniquely
 
 
 def whole(value: Any) -> Any:

@@ -7,13 +7,13 @@ from apis.meta import Manifest
 from apis.problems import Invalid, Problem
 
 LONGEST = 4096
-"""Characters that the message of a condition may have."""
+"""The maximum number of characters in the message of a condition."""
 
 
 def condition(
     before: Mapping[str, Any] | None, type_: str, status: str, reason: str, message: str, *, generation: int, now: str
 ) -> Manifest:
-    """A condition; its time is that of the one `before` for as long as the status is the same."""
+    """Build a condition. It keeps the transition time of `before` if the status is the same."""
     same = before is not None and before.get("status") == status
     return {
         "type": type_,
@@ -39,7 +39,7 @@ def unsaved(problem: Problem) -> str:
 
 
 def cut(message: str, longest: int) -> str:
-    """A message that ends in time, and shows that it was cut."""
+    """Truncate a message to `longest` characters, with an ellipsis."""
     return message if len(message) <= longest else message[: longest - 4] + " ..."
 
 

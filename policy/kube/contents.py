@@ -1,4 +1,4 @@
-"""What is at stake when an object of a kind is deleted or kept."""
+"""Tells which kinds contain data that a deletion would lose, and which kinds grant access."""
 
 from apis.meta import Key, Manifest, text_at
 

@@ -6,7 +6,7 @@ from typing import Final
 
 _FLOAT: Final = re.compile(r"[+-]?(?:[0-9_]+(?:\.[0-9_]*)?|\.[0-9_]+)(?:[eE][+-]?[0-9_]+)?")
 _HEX_FLOAT: Final = re.compile(r"[+-]?0[xX](?:[0-9a-fA-F_]+(?:\.[0-9a-fA-F_]*)?|\.[0-9a-fA-F_]+)[pP][+-]?[0-9_]+")
-# An underscore stands between digits; the prefix of a base counts as one.
+# An underscore must be between two digits. A base prefix counts as a digit.
 _APART: Final = re.compile(r"(?<![0-9])_|_(?![0-9])")
 _HEX_APART: Final = re.compile(r"(?<![0-9a-fA-FxX])_|_(?![0-9a-fA-F])")
 _NAMED: Final = re.compile(r"[+-]?(?:inf|infinity)|nan", re.IGNORECASE | re.ASCII)
@@ -15,7 +15,7 @@ _BOOLEANS: Final = frozenset({"1", "t", "T", "TRUE", "true", "True", "0", "f", "
 
 
 def float64(text: str) -> float | None:
-    """The float64 that a decimal or hexadecimal text stands for; None when it is no float, or one that is too large."""
+    """Parse a decimal or hexadecimal float. None if the text is invalid or the number is too large."""
     plain = text.replace("_", "")
     if _FLOAT.fullmatch(text) and not _APART.search(text):
         value = float(plain)
@@ -30,10 +30,10 @@ def float64(text: str) -> float | None:
 
 
 def is_float(text: str) -> bool:
-    """Does ParseFloat take it? Infinity and NaN have names; what is too large is an error."""
+    """Whether `strconv.ParseFloat` accepts the text. It accepts Infinity and NaN, but no number that is too large."""
     return float64(text) is not None or _NAMED.fullmatch(text) is not None
 
 
 def is_bool(text: str) -> bool:
-    """Does ParseBool take it?"""
+    """Whether `strconv.ParseBool` accepts the text."""
     return text in _BOOLEANS

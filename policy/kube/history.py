@@ -20,18 +20,18 @@ def mark_of(item: Manifest) -> str:
 
 
 def marks_of(items: Iterable[Manifest]) -> dict[str, str]:
-    """The mark of each object, by its place."""
+    """Map the `<namespace>/<name>` of each object to its `<uid> <resourceVersion>`."""
     return {place_of(item): mark_of(item) for item in items}
 
 
 def continues(before: str, after: str) -> bool:
-    """Whether two marks are of the same object, and the second is not older."""
+    """Whether two results of `mark_of` are of the same object, and the second is not older."""
     (uid, version), (later_uid, later_version) = before.split(" ", 1), after.split(" ", 1)
     return uid == later_uid and not older(later_version, version)
 
 
 def rewound(known: Mapping[str, str], since: str, items: Iterable[Manifest], version: str) -> bool:
-    """Whether a list at `version` contradicts the marks that were complete at the resourceVersion `since`.
+    """Whether a list at `version` contradicts the `known` objects, which were complete at the resourceVersion `since`.
 
     An object that was last written up to `since` must be known in exactly that version. This also reveals a restored cluster
     whose resourceVersion has overtaken `since`.

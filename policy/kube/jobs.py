@@ -17,7 +17,7 @@ class Ending(StrEnum):
 
 
 def ending_of(metadata: Manifest) -> Ending:
-    """managedFields name the status fields that are set. Only a successful Job has a `completionTime`."""
+    """Infer the result from the status fields that managedFields list. Only a successful Job has a `completionTime`."""
     if not (entries := metadata.get("managedFields")):
         return Ending.UNKNOWN
     status = {field for entry in entries for field in (entry.get("fieldsV1") or {}).get("f:status", ())}

@@ -15,35 +15,35 @@ from operator import eq, ge, gt, le, lt, ne
 from typing import Any, TypeAlias
 
 LONGEST = 2048
-"""Characters of a path."""
+"""The maximum number of characters in a path."""
 
 BRACKETS = 64
-"""Brackets of a path, which may stand within each other."""
+"""The maximum number of brackets in a path, which also limits their nesting."""
 
 MAX_VISITS = 1_000_000
-"""Values that following a path looks at."""
+"""The maximum number of values that the evaluation of a path visits."""
 
 
 class BadPath(ValueError):
-    """A text that is no path."""
+    """The text is not a valid path."""
 
 
 class TooMuch(ValueError):
-    """A path that looks at more than `MAX_VISITS` values."""
+    """The path visits more than `MAX_VISITS` values."""
 
 
 class NotFound(LookupError):
-    """The path leads where nothing can be: into a list where there is none, or beyond its end."""
+    """The path indexes a value that is not a list, or an index is out of range."""
 
 
 @dataclass(slots=True)
 class VisitBudget:
-    """How many values may still be looked at, over all steps of a path and of its filters."""
+    """The number of values that all steps and filters of a path may still visit."""
 
     left: int = MAX_VISITS
 
     def look(self, count: int) -> None:
-        """`count` more values. Raises TooMuch."""
+        """Count `count` visited values. Raises TooMuch."""
         self.left -= count
         if self.left < 0:
             raise TooMuch(f"the path visits more than {MAX_VISITS} values: name the fields on the way, or select fewer objects")
@@ -61,18 +61,18 @@ class JsonPath:
     many: bool = False  # it can match several values: it has a wildcard, `..`, a filter, a slice or a union
 
     def find(self, root: Any) -> list[Any]:
-        """The values at the path, in order; none when there are none, or where Go would fail. Raises TooMuch."""
+        """The values at the path, in order. The list is empty if nothing matches, or if Go would fail. Raises TooMuch."""
         return self.found(root, VisitBudget())
 
     def found(self, root: Any, budget: VisitBudget) -> list[Any]:
-        """The same within what is left of a budget."""
+        """Like `find`, with an existing budget."""
         try:
             return self.follow([root], budget)
         except NotFound:
             return []
 
     def follow(self, values: list[Any], budget: VisitBudget) -> list[Any]:
-        """The values at the path from each of these. Raises NotFound, TooMuch."""
+        """Evaluate the path on each of these values. Raises NotFound, TooMuch."""
         for step in self.steps:
             budget.look(len(values))
             values = step(values, budget)
@@ -126,7 +126,7 @@ def _name(text: str, place: int) -> tuple[str, int]:
 
 
 def _bracket(text: str, place: int) -> tuple[str, int]:
-    """What stands between a bracket and its partner, and where it goes on."""
+    """The text between the bracket at `place` and its closing bracket, and the position after that."""
     depth, quote = 0, ""
     for index in range(place, len(text)):
         each = text[index]
@@ -143,10 +143,10 @@ def _bracket(text: str, place: int) -> tuple[str, int]:
 
 def _of_bracket(inside: str) -> Step:
     inside = inside.strip()
-    if inside == "*":  # of a list: the values of a map are `.*`
+    if inside == "*":  # only for a list; a map needs `.*`
         return _slice(None, None, None, single=False)
     if inside[:1] in "'\"" and inside[:1] == inside[-1:] and len(inside) > 1 and "," not in inside:
-        # The server reads a quoted key like a path: its dots count.
+        # The server parses a quoted key as a path, so its dots separate fields.
         return _inner(parse(f".{inside[1:-1]}"))
     if condition := _FILTER.fullmatch(inside):
         return _filter(condition[1])
@@ -179,30 +179,30 @@ def _field(name: str) -> Step:
 def _all(values: list[Any], budget: VisitBudget) -> list[Any]:
     found: list[Any] = []
     for value in values:
-        inside = _inside(value)
+        inside = _children(value)
         budget.look(len(inside))
         found += inside
     return found
 
 
-def _inside(value: Any) -> list[Any]:
+def _children(value: Any) -> list[Any]:
     if isinstance(value, dict):
         return list(value.values())
     return value if isinstance(value, list) else []
 
 
 def _recursive(name: str) -> Step:
-    return lambda values, budget: [found for value in values for found in _below(value, name, budget)]
+    return lambda values, budget: [found for value in values for found in _descendants_named(value, name, budget)]
 
 
-def _below(root: Any, name: str, budget: VisitBudget) -> Iterator[Any]:
-    """From the outside in, and in the order of the text; without recursion, since objects may be deep."""
+def _descendants_named(root: Any, name: str, budget: VisitBudget) -> Iterator[Any]:
+    """The values of all fields with this name, depth first. It uses no recursion, because objects may be deeply nested."""
     waiting = [root]
     while waiting:
         value = waiting.pop()
         if isinstance(value, dict) and name in value:
             yield value[name]
-        inside = _inside(value)
+        inside = _children(value)
         budget.look(1 + len(inside))
         waiting += reversed(inside)
 
@@ -279,7 +279,7 @@ def _compares(left: str, operator: str, right: str) -> Callable[[Any, VisitBudge
 
 def _test(test: Callable[[Any, Any], bool], left: Any, right: Any) -> bool:
     if type(left) is not type(right) and not _numbers(left, right):
-        # Go refuses to compare a text with a number.
+        # Go refuses to compare a string with a number.
         raise NotFound
     try:
         return test(left, right)

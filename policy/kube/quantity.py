@@ -15,24 +15,24 @@ from enum import StrEnum
 from typing import Final
 
 LONGEST: Final = 4_000
-"""Digits of a number, and characters of a text: the server has no such limit, and can be made to fill its memory."""
+"""The maximum length of a text, and of a number in digits. The server has no such limit, so its memory can be exhausted."""
 
 INT64_MIN: Final = -(2**63)
 INT64_MAX: Final = 2**63 - 1
 NANO: Final = -9
 
-_SMALL_DIGITS = 18  # what surely fits 64 bits
+_SMALL_DIGITS = 18  # this many digits always fit into 64 bits
 _BINARY_DIGITS = 15
 _DIGITS = frozenset("0123456789")
 _LETTERS = frozenset("eEinumkKMGTP")
 
 
 class NotAQuantity(ValueError):
-    """A text that is no quantity, or a result that would have more than `LONGEST` digits. The message never shows the text."""
+    """A text is not a quantity, or a result would have more than `LONGEST` digits. The message never quotes the text."""
 
 
 class QuantityFormat(StrEnum):
-    """How a quantity is written; it remembers how it was read."""
+    """The notation of a quantity. A parsed quantity keeps the notation of its text."""
 
     DECIMAL = "DecimalSI"
     BINARY = "BinarySI"
@@ -47,9 +47,9 @@ _BINARY_OF = {power: suffix for suffix, power in _BINARY.items()} | {0: ""}
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Quantity:
-    """`unscaled` times ten to the `exponent`. Two are equal when their numbers are; `text` is the canonical form, if known.
+    """`unscaled` times ten to the `exponent`. Quantities are equal if their values are. `text` is the canonical form, if known.
 
-    `big` tells the form that the server would hold it in.
+    `big` is True if the server would store the number in the big form.
     """
 
     unscaled: int
@@ -59,7 +59,7 @@ class Quantity:
     text: str = ""
 
     def __str__(self) -> str:
-        return self.text or _written(self)
+        return self.text or _canonical_text(self)
 
     def __eq__(self, other: object) -> bool:
         return self.compare(other) == 0 if isinstance(other, Quantity) else NotImplemented
@@ -73,15 +73,15 @@ class Quantity:
         return (self.unscaled > 0) - (self.unscaled < 0)
 
     def compare(self, other: "Quantity") -> int:
-        """-1, 0 or 1: less, equal or greater, by the exact numbers."""
+        """Compare the exact values. Returns -1, 0 or 1 for less, equal or greater."""
         if self.sign != other.sign:
             return 1 if self.sign > other.sign else -1
         sizes = _magnitude(self), _magnitude(other)
         if self.sign == 0 or sizes[0] != sizes[1]:
-            # Numbers of different length need no common exponent, which could be two thousand million digits away.
+            # Numbers of different magnitude are not scaled to a common exponent, which could need two billion digits.
             return self.sign * ((sizes[0] > sizes[1]) - (sizes[0] < sizes[1]))
         low = min(self.exponent, other.exponent)
-        mine, theirs = (_at(each, low) for each in (self, other))
+        mine, theirs = (_in_units(each, low) for each in (self, other))
         return (mine > theirs) - (mine < theirs)
 
     def add(self, other: "Quantity") -> "Quantity":
@@ -92,25 +92,25 @@ class Quantity:
             if total is not None:
                 return Quantity(*total, format_)
         low = min(self.exponent, other.exponent)
-        return Quantity(_at(self, low) + _at(other, low), low, format_, big=True)
+        return Quantity(_in_units(self, low) + _in_units(other, low), low, format_, big=True)
 
     def sub(self, other: "Quantity") -> "Quantity":
-        """The exact difference; as `add`."""
+        """The exact difference. See `add`."""
         return self.add(other.negated())
 
     def negated(self) -> "Quantity":
-        """The number with the other sign."""
+        """The quantity with the opposite sign."""
         return Quantity(-self.unscaled, self.exponent, self.format, self.big)
 
     def integer(self) -> int | None:
-        """The number as int64, or None when the server would not say it is one (a fraction, too large, or a big form)."""
+        """The value as an int64, or None if the server does not treat it as one: a fraction, too large, or in the big form."""
         if self.big or self.exponent < 0:
             return None
         scaled = _scaled(self.unscaled, self.exponent)
         return scaled if scaled is not None and INT64_MIN <= scaled <= INT64_MAX else None
 
     def approximate(self) -> float:
-        """The nearest the server comes to a double: infinite when it is too large for one."""
+        """The server's approximation as a double. It is infinite if the value is too large."""
         try:
             base = float(self.unscaled)
         except OverflowError:
@@ -121,7 +121,7 @@ class Quantity:
         """Rounded away from zero to a multiple of ten to the `exponent` (-3 for milli)."""
         if self.exponent >= exponent and not self.big:
             return self
-        return Quantity(_shortened(self, exponent), exponent, self.format, self.big)
+        return Quantity(_round_to(self, exponent), exponent, self.format, self.big)
 
 
 def of(number: int, format_: QuantityFormat = QuantityFormat.DECIMAL) -> Quantity:
@@ -130,18 +130,18 @@ def of(number: int, format_: QuantityFormat = QuantityFormat.DECIMAL) -> Quantit
 
 
 def parse(text: str) -> Quantity:
-    """Read a quantity. Raises NotAQuantity; an empty text is none, and neither are spaces."""
+    """Parse a quantity. Raises NotAQuantity, also for an empty text and for spaces."""
     if not text or len(text) > LONGEST:
         raise NotAQuantity("a quantity has 1 to 4000 characters" if text else "an empty string is not a quantity")
     if text == "0":
         return Quantity(0, text=text)
     negative, whole, fraction, suffix = _split(text)
-    power, format_ = _meaning(suffix)
+    power, format_ = _parse_suffix(suffix)
     return _small(text, negative, whole, fraction, power, format_) or _big(negative, whole, fraction, power, format_)
 
 
 def _split(text: str) -> tuple[bool, str, str, str]:
-    """Sign, digits before the point, digits behind it, suffix: each may be missing in the text."""
+    """The sign, the digits before and after the point, and the suffix. Each may be missing in the text."""
     start = 1 if text[0] in "+-" else 0
     point = _end_of(text, start, _DIGITS)
     whole = text[start:point]
@@ -160,8 +160,8 @@ def _end_of(text: str, start: int, allowed: frozenset[str]) -> int:
     return end
 
 
-def _meaning(suffix: str) -> tuple[int, QuantityFormat]:
-    """The power (of two for binary suffixes, else of ten) and the format that a suffix stands for."""
+def _parse_suffix(suffix: str) -> tuple[int, QuantityFormat]:
+    """The power (of two for a binary suffix, otherwise of ten) and the format of a suffix."""
     if suffix in _DECIMAL:
         return _DECIMAL[suffix], QuantityFormat.DECIMAL
     if suffix in _BINARY:
@@ -175,11 +175,11 @@ def _meaning(suffix: str) -> tuple[int, QuantityFormat]:
 
 
 def _small(text: str, negative: bool, whole: str, fraction: str, power: int, format_: QuantityFormat) -> Quantity | None:
-    """The number in the server's small form, or None where it takes the other one."""
+    """The number in the server's small form, or None if the server would use the big form."""
     whole = whole.lstrip("0") or "0"
     exponent, factor, room = power, 1, _SMALL_DIGITS - len(whole) - len(fraction)
     if format_ is QuantityFormat.BINARY:
-        # Three tenths of the power of two are about its decimal digits.
+        # A power of two has about three tenths as many decimal digits as its exponent.
         exponent, factor, room = 0, 1 << power, -1 if fraction else _BINARY_DIGITS - len(whole) - power * 3 // 10 - 1
     exponent -= len(fraction)
     if room < 0 or exponent < NANO:
@@ -193,14 +193,14 @@ def _small(text: str, negative: bool, whole: str, fraction: str, power: int, for
         if format_ is QuantityFormat.BINARY
         else exponent % 3 == 0 and digits[0] != "0" and not digits.endswith("000")
     )
-    # The server takes the text over as it is by this rough test: "+5" and "1.500" stay.
+    # The server keeps the text unchanged if it passes this rough test, so "+5" and "1.500" stay as they are.
     return Quantity((-value if negative else value) * factor, exponent, format_, text=text if canonical else "")
 
 
 def _big(negative: bool, whole: str, fraction: str, power: int, format_: QuantityFormat) -> Quantity:
-    """The number in the big form: a multiple of nano; binary ones end at the largest int64.
+    """The number in the big form, rounded to nano. A binary quantity is capped at the largest int64.
 
-    A suffix without digits is none here (`Ei`), although it is a zero in the small form (`Mi`).
+    A suffix without digits (`Ei`) is an error here, although it means zero in the small form (`Mi`).
     """
     if not whole + fraction:
         raise NotAQuantity("a quantity needs at least one digit")
@@ -209,7 +209,7 @@ def _big(negative: bool, whole: str, fraction: str, power: int, format_: Quantit
         value, power = value << power, 0
     exact = Quantity(value, power - len(fraction))
     if value:
-        exact = Quantity(_shortened(exact, NANO), NANO)
+        exact = Quantity(_round_to(exact, NANO), NANO)
     if format_ is QuantityFormat.BINARY:
         if exact.compare(Quantity(INT64_MAX)) > 0:
             exact = Quantity(INT64_MAX)
@@ -219,7 +219,7 @@ def _big(negative: bool, whole: str, fraction: str, power: int, format_: Quantit
 
 
 def _small_sum(left: Quantity, right: Quantity) -> tuple[int, int] | None:
-    """Mantissa and exponent of the sum where 64 bits hold all of it, else None."""
+    """The mantissa and the exponent of the sum, or None if anything exceeds 64 bits."""
     if right.unscaled == 0:
         return left.unscaled, left.exponent
     if left.unscaled == 0:
@@ -233,13 +233,13 @@ def _small_sum(left: Quantity, right: Quantity) -> tuple[int, int] | None:
 
 
 def _scaled(number: int, power: int) -> int | None:
-    """`number` times ten to the `power`, or None when that surely does not fit 64 bits."""
+    """`number` times ten to the `power`, or None if that certainly exceeds 64 bits."""
     if number == 0:
         return 0
     return None if power > _SMALL_DIGITS else number * 10**power
 
 
-def _at(quantity: Quantity, exponent: int) -> int:
+def _in_units(quantity: Quantity, exponent: int) -> int:
     """The number in units of ten to a lower `exponent`."""
     power = quantity.exponent - exponent
     if quantity.unscaled == 0:
@@ -249,10 +249,10 @@ def _at(quantity: Quantity, exponent: int) -> int:
     return quantity.unscaled * int(10**power)
 
 
-def _shortened(quantity: Quantity, exponent: int) -> int:
+def _round_to(quantity: Quantity, exponent: int) -> int:
     """The number in units of ten to the `exponent`, rounded away from zero."""
     if quantity.exponent >= exponent:
-        return _at(quantity, exponent)
+        return _in_units(quantity, exponent)
     power = exponent - quantity.exponent
     size = abs(quantity.unscaled)
     if size == 0:
@@ -262,12 +262,12 @@ def _shortened(quantity: Quantity, exponent: int) -> int:
 
 
 def _magnitude(quantity: Quantity) -> int:
-    """The place of the first digit: equal for numbers of equal length before the point."""
-    return _length(abs(quantity.unscaled)) + quantity.exponent if quantity.unscaled else 0
+    """The number of digits before the decimal point, which is zero or negative for a fraction."""
+    return _digit_count(abs(quantity.unscaled)) + quantity.exponent if quantity.unscaled else 0
 
 
-def _length(number: int) -> int:
-    """How many decimal digits a positive number has; `str` refuses long ones."""
+def _digit_count(number: int) -> int:
+    """The number of decimal digits of a positive number. `str` cannot be used, because it refuses long numbers."""
     guess = max((number.bit_length() - 1) * 30103 // 100000, 1)
     while 10**guess <= number:
         guess += 1
@@ -275,7 +275,7 @@ def _length(number: int) -> int:
 
 
 def _reduced(number: int, exponent: int, base: int = 10) -> tuple[int, int]:
-    """The same number without factors of `base`, and how often that was taken out, above `exponent`."""
+    """Divide out all factors of `base`, and add their count to `exponent`."""
     if number == 0:
         return 0, 0
     while number % base == 0:
@@ -285,22 +285,22 @@ def _reduced(number: int, exponent: int, base: int = 10) -> tuple[int, int]:
 
 
 def _power_of_ten(power: int) -> float:
-    """Ten to the `power` as Go's `math.Pow10` makes it, by two table entries: not always the nearest double."""
+    """Ten to the `power` as Go's `math.Pow10` computes it, from two table entries. That is not always the nearest double."""
     if power < -323 or power > 308:
         return 0.0 if power < 0 else float("inf")
     far, near = divmod(abs(power), 32)
     return float(f"1e{far * 32}") * float(f"1e{near}") if power >= 0 else float(f"1e-{far * 32}") / float(f"1e{near}")
 
 
-def _written(quantity: Quantity) -> str:
-    """The canonical form: no fraction, no precision lost, the suffix as large as can be.
+def _canonical_text(quantity: Quantity) -> str:
+    """The canonical form: exact, without a fraction, and with the largest possible suffix.
 
-    A suffix that does not exist (`1000E`) is left out, as the server does.
+    As on the server, a suffix that does not exist (for `1000E`) is left out.
     """
     if quantity.unscaled == 0:
         return "0"
     if quantity.format is QuantityFormat.BINARY:
-        whole = Quantity(_shortened(quantity, 0))
+        whole = Quantity(_round_to(quantity, 0))
         if abs(whole.unscaled) >= 1024 and whole.compare(quantity) == 0:
             number, power = _reduced(whole.unscaled, 0, 1024)
             return f"{number}{_BINARY_OF.get(power * 10, '')}"

@@ -9,14 +9,14 @@ _BY_CLASS = ".storageclass.storage.k8s.io/"
 
 
 def fits_instead(problem: QuotaExceeded, old: Manifest, new: Manifest) -> bool:
-    """Whether the old object provably uses as much of each exceeded resource as the new one lacks."""
+    """Whether deleting the old object certainly frees enough of each exceeded resource for the new one."""
     try:
         for name, amounts in problem.amounts.items():
             requested, used, limit, freed = map(quantity.parse, (*amounts, _usage(name, old, new, amounts[0])))
             if used.add(requested).sub(freed).compare(limit) > 0:
                 return False
     except quantity.NotAQuantity:
-        return False  # nothing is proven, so the refusal stands
+        return False  # this is uncertain, so the refusal stays
     return True
 
 

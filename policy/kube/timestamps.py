@@ -11,7 +11,7 @@ _SECOND = timedelta(seconds=1)
 
 
 def parse_time(text: str) -> datetime:
-    """The point in time, in UTC. Raises ValueError, with an example, for what is not RFC 3339."""
+    """Parse an RFC 3339 time, and convert it to UTC. Raises ValueError with an example."""
     try:
         if not _RFC3339.fullmatch(text):
             raise ValueError
@@ -21,18 +21,18 @@ def parse_time(text: str) -> datetime:
 
 
 def format_time(at: datetime) -> str:
-    """The text of a point in time; a begun second counts as its beginning."""
+    """Format a time in UTC, rounded down to the second."""
     return _format_second((at.astimezone(UTC) - EARLIEST) // _SECOND)
 
 
 @lru_cache(maxsize=8)
 def _format_second(second: int) -> str:
-    """The records of one second share one string."""
+    """Cached, so that the records of one second share one string."""
     return (EARLIEST + second * _SECOND).isoformat().removesuffix("+00:00") + "Z"
 
 
 def later(at: datetime, seconds: float) -> datetime:
-    """So many seconds after it, at most the end of the year 9999."""
+    """Add seconds to a time. The result is capped at the end of the year 9999."""
     try:
         return at + timedelta(seconds=seconds)
     except OverflowError:

@@ -1,4 +1,4 @@
-"""What an unquoted YAML scalar means to kubectl."""
+"""Parses unquoted YAML scalars as kubectl does."""
 
 import math
 import re
@@ -17,7 +17,7 @@ _ENDLESS = re.compile(r"[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN)")
 
 
 def scalar(text: str) -> Any:
-    """What an unquoted scalar means: bool, None, int, float or the string itself."""
+    """The value of an unquoted scalar: bool, None, int, float or the string itself."""
     if text in _WORDS:
         return _WORDS[text]
     if text[0] not in "0123456789+-.":
@@ -27,7 +27,7 @@ def scalar(text: str) -> Any:
         number = _integer(digits)
         if -(1 << 63) <= number < 1 << 64:
             return number
-    # One that is too large stays what is written, as the commit `1234e567`.
+    # A number that is too large stays a string, such as the commit hash `1234e567`.
     real = float64(text if text[0] == "." else digits)
     if real is not None and (text[0] == "." or _FLOAT.fullmatch(digits)):
         return whole(real)

@@ -52,11 +52,11 @@ def holds(text: str, object: "Manifest | None", now: datetime) -> bool:
     try:
         return _evaluate(text, object, now)
     except cel.CelError as error:
-        raise Blocked(Reason.CONDITION_FAILED, _explained(error, absent=object is None)) from None
+        raise Blocked(Reason.CONDITION_FAILED, _explain(error, absent=object is None)) from None
 
 
 def is_ready(text: str, object: "Manifest | None", now: datetime) -> bool:
-    """Evaluate a `readyExpr`. It raises like `holds`, but Blocked(Progressing) for a field or list entry that is not there yet.
+    """Evaluate a `readyExpr`. Raises like `holds`, but Blocked(Progressing) for a missing field or list entry.
 
     A null field counts as absent, because some kinds start with `conditions: null`.
     """
@@ -78,7 +78,7 @@ def _evaluate(text: str, object: "Manifest | None", now: datetime) -> bool:
     return result
 
 
-def _explained(error: "cel.CelError", *, absent: bool) -> str:
+def _explain(error: "cel.CelError", *, absent: bool) -> str:
     if absent and error.message.startswith("no such overload"):
         remedy = "start with `object == null ||` or `object != null &&`"
         return str(cel.CelError(f"`object` is null until the target exists: {remedy}", error.line, error.column))

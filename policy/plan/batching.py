@@ -16,10 +16,10 @@ from policy.record_index import RecordIndex
 from policy.ssa.payload import Desired
 
 BATCH = 500
-"""Targets that are planned at a time."""
+"""The number of targets that are planned at a time."""
 
 FEWEST = 5
-"""Targets that a unit is assumed to have at least, because a template or a selector can give many."""
+"""The minimum number of targets that is assumed for a unit, because a template or a selector can produce many."""
 
 
 def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
@@ -66,7 +66,7 @@ def adds_target(decision: Decision) -> bool:
 
 
 def as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool) -> dict[Key, Desired]:
-    """Label a target as shared if a unit has it too that is not rendered now: a frozen one, or one outside a partial plan."""
+    """Mark a target as shared if it also belongs to a unit that is not rendered now: a frozen one, or one outside this plan."""
     if whole and not frozen:
         return desired
     others = frozen | {SHARED}

@@ -1,7 +1,7 @@
-"""Notes which failures and removals belong to the same change, in `Record.change`.
+"""Records which failures and removals belong to the same change, in `Record.change`.
 
-Each plan has a higher number than all records. A target keeps the number of the plan that withdrew it, or that first tried its
-manifest. A failure with a lower number than a removal existed before that removal.
+Each plan has a higher number than all records. A target keeps the number of the plan that withdrew it (stopped rendering it), or
+that first tried its manifest. A failure with a lower number than a removal existed before that removal.
 """
 
 import re
@@ -36,7 +36,7 @@ def numbered(plan: Plan, records: RecordIndex) -> Plan:
         for each, record in unrendered
         if each.verb in PRUNES
         or each.reason == Reason.NAMESPACE_CORDONED
-        # After an error of rendering, it shows only later whether the target was withdrawn with this change.
+        # After a render error, it is not yet known whether this change has withdrawn the target.
         or (each.reason == Reason.UNRESOLVED and record.change is None and record.unit in changing)
     }
     names = _replacements([(record, withdrawn[each.key]) for each, record in unrendered if each.key in withdrawn], wanted)
@@ -63,7 +63,10 @@ def with_change(decision: Decision, change: Change) -> Decision:
 
 
 def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
-    """A new target replaces one target of its kind, namespace and unit. A target with a condition may contain generated data."""
+    """Match each new target to one withdrawn target of the same kind, namespace and unit.
+
+    Targets with a condition are excluded, because they may contain generated data.
+    """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
     free: dict[tuple[str, ...], list[str]] = {}
     for key, each in wanted.items():
@@ -94,7 +97,7 @@ def stamped(decision: Decision, record: Record | None, plan: Plan) -> Record | N
         return record
     change = _change(decision, desired, plan) if not record.ok or needs_check(desired, record) else None
     if change is not None and before is not None and before.uid != record.uid:
-        change = change._replace(confirmed="")  # it was given for the previous object
+        change = change._replace(confirmed="")  # the confirmation was for the previous object
     if desired.policy.deletion is Deletion.ORPHAN:
         record = record.orphaning()
     return record if change == record.change else replace(record, change=change)

@@ -26,7 +26,7 @@ _NOT_HEALTHY = {Ending.FAILED: Reason.UNHEALTHY, Ending.UNKNOWN: Reason.PROGRESS
 
 
 def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], namespaces: Mapping[str, Manifest]) -> Decision:
-    """The decision, or Skip CleanedUp for a Job that has run. `endings` tells by UID what the watch has seen."""
+    """The decision, or Skip CleanedUp for a Job that has run. `endings` returns the result that the watch has seen for a UID."""
     item = decision.item
     desired, record, live = item.desired, item.record, item.live
     if item.key[:2] != JOB or desired is None or record is None or not record.uid or not _expires(desired):
@@ -53,7 +53,7 @@ def _expires(desired: Desired) -> bool:
 
 
 def _ending(desired: Desired, record: Record, seen: Ending, stored: Ending) -> Ending:
-    """What is stored stays, unless the watch knows more. With `wait`, an earlier health check may have seen the result."""
+    """The stored result, or else the one that the watch has seen. With `wait`, an earlier health check may have seen it."""
     if stored is not Ending.UNKNOWN:
         return stored
     if seen is Ending.UNFINISHED or not desired.policy.wait:

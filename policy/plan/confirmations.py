@@ -27,10 +27,10 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
     """The type and the message of a condition for each cause that delays a deletion."""
     annotate = f"annotate the parent with {CONFIRM_PRUNE}="
     if kept := list(records.with_reason(Reason.HANDOVER_PENDING)):
-        yield Reason.HANDOVER_PENDING, _keeping(kept)
+        yield Reason.HANDOVER_PENDING, _keeping_message(kept)
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{_digest(parent, kept)}"
-        yield Reason.REPLACEMENT_PENDING, f"{_keeping(kept)}; {remedy}"
+        yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"
     if kept := list(records.with_reason(Reason.KEPT_SINCE_UPGRADE)):
         yield Reason.KEPT_SINCE_UPGRADE, f"kept until the next edit of spec: {some(target_causes(kept))}"
     if blocked := list(records.with_reason(Reason.RECREATE_BLOCKED)):
@@ -39,11 +39,14 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
         yield Reason.PRUNE_BLOCKED, f"policy.recreate would delete {what}: {remedy}"
 
 
-def _keeping(records: list[Record]) -> str:
+def _keeping_message(records: list[Record]) -> str:
     return f"keeping {counted(len(records), 'old target')}: {some(target_causes(records))}"
 
 
 def _digest(parent: Parent, records: list[Record]) -> str:
-    """An annotation that stays on the parent must not confirm a later mistake. Only kinds with a budget store its expiry."""
+    """The digest that confirms these deletions. It changes over time, so that an old annotation cannot confirm a later mistake.
+
+    Only kinds with a delete budget store the expired confirmation. The others use the generation.
+    """
     epoch = parent.status.get("expiredConfirmation", "") if parent.kind.prune_budget else parent.generation
     return digest_of([epoch, *sorted((*one.key, one.uid, one.reason) for one in records)])

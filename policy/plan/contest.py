@@ -10,7 +10,7 @@ _ANEW = frozenset({Verb.CREATE, Verb.ADOPT})
 
 
 def is_repair(decision: Decision) -> bool:
-    """Whether a write answers another client's change or deletion of a wanted target.
+    """Whether a write repairs another client's change or deletion of a wanted target.
 
     A wanted target is removed only if another client has deleted it and Copyhold's finalizer is left. That drops its record.
     """

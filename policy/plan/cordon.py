@@ -10,7 +10,7 @@ from policy.tenancy import Tenancy, TenantSource, labels_of, terminating
 
 
 def cordon(parent: Parent, namespace: str, world: Tenancy) -> Blocked | None:
-    """Why a tenant resource must not write in this namespace, or None. A label must never stop the revocation of a permit."""
+    """The problem if a tenant resource must not write in this namespace, or None. A cordon never stops a permit's revocation."""
     if world.source is not TenantSource.CAPSULE or parent.kind.gated or parent.kind.family is not Family.NATIVE:
         return None
     found = world.namespaces.get(namespace)

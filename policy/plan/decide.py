@@ -111,7 +111,7 @@ class Owner:
 
     @property
     def restores(self) -> bool:
-        """Whether it takes over the targets that a restore from a backup brings back."""
+        """Whether it takes over its targets after a restore from a backup."""
         return bool(self.title) and not self.temporary
 
     @property
@@ -167,14 +167,14 @@ class Decision:
 
     @property
     def source(self) -> Desired | Record:
-        """What describes the target: its manifest, or else its record."""
+        """The target's desired state, or else its record."""
         source = self.item.desired or self.item.record
         assert source is not None  # noqa: S101 - an item is desired, recorded or both
         return source
 
     @property
     def joins(self) -> bool:
-        """Whether the parent joins a target that kin created. Its labels are applied even if the content has to wait."""
+        """Whether the parent joins a target that a kin parent created. Its labels are applied even if the content must wait."""
         return self.verb == Verb.APPLY and self.item.kin
 
     @property
@@ -184,12 +184,15 @@ class Decision:
 
     @property
     def ends_claims(self) -> bool:
-        """Whether the apply also ends the shares of other clients in the applied fields (`policy/ssa/take_over.py`)."""
+        """Whether the apply also removes other clients' ownership of the applied fields (`policy/ssa/take_over.py`)."""
         return self.removes_remnants or self.reason == Reason.TAKE_OVER
 
     @property
     def removes_remnants(self) -> bool:
-        """Whether it also ends their other claims. An owner's earlier child keeps its labels and references."""
+        """Whether it also removes the other metadata of those clients.
+
+        An owner's earlier child keeps its labels and references.
+        """
         return self.item.live is not None and self.source.policy.creation is Creation.TAKE_OVER and not self.remark
 
     @property
@@ -205,16 +208,16 @@ class Decision:
 
 def decide(item: Item, owner: Owner) -> Decision:
     """Choose the verb and the reason for one target. The same item always gives the same decision."""
-    decision = _keep(item, item.desired, owner) if item.desired is not None else _let_go(item, owner)
-    if not decision.writes or item.live is None or item.live.held_by(owner.manager) is not None or not _ours(item, owner):
+    decision = _decide_desired(item, item.desired, owner) if item.desired is not None else _decide_unwanted(item, owner)
+    if not decision.writes or item.live is None or item.live.held_by(owner.manager) is not None or not _is_managed(item, owner):
         return decision
-    origin = _restored(item, owner)
+    origin = _restored_origin(item, owner)
     return replace(decision, former=owner.parent if origin is None else origin.parent)
 
 
-def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
+def _decide_desired(item: Item, desired: Desired, owner: Owner) -> Decision:
     live, record = item.live, item.record
-    if live is not None and _lingers(live, owner):
+    if live is not None and _awaits_own_finalizer(live, owner):
         return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
     if item.namespace_terminating:
         return Decision(item, Verb.SKIP, Reason.TERMINATING)
@@ -223,28 +226,28 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
     if owner.predecessor and live and owner.predecessor.owns(desired, live) and not live.terminating:
         return _inherit(item, desired, live, owner.predecessor)
     if not item.condition:
-        return _hold(item, desired, owner)
+        return _decide_unmet_condition(item, desired, owner)
     if live is None and desired.own_unit:
         return Decision(item, Verb.SKIP, Reason.TERMINATING, "the namespace was deleted")
     if live is None:
         return Decision(item, Verb.CREATE, Reason.MISSING, created=True)
     if live.terminating:
         return Decision(item, Verb.SKIP, Reason.TERMINATING, "the object is being deleted")
-    if _taken_over(item, owner):
+    if _is_taken_over(item, owner):
         return Decision(item, Verb.CONFLICT, Reason.TAKEN_OVER, TAKEN_OVER)
     if item.restored is not None and desired.keeps_content:
         done = record is not None and (record.reason, record.uid) == (Reason.RESTORED, live.uid) and live.held_by(owner.manager)
         return Decision(item, Verb.SKIP if done else Verb.ADOPT, Reason.RESTORED, created=item.restored.created, remark=not done)
-    ours = _ours(item, owner)
+    ours = _is_managed(item, owner)
     if _is_earlier_child(item, live, owner):
         return Decision(item, Verb.APPLY if ours else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
     if not ours and not item.kin:
-        return _claim(item, desired, live, owner)
-    created = _created(item, owner) if ours else True
+        return _decide_unmanaged(item, desired, live, owner)
+    created = _was_created(item, owner) if ours else True
     if not created and desired.policy.creation is Creation.TAKE_OVER:
         return _take_over(item, desired, live, Verb.APPLY, owner)
     mine = live.held_by(owner.manager)
-    if _restored(item, owner) is not None:
+    if _restored_origin(item, owner) is not None:
         changed = Decision(item, Verb.APPLY, Reason.RESTORED, created=created)
     elif record is None or record.payload != desired.digest or record.uid != live.uid:
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
@@ -256,19 +259,22 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
     else:
         return Decision(item, Verb.SKIP, Reason.UNCHANGED, created=created)
-    return _refused(item, desired, live, created=created) or changed
+    return _repeat_conflict(item, desired, live, created=created) or changed
 
 
 def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor) -> Decision:
-    """Take over a target of a Capsule replication. Without its status, `Owner` shows that it could not have adopted any."""
+    """Take over a target of a Capsule replication.
+
+    Without its status, the target counts as created unless the policy is Merge.
+    """
     listed = predecessor.targets
     created = desired.policy.creation != Creation.MERGE if listed is None else listed.get(item.key, False)
     if not item.condition:
         return Decision(item, Verb.ADOPT, Reason.CONDITION_NOT_MET, _SKIPPED, created=created, remark=True)
-    return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
+    return _repeat_conflict(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
 
 
-def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
+def _repeat_conflict(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
     """Repeat the recorded Conflict if nothing has changed since the last attempt."""
     record = item.record
     if record is None or record.reason not in TRIED or record.seen != conflict_basis(desired, live):
@@ -276,19 +282,19 @@ def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Deci
     return Decision(item, Verb.CONFLICT, record.reason, record.message, created=created)
 
 
-def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
-    """The condition is false: leave the content alone, but keep Copyhold's labels and annotations in line with the policy."""
+def _decide_unmet_condition(item: Item, desired: Desired, owner: Owner) -> Decision:
+    """Decide for a false condition: keep the content, and update Copyhold's labels and annotations to match the policy."""
     live, record = item.live, item.record
-    skipped = Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, _SKIPPED, created=_created(item, owner))
+    skipped = Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, _SKIPPED, created=_was_created(item, owner))
     if live is None or live.terminating:
         return skipped
     if not skipped.created and _is_earlier_child(item, live, owner):
         return replace(skipped, verb=Verb.ADOPT, created=True, remark=True)
-    if not _ours(item, owner):
+    if not _is_managed(item, owner):
         return replace(skipped, verb=Verb.ADOPT, created=True, remark=True) if item.offered_by else skipped
     mine = live.held_by(owner.manager)
     if mine is None:
-        return replace(skipped, verb=Verb.SKIP if _restored(item, owner) is None else Verb.ADOPT, remark=True)
+        return replace(skipped, verb=Verb.SKIP if _restored_origin(item, owner) is None else Verb.ADOPT, remark=True)
     stale = record is not None and record.policy.protect != desired.policy.protect
     return replace(skipped, remark=stale or _origin_differs(mine, desired, owner))
 
@@ -301,7 +307,7 @@ def _is_earlier_child(item: Item, live: Live, owner: Owner) -> bool:
     if live.controller != owner.parent or not owner.library:
         return False
     taken = item.record is not None and item.record.created and bool(item.record.payload)
-    return not _ours(item, owner) or (live.foreign_reference and not taken)
+    return not _is_managed(item, owner) or (live.foreign_reference and not taken)
 
 
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
@@ -321,15 +327,17 @@ def _retains_keys(mine: Holding, desired: Desired) -> bool:
 
 
 def spares_keys(mine: Holding, desired: Desired) -> bool:
-    """Whether such keys stay, because nothing was edited since the upgrade."""
+    """Whether keys that are no longer rendered must stay, because nothing was edited since the upgrade."""
     return desired.write_options.spared is not None and _retains_keys(mine, desired)
 
 
-def _claim(item: Item, desired: Desired, live: Live, owner: Owner) -> Decision:
+def _decide_unmanaged(item: Item, desired: Desired, live: Live, owner: Owner) -> Decision:
     """Decide about an existing object that this parent does not manage."""
     if desired.policy.creation == Creation.MERGE:
         created = desired.write_options.take
-        return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
+        return _repeat_conflict(item, desired, live, created=created) or Decision(
+            item, Verb.ADOPT, Reason.FOREIGN, created=created
+        )
     if desired.policy.creation is Creation.TAKE_OVER and not live.replications:
         return _take_over(item, desired, live, Verb.ADOPT, owner)
     message = REPLICATED if live.replications else foreign(desired, disposable=not (item.held or owner.temporary))
@@ -337,7 +345,10 @@ def _claim(item: Item, desired: Desired, live: Live, owner: Owner) -> Decision:
 
 
 def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owner) -> Decision:
-    """Take neither the original of the copies, nor another parent's object. After a restore, only its origin names that."""
+    """Take over an object, unless it is the source of copies or belongs to another parent.
+
+    After a restore, only the object's origin annotation names that parent.
+    """
     others = (one for one in live.origins if one.parent != owner.parent and one.title != owner.title)
     if item.held or any(one.is_about(item.key) for one in others):
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
@@ -346,15 +357,15 @@ def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owne
     return Decision(item, verb, Reason.TAKE_OVER, _TAKING, created=True)
 
 
-def _let_go(item: Item, owner: Owner) -> Decision:
+def _decide_unwanted(item: Item, owner: Owner) -> Decision:
     live = item.live
-    if live is not None and _lingers(live, owner):
+    if live is not None and _awaits_own_finalizer(live, owner):
         return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
     if not item.known:
         return Decision(item, Verb.SKIP, Reason.UNRESOLVED, "a source could not be read or rendered, so the target is not pruned")
     if live is None:
         return Decision(item, Verb.SKIP, Reason.ABSENT)
-    if not _ours(item, owner) or _taken_over(item, owner) or _given_away(live, owner):
+    if not _is_managed(item, owner) or _is_taken_over(item, owner) or _has_lost_ownership(live, owner):
         return Decision(item, Verb.SKIP, Reason.REPLACED)
     if live.terminating and owner.finalizer in live.finalizers:
         return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
@@ -374,13 +385,13 @@ def after_delete(item: Item, owner: Owner) -> Decision:
 
 def _prune(item: Item, live: Live, owner: Owner) -> Decision:
     """Choose how to prune a managed object. A delete is pinned to this version, so it cannot miss a new annotation."""
-    created, record = _created(item, owner), item.record
+    created, record = _was_created(item, owner), item.record
     retention = live.retention if owner.prunes_as_v2 else Retention.DELETE
     if retention is Retention.INVALID:
         return Decision(item, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY, created=created)
     if retention is Retention.KEEP or (record is not None and record.policy.deletion == Deletion.ORPHAN):
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED, created=created)
-    predecessor = origin.parent if (origin := _restored(item, owner)) is not None else ""
+    predecessor = origin.parent if (origin := _restored_origin(item, owner)) is not None else ""
     if created and any(hold.parent != predecessor for hold in item.held) and (item.successor or not owner.temporary):
         return Decision(item, Verb.RELEASE, Reason.HELD_BY_ANOTHER, created=created)
     if created and belongs_to_cluster(item.key, owner.controller_namespace):
@@ -390,32 +401,32 @@ def _prune(item: Item, live: Live, owner: Owner) -> Decision:
     return Decision(item, Verb.RELEASE, Reason.NOT_WANTED)
 
 
-def _lingers(live: Live, owner: Owner) -> bool:
+def _awaits_own_finalizer(live: Live, owner: Owner) -> bool:
     """Whether the object is terminating with this parent's finalizer on it. It is then removed, even if it is still desired."""
     return live.terminating and owner.finalizer in live.finalizers and live.held_by(owner.manager) is not None
 
 
-def _given_away(live: Live, owner: Owner) -> bool:
+def _has_lost_ownership(live: Live, owner: Owner) -> bool:
     """Whether a v2 target has lost both its finalizer and its proof of ownership. It must then not be deleted."""
     return owner.prunes_as_v2 and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
 
 
-def _taken_over(item: Item, owner: Owner) -> bool:
+def _is_taken_over(item: Item, owner: Owner) -> bool:
     """Whether another existing parent manages the object with the same field manager. An apply would displace that parent."""
     ours = field_manager(owner.manager)
     return any(field_manager(hold.manager) == ours for hold in item.held)
 
 
-def _ours(item: Item, owner: Owner) -> bool:
+def _is_managed(item: Item, owner: Owner) -> bool:
     """Whether this parent manages the object, according to managedFields, to the recorded UID, or to its origin."""
     assert item.live is not None  # noqa: S101 - the callers have handled an absent object
     if item.live.held_by(owner.manager) is not None:
         return True
     recorded = item.record is not None and bool(item.record.uid) and item.record.uid == item.live.uid
-    return recorded or _restored(item, owner) is not None
+    return recorded or _restored_origin(item, owner) is not None
 
 
-def _restored(item: Item, owner: Owner) -> Origin | None:
+def _restored_origin(item: Item, owner: Owner) -> Origin | None:
     """The origin that names this parent, on an object that the parent knows neither by managedFields nor by UID.
 
     Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor.
@@ -435,13 +446,13 @@ def _restored(item: Item, owner: Owner) -> Origin | None:
     )
 
 
-def _created(item: Item, owner: Owner) -> bool:
+def _was_created(item: Item, owner: Owner) -> bool:
     """Whether the parent created the object, according to the record for this UID, its origin, or the proven parent label."""
     if item.live is None:
         return False
     if item.record is not None and item.record.uid == item.live.uid and not item.record.pending:
         return item.record.created
-    if (origin := _restored(item, owner)) is not None:
+    if (origin := _restored_origin(item, owner)) is not None:
         return origin.created
     mine = item.live.held_by(owner.manager)
     return mine is not None and mine.mark == "created"
@@ -462,7 +473,7 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     also limits a forced apply to the conflicts with Capsule during a hand-over, or with parents that agree.
     """
     desired, live = decision.item.desired, decision.item.live
-    assert desired is not None  # noqa: S101 - the table applies only what is desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER

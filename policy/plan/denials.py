@@ -23,7 +23,7 @@ _ESCALATION = re.compile(
 _LISTED = 400  # characters of the missing permissions, so that the remedy fits in the status
 
 SEE_RBAC = "; `copyhold rbac KIND/NAME` prints the manifests for that"
-"""Follows the remedy for a missing permission or ServiceAccount."""
+"""The suffix of the remedy for a missing permission or ServiceAccount."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,4 @@
-"""Tells without rendering whether the namespace or the Tenant of a target has left a parent."""
+"""Tells without rendering whether the namespace or the Tenant of a target has left a parent's scope."""
 
 from collections.abc import Callable
 from functools import cache
@@ -9,7 +9,7 @@ from policy.tenancy import WITH_TENANTS, Tenancy, covers, is_outside, matches, s
 
 
 def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Callable[[Record], bool]:
-    """A test whether a target is certainly no longer served. Its record may be from before a change of `spec.scope`."""
+    """A function that tests whether a target has certainly left the scope. Its record may predate a change of `spec.scope`."""
     scope = intent.scope
     unknown = (
         (scope.kind in WITH_TENANTS and world.unclear) or world.unknown or (scope.home and scope.home not in world.namespaces)

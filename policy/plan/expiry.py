@@ -14,7 +14,7 @@ from policy.plan.placement import check_document
 
 
 def has_ended(policy: Policy, now: datetime) -> bool:
-    """Whether the time of a policy's targets is over."""
+    """Whether the `until` of a policy has passed."""
     return bool(policy.until) and parse_time(policy.until) <= now
 
 
@@ -34,16 +34,16 @@ def stated_keys(groups: Iterable[Group]) -> set[Key]:
 
 
 def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datetime) -> dict[Key, Record]:
-    """The records, each with the end of its group. A group that has not ended takes precedence."""
+    """The records, each with the `until` of its group. A group that has not ended takes precedence."""
     result = dict(records)
     for group in sorted(groups, key=lambda each: not has_ended(each.policy, now)):
         for stated in stated_keys([group]):
             if record := records.get(stated) or records.get(stated._replace(namespace="")):
-                result[record.key] = _ending(record, group.policy, now)
+                result[record.key] = _with_until(record, group.policy, now)
     return result
 
 
-def _ending(record: Record, policy: Policy, now: datetime) -> Record:
+def _with_until(record: Record, policy: Policy, now: datetime) -> Record:
     if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):  # the reconciler does not see this group
         record = record.orphaning()
     return record if record.policy.until == policy.until else replace(record, policy=replace(record.policy, until=policy.until))

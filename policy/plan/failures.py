@@ -29,7 +29,7 @@ _DETAILS = tuple(
         r" \([a-z0-9-]+(?:, [a-z0-9-]+)*\)(?=: )",  # a complete list of namespaces
     )
 )
-"""What a summary leaves out if it is too long, in this order."""
+"""The details that a summary drops if it is too long, in this order."""
 
 _STORED_CAUSES, _STORED_UNITS, _STORED_MESSAGE = 20, 1000, 1024  # together under 100 KB of the status
 _COMMON = 10  # how many of the most frequent causes each message is compared with
@@ -41,7 +41,7 @@ def counted(count: int, noun: str) -> str:
 
 
 def located(place: str, message: str) -> str:
-    """A message that starts with its place in the spec."""
+    """Prefix a message with its field path in the spec."""
     return message if not place or place in message else f"{place}: {message}"
 
 
@@ -66,7 +66,7 @@ def target_causes(records: Iterable[Record]) -> list[str]:
         causes.setdefault(general, []).append(record)
     texts = []
     for general, found in causes.items():
-        cause = _shared(general, map(_cause, found))
+        cause = _common_message(general, map(_cause, found))
         texts.append(f"{cause} (for {some([str(each.ref) for each in found])})" if len(found) > 1 else line(found[0]))
     return texts
 
@@ -100,17 +100,19 @@ def _by_cause(failures: Iterable[tuple[str, str, str]], noun: str) -> list[tuple
     causes: dict[tuple[str, str], dict[str, str]] = {}
     for (unit, group, message), general in zip(ordered, generals, strict=True):
         causes.setdefault((group, general), {})[unit] = message
-    return [(group, _shared(general, found.values()), list(filter(None, found))) for (group, general), found in causes.items()]
+    return [
+        (group, _common_message(general, found.values()), list(filter(None, found))) for (group, general), found in causes.items()
+    ]
 
 
 def _causes(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:
     """The general form of each (message, name).
 
-    Every message may name the namespace of the ServiceAccount or of a source. The message of that very namespace then has one
-    placeholder too many, so it takes a common form that also fits it.
+    All messages may mention one fixed namespace, such as that of the ServiceAccount. The message about that namespace then gets
+    one placeholder too many, so it uses a common form that also fits it.
     """
     mark = f"<{noun}>"
-    generals = [_general(message, name, noun) for message, name in messages]
+    generals = [_generalize(message, name, noun) for message, name in messages]
     counts = Counter(generals)
     common = sorted(counts, key=lambda general: (-counts[general], general.count(mark)))[:_COMMON]
     return [
@@ -119,7 +121,7 @@ def _causes(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:
     ]
 
 
-def _general(message: str, name: str, noun: str) -> str:
+def _generalize(message: str, name: str, noun: str) -> str:
     """The message with a placeholder for a name, where it is part of an object's name and not a word of the sentence."""
     if not name:
         return message
@@ -128,7 +130,7 @@ def _general(message: str, name: str, noun: str) -> str:
     return message
 
 
-def _shared(general: str, messages: Iterable[str]) -> str:
+def _common_message(general: str, messages: Iterable[str]) -> str:
     distinct = set(messages)
     return distinct.pop() if len(distinct) == 1 else general
 

@@ -44,7 +44,7 @@ class Findings:
         self._removing: set[str] = set()  # the units with a target that an earlier revision has withdrawn
         self._shared: set[Key] = set()  # the targets that several units render
         self._targets: dict[str, list[Target]] = {SHARED: []}  # by unit; empty when the rollout is complete
-        self._unclear: set[str] = set()  # the units with an error of rendering
+        self._unclear: set[str] = set()  # the units with a render error
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
         self._digest = self._declared = ""
         self.fleet = Fleet.empty(spec)
@@ -54,7 +54,7 @@ class Findings:
         }  # the record may be older than the policy
 
     def note(self, planned: Planned) -> None:
-        """Note what a plan would change."""
+        """Record the changes of a plan."""
         self.follow(planned, ())
         for unit, group in planned.problems:
             for units in (self._changes[group], self._retries[group], self._unready):
@@ -82,12 +82,16 @@ class Findings:
             self._recovering.add(unit)
 
     def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
-        """After the last plan. `parent` is a digest, and `sources` has the names and digests of each group's shared sources."""
+        """Compute the digests, after the last plan.
+
+        `parent` is the digest of the parent. `sources` has the names and digests of each group's shared sources.
+        """
         for key in set(records.of((SHARED,))) - self._shared:
             self._unrendered += withdrawn_in_waves(records[key], records.latest + 1)
         common = [asdict(self._intent.scope), account]
         specs = {
-            path: digest_of(asdict(group) | {"name": "", "policy": _stated(group.policy)}) for path, group in self._specs.items()
+            path: digest_of(asdict(group) | {"name": "", "policy": _stated_fields(group.policy)})
+            for path, group in self._specs.items()
         }
         self._digest = digest_of([parent, account, sorted(set().union(*sources.values()))])
         self._declared = digest_of([common, sorted(specs.values())])
@@ -96,7 +100,7 @@ class Findings:
             self._groups[path] = digest_of([common, specs[path], inputs])
 
     def follow(self, planned: Planned, units: Collection[str] | None) -> None:
-        """Follow a plan of these units, or of all. Units join, leave and change without a new revision."""
+        """Update the findings with a plan of these units, or of all. Units can join, leave and change without a new revision."""
         units = self.fleet.units if units is None else units
         self.fleet = self.fleet.updated(units, planned.served)
         if not self._targets:
@@ -115,7 +119,7 @@ class Findings:
         self._targets, self._changes, self._retries, self._unrendered = {}, {}, {}, []
 
     def revision(self, before: Progress, previous: "Findings | None" = None) -> Revision:
-        """What was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
+        """The revision that was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
         changing = {
             path
             for path, digest in self._groups.items()
@@ -137,11 +141,14 @@ class Findings:
             unready=self.fleet.units if SHARED in self._unready else frozenset(self._unready),
             retried=frozenset().union(*(self._retries.get(path, ()) for path in changing)),
             recovering=frozenset(self._recovering),
-            same_output=same and previous is not None and previous._wanted(outdated) == self._wanted(outdated),
+            same_output=same and previous is not None and previous._wanted_digests(outdated) == self._wanted_digests(outdated),
         )
 
     def withdrawn(self, before: Progress) -> list[Record]:
-        """The records of the targets that this revision withdraws. If no group has changed, their unit has."""
+        """The records of the targets that this revision withdraws.
+
+        If no group has changed, the cause is a change of their unit.
+        """
         changed = self._digest != before.revision and not (before.changing | before.settled) <= set(self._groups.values())
         return self._unrendered if changed or not before.declared else []
 
@@ -154,7 +161,7 @@ class Findings:
         return bool(group) and group not in self._specs
 
     def with_halt(self, progress: Progress, records: RecordIndex, problems: Iterable[tuple[str, str]]) -> Progress:
-        """Record what has failed when the rollout halts. `problems` has the units and groups that cannot be rendered."""
+        """Record the failures when the rollout halts. `problems` has the units and groups that cannot be rendered."""
         if progress.halt is not None:
             return replace(progress, halt=progress.halt.within(self._rendered))
         if progress.phase is not Phase.HALTED:
@@ -167,26 +174,29 @@ class Findings:
         stages = [sorted((members & progress.pending) - self._unclear) for members in self.fleet.members.values()]
         samples = dict.fromkeys(unit for members in reversed(stages) for unit in members[-1:] + members[:1])
         # After an interrupted rollout, some changes wait only in other units.
-        by_place = {one.place: unit for members in stages for unit in members for one in self._waiting(progress, [unit])}
+        by_place = {one.place: unit for members in stages for unit in members for one in self._waiting_targets(progress, [unit])}
         halt = halt_of(
-            failures, self._waiting(progress, samples | dict.fromkeys(by_place.values())), self._groups, progress.changing
+            failures, self._waiting_targets(progress, samples | dict.fromkeys(by_place.values())), self._groups, progress.changing
         )
         return self.with_others(replace(progress, halt=replace(halt, lasting=bool(progress.pending))))
 
     def with_others(self, progress: Progress) -> Progress:
-        """Name the other changes that wait for a halt. Names may differ between units, so places are compared too."""
+        """Add the names of the other changes that a halt blocks.
+
+        Names may differ between units, so spec paths are compared too.
+        """
         if progress.halt is None:
             return progress
-        waiting = self._waiting(progress, progress.pending)
-        newer = {one.place for one in self._waiting(progress, progress.pending & progress.changed)}
+        waiting = self._waiting_targets(progress, progress.pending)
+        newer = {one.place for one in self._waiting_targets(progress, progress.pending & progress.changed)}
         failed = {one.place for one in waiting if one.name in progress.halt.targets} - newer
         return replace(progress, halt=progress.halt.naming(one.name for one in waiting if one.place not in failed))
 
-    def _waiting(self, progress: Progress, units: Iterable[str]) -> list[Target]:
+    def _waiting_targets(self, progress: Progress, units: Iterable[str]) -> list[Target]:
         groups = {"", *self.changing(progress)}
         return [one for unit in units for one in self._targets.get(unit, ()) if one.is_new and one.group in groups]
 
-    def _wanted(self, units: Iterable[str]) -> set[str]:
+    def _wanted_digests(self, units: Iterable[str]) -> set[str]:
         return {one.whole for unit in (*units, SHARED) for one in self._targets.get(unit, ())}
 
     @property
@@ -223,9 +233,9 @@ def _target(decision: Decision) -> Target:
 
 @lru_cache(maxsize=256)
 def _policy(policy: Policy) -> str:
-    return digest_of(list(_stated(policy).values()))
+    return digest_of(list(_stated_fields(policy).values()))
 
 
-def _stated(policy: Policy) -> dict[str, object]:
+def _stated_fields(policy: Policy) -> dict[str, object]:
     """The fields that a spec can state. The status stores digests of them, so a further field would restart a rollout."""
     return {field.name: getattr(policy, field.name) for field in fields(policy) if field.name != "until"}

@@ -10,7 +10,7 @@ from policy.plan.states import Standing, State, assess
 
 
 class Column(NamedTuple):
-    """The targets that correspond in all namespaces. `name` may contain `<namespace>` or `<tenant>`."""
+    """A column: the corresponding targets in all namespaces. `name` may contain `<namespace>` or `<tenant>`."""
 
     kind: str
     name: str
@@ -58,7 +58,7 @@ def _cluster_row(record: Record) -> str:
 
 
 def _candidates(record: Record) -> list[Column]:
-    """The columns that a target fits, its literal name first. Without patterns, `<namespace>-quota` would fill a diagonal."""
+    """The columns that a target fits, its literal name first. Without patterns, each `<namespace>-quota` would get a column."""
     ref = record.ref
     parts = ("<tenant>", record.tenant), ("<namespace>", ref.namespace or record.unit)
     names = [ref.name.replace(part, mark, 1) for mark, part in parts if part and part in ref.name]

@@ -1,7 +1,7 @@
-"""Records which change has halted a rollout, and tells its fix from any other change.
+"""Records which change has halted a rollout, and distinguishes its fix from any other change.
 
-The halt has digests of what the waiting units would receive. A fix changes that. A change in the failed units alone is no fix,
-because the waiting units would still receive what has failed.
+The halt stores digests of the manifests that the waiting units would receive. A fix changes these digests. A change in only the
+failed units is not a fix, because the waiting units would still receive the failed manifests.
 """
 
 from collections.abc import Container, Iterable, Mapping, Sequence
@@ -15,7 +15,7 @@ SAMPLE = 20
 
 
 class Target(NamedTuple):
-    """What a group that follows the waves wants for one target. Each digest starts with the unit and a slash."""
+    """The desired state of one target, in a group that follows the waves. Each digest starts with the unit and a slash."""
 
     name: str  # the kind and the name
     place: str  # the kind and its source in the spec, for a name that differs between units
@@ -26,7 +26,7 @@ class Target(NamedTuple):
 
 
 class Failure(NamedTuple):
-    """Why a unit has failed: a target, or else a group that cannot be rendered."""
+    """The cause of a unit's failure: a target, or else a group that cannot be rendered."""
 
     target: Target | None
     group: str = ""
@@ -39,7 +39,7 @@ class Rendered:
 
     groups: Container[str]
     targets: Mapping[str, Sequence[Target]]  # by unit
-    unclear: Container[str] = ()  # the units with an error of rendering
+    unclear: Container[str] = ()  # the units with a render error
 
     def __contains__(self, digest: str) -> bool:
         unit = digest.rpartition("/")[0]
@@ -73,23 +73,23 @@ class Halt:
         return {"lasting": self.lasting} | {name: sorted(values) for name in _LISTS if (values := getattr(self, name))}
 
     def within(self, rendered: Rendered) -> "Halt":
-        """Without the digests that have disappeared without a fix. A later change must not get the credit for that.
+        """Drop the digests that have disappeared without a fix, so that a later change does not count as the fix.
 
-        The policy or the metadata of a failed target can still be the fix after an earlier edit of them was not.
+        A further edit of a failed target's policy or metadata can still be the fix.
         """
         failed, related = (frozenset(one for one in digests if one in rendered) for digests in (self.failed, self.related))
         samples = (one for digest in failed for one in rendered.targets.get(digest.rpartition("/")[0], ()))
         return replace(self, failed=failed, related=related.union(one.whole for one in samples if one.content in failed))
 
     def naming(self, waiting: Iterable[str]) -> "Halt":
-        """With the names of the other changes among these waiting ones."""
+        """The halt with the names of the waiting changes that are not among its failed targets."""
         return replace(self, others=_sample(sorted(set(waiting) - self.targets)))
 
     def is_fixed(self, rendered: Rendered, *, edited: bool, failing: bool) -> bool:
-        """Whether a new revision is a fix. `edited`: the spec has changed. `failing`: no failed unit has recovered.
+        """Whether a new revision is a fix. `edited` means that the spec has changed, and `failing` that no unit has recovered.
 
-        A change of only a part, or of a related target, counts only while the failure persists. Otherwise a crashing Pod that is
-        up for a moment would prove it.
+        A change of only some failed targets, or of a related target, counts only while the failure persists. Otherwise a crashing
+        Pod that is up for a moment would make it look like a fix.
         """
         new_inputs = any(group not in rendered for group in self.groups)
         if not self.lasting:  # every unit has the failed change, so any change of its groups may be the fix

@@ -20,7 +20,10 @@ from policy.ssa.payload import Desired
 
 @dataclass(frozen=True, slots=True)
 class Health:
-    """A verdict. `cause` is the object's own reason or Copyhold's words, and `detail` is the object's own message."""
+    """The health of an object.
+
+    `cause` is the object's own reason or Copyhold's text, and `detail` is the object's own message.
+    """
 
     reason: Reason
     cause: str = ""
@@ -33,7 +36,7 @@ UNJUDGED = Health(Reason.SUCCEEDED, judged=False)
 UNCHECKED = Health(Reason.PROGRESSING, "its health has not been checked yet")
 
 Rule = Callable[[Manifest], Iterator[Health]]
-"""Yields the objections to an object. The first one is the verdict, and an object without any is healthy."""
+"""Yields the health problems of an object. The first one is the result, and an object without any is healthy."""
 
 
 def _at(value: Any, path: str, default: Any = None) -> Any:
@@ -49,27 +52,27 @@ def _condition(live: Manifest, type_: str) -> Manifest:
     return max(reversed(found), key=lambda one: _at(one, "lastTransitionTime", ""), default={})
 
 
-def _quoting(reason: Reason, source: Any, fallback: str) -> Health:
+def _health_from(reason: Reason, source: Any, fallback: str) -> Health:
     return Health(reason, _at(source, "reason", "") or fallback, _at(source, "message", "").removesuffix("."))
 
 
 def _when(type_: str, status: str, reason: Reason, *, because: str = "") -> Rule:
-    """A condition must not have this status. `because` limits the rule to one reason of the condition."""
+    """A rule that a condition must not have this status. `because` limits the rule to one reason of the condition."""
 
     def rule(live: Manifest) -> Iterator[Health]:
         found = _condition(live, type_)
         if found.get("status") == status and because in ("", found.get("reason")):
-            yield _quoting(reason, found, f"{type_} is {status}")
+            yield _health_from(reason, found, f"{type_} is {status}")
 
     return rule
 
 
 def _until(*types: str) -> Rule:
-    """One of these conditions must be True."""
+    """A rule that one of these conditions must be True."""
 
     def rule(live: Manifest) -> Iterator[Health]:
         if not any(_condition(live, type_).get("status") == "True" for type_ in types):
-            yield _quoting(Reason.PROGRESSING, _condition(live, types[0]), f"it is not {types[0]} yet")
+            yield _health_from(Reason.PROGRESSING, _condition(live, types[0]), f"it is not {types[0]} yet")
 
     return rule
 
@@ -79,7 +82,7 @@ def _needs(test: Callable[[Manifest], object], cause: str) -> Rule:
 
 
 def _pods(wanted: Callable[[Manifest], int], **fields: str) -> Rule:
-    """Each of these status fields must count the wanted number of Pods. A keyword is the word for its field in the message."""
+    """A rule that each of these status fields counts the wanted number of Pods. The keywords are used in the message."""
 
     def rule(live: Manifest) -> Iterator[Health]:
         for word, field in fields.items():
@@ -98,22 +101,22 @@ def _replicas(live: Manifest) -> int:
 
 
 def _deadline(live: Manifest) -> Iterator[Health]:
-    """After a revert, the Deployment controller reports the new generation together with the old failure for a moment."""
+    """Report ProgressDeadlineExceeded. After a revert, a Deployment briefly has the new generation with the old failure."""
     found = _condition(live, "Progressing")
     if found.get("reason") == "ProgressDeadlineExceeded":
         applies = (one for one in _at(live, "metadata.managedFields", []) if one.get("manager", "").startswith(MANAGER_PREFIX))
         applied = max((one.get("time", "") for one in applies), default="")
         outdated = _at(live, "metadata.creationTimestamp", "") <= _at(found, "lastUpdateTime", "") < applied
-        yield _quoting(Reason.PROGRESSING if outdated else Reason.UNHEALTHY, found, "")
+        yield _health_from(Reason.PROGRESSING if outdated else Reason.UNHEALTHY, found, "")
 
 
 def _pod_failure(live: Manifest) -> Iterator[Health]:
     if _at(live, "status.phase") == "Failed":
-        yield _quoting(Reason.UNHEALTHY, live["status"], "the Pod has failed")
+        yield _health_from(Reason.UNHEALTHY, live["status"], "the Pod has failed")
     containers = chain(_at(live, "status.initContainerStatuses", []), _at(live, "status.containerStatuses", []))
     waiting = [state for one in containers if (state := _at(one, "state.waiting", {}))]
-    yield from (_quoting(Reason.UNHEALTHY, one, "") for one in waiting if one.get("reason") == "CrashLoopBackOff")
-    yield from (_quoting(Reason.PROGRESSING, one, "a container is waiting") for one in waiting)
+    yield from (_health_from(Reason.UNHEALTHY, one, "") for one in waiting if one.get("reason") == "CrashLoopBackOff")
+    yield from (_health_from(Reason.PROGRESSING, one, "a container is waiting") for one in waiting)
 
 
 def _is_observed(live: Manifest) -> bool:
@@ -140,7 +143,7 @@ CURRENT = (
     _needs(lambda live: not _at(live, "metadata.deletionTimestamp"), "it is being deleted"),
     _needs(_is_observed, UNOBSERVED),
 )
-"""The status says nothing unless these rules hold, so they also precede a `readyExpr`."""
+"""The status is meaningless unless these rules pass, so they are also checked before a `readyExpr`."""
 
 EVERY_KIND = (_when("Stalled", "True", Reason.UNHEALTHY), _when("Reconciling", "True", Reason.PROGRESSING))
 OTHER_KINDS = (_conventions,)
@@ -151,7 +154,7 @@ BUILT_IN_GROUPS = frozenset(
     | {f"{name}.k8s.io" for name in ("discovery", "events", "flowcontrol.apiserver", "internal.apiserver", "networking", "node")}
     | {f"{name}.k8s.io" for name in ("resource", "scheduling", "storage", "storagemigration")}
 )
-"""A kind of these groups that reports no health has none, so it is not UNJUDGED."""
+"""An object of these API groups without any health information counts as healthy, and not as UNJUDGED."""
 
 RULES: Mapping[tuple[str, str], tuple[Rule, ...]] = {
     ("apps", "Deployment"): (
@@ -251,7 +254,7 @@ def predates_apply(key: Key, live: Manifest, applied_version: str) -> bool:
 
 
 def needs_check(desired: Desired, record: Record) -> bool:
-    """Whether the readiness of a target depends on its health now: it is in place, and its policy waits."""
+    """Whether the health of a target must be checked now: it is applied, and its policy has `wait`."""
     if not desired.policy.wait or not record.uid or record.reason not in (Reason.SUCCEEDED, Reason.CONDITION_NOT_MET):
         return False
     return bool(desired.policy.ready_expr or _rules(desired.key))

@@ -13,7 +13,7 @@ from policy.ssa.ownership import MANAGER_PREFIX
 
 
 class Signal(NamedTuple):
-    """What one condition or field shows. Only `detail` contains free text of the object."""
+    """The health that one condition or field shows. Only `detail` contains free text from the object."""
 
     reason: Reason
     cause: str = ""
@@ -67,10 +67,10 @@ PHASES: Mapping[Reason, re.Pattern[str]] = {
         r"|succeeded|success|successful|complete|completed|green"
     ),
 }
-"""The words are in lower case, without separators."""
+"""The patterns match phases in lower case, without separators."""
 
 DESPITE_READY = frozenset({"degraded", "failed"})
-"""Beside a Ready condition that is True, any other phase may describe something else than the object's own health."""
+"""The phases that count even if Ready is True. Any other phase may then describe something other than the object's health."""
 
 _WORD = re.compile(r"[A-Za-z_-]{1,40}")
 _NEGATED = re.compile(r"Not?[A-Z]")
@@ -107,7 +107,7 @@ def is_behind(observed: object, generation: object) -> bool:
 
 
 def _age(source: Manifest, generation: object) -> int | None:
-    """By how many generations a status or condition is outdated, if it states that. A higher number is a hash."""
+    """The number of generations by which a status or condition is behind, or None. A number above the generation is a hash."""
     observed = source.get("observedGeneration")
     if isinstance(observed, str) and _NUMBER.fullmatch(observed):
         observed = int(observed)
@@ -119,7 +119,7 @@ def _age(source: Manifest, generation: object) -> int | None:
 
 
 def _latest(source: Manifest) -> dict[str, Manifest]:
-    """The last condition of each type, with Ready first. Those of READINESS count as Ready, unless they only deny a problem."""
+    """The last condition of each type, with Ready first. A True condition of a `READINESS` type is stored as Ready."""
     ordered = sorted(_entries(source, "conditions"), key=_time)
     last = {_text(one, "type"): one for one in ordered}
     found: dict[str, Manifest] = {}
@@ -137,7 +137,7 @@ def _condition_signals(conditions: Mapping[str, Manifest], live: Manifest) -> It
 
 
 def _meaning(one: Manifest, conditions: Mapping[str, Manifest], live: Manifest) -> Reason | None:
-    """What a condition shows beside the others of its list. None if it shows nothing."""
+    """The health that a condition shows, given the others in its list. None if it shows nothing."""
     type_, truth, reason = _text(one, "type"), _truth(one), _text(one, "reason")
     ready = _is_true(conditions, "Ready")
     if (type_, reason) in FAILURES:
@@ -158,7 +158,7 @@ def _meaning(one: Manifest, conditions: Mapping[str, Manifest], live: Manifest) 
 
 
 def _is_scaled_to_zero(conditions: Mapping[str, Manifest], live: Manifest) -> bool:
-    """An idle workload may keep its `spec.replicas`. It then misses no replica after a finished rollout."""
+    """Whether a workload is scaled to zero. An idle one may keep `spec.replicas`, with no replicas after a finished rollout."""
     status, finished = _mapping(live, "status"), _text(conditions.get("Progressing", {}), "reason").endswith("Available")
     idle = finished and status.get("replicas") == status.get("unavailableReplicas") == 0
     return idle or _mapping(live, "spec").get("replicas") == 0

@@ -41,7 +41,7 @@ BUILT_IN = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 
 @dataclass(frozen=True, slots=True)
 class ScopeHints:
-    """What the scope and the namespace filters of a parent do not select."""
+    """Hints about the namespaces that the scope and the namespace filters of a parent do not select."""
 
     unmatched: tuple[str, ...] = ()  # any change of a namespace or a Tenant can change these
     left_out: tuple[str, ...] = ()  # the reserved namespaces that a group selects and does not serve
@@ -66,13 +66,13 @@ def scope_hints(
         return ScopeHints(unclear)
     scope = _Scope(intent, world, selection, reserved)
     if not selection.units and not scope.withheld and not intent.scope.home:
-        empty = f"the selected Tenants have no namespaces ({_listed(selection.tenants)}): {_assign(intent, world)}"
+        empty = f"the selected Tenants have no namespaces ({_format_names(selection.tenants)}): {_assign(intent, world)}"
         return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
     groups = intent.groups
     return ScopeHints(
-        (*unclear, *_merged(scope.unmatched(group, likely) for group in groups)),
-        _merged(scope.left_out(group) for group in groups),
-        _merged(scope.left_out(group, expected=scope.expected(group)) for group in groups),
+        (*unclear, *_merge_hints(scope.unmatched(group, likely) for group in groups)),
+        _merge_hints(scope.left_out(group) for group in groups),
+        _merge_hints(scope.left_out(group, expected=scope.expected(group)) for group in groups),
     )
 
 
@@ -81,7 +81,7 @@ def _or_capsule(world: Tenancy) -> str:
 
 
 def _rescope(intent: Intent, scope: str) -> str:
-    """The CRD refuses a tenantSelector in a scope without Tenants."""
+    """The remedy to change the scope. The CRD refuses a tenantSelector in a scope without Tenants."""
     return f"{'' if intent.scope.tenants is None else 'remove spec.tenantSelector and '}set spec.scope: {scope}"
 
 
@@ -94,7 +94,7 @@ def _assign(intent: Intent, world: Tenancy) -> str:
 def _no_tenant(intent: Intent, world: Tenancy) -> str:
     noun = "Capsule Tenant" if world.source is TenantSource.CAPSULE else "Tenant"
     if any(not terminating(tenant) for tenant in world.tenants.values()):
-        return f"spec.tenantSelector {_quoted(intent.scope.tenants)} matches no {noun}: correct it, or label a Tenant"
+        return f"spec.tenantSelector {_quote(intent.scope.tenants)} matches no {noun}: correct it, or label a Tenant"
     other = "AllNamespaces" if intent.scope.kind == ScopeKind.NAMESPACE else "None"
     return f"no {noun} exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or {_rescope(intent, other)}"
 
@@ -107,7 +107,7 @@ class _Scope:
         self.withheld = [name for name in world.reserved(reserved) if in_scope(intent, world, name)]
 
     def unmatched(self, group: Group, likely: Iterable[str]) -> Iterator[str]:
-        """Filters that match nothing, or else exact names that are not in the scope."""
+        """Hints about filters that match nothing, or else about exact names that are not in the scope."""
         filters = _filters(group)
         if not filters:
             return
@@ -116,7 +116,7 @@ class _Scope:
         if not any(self._matching(group, names) for names in (self.withheld, first, units)):
             yield f"{filters} {self._matches_nothing(group)}"
         elif absent := sorted(name for name in exact_names(group) if not in_scope(self._intent, self._world, name)):
-            yield f"the named namespaces {_listed(absent)} {self._are_absent(absent)}"
+            yield f"the named namespaces {_format_names(absent)} {self._are_absent(absent)}"
 
     def _matching(self, group: Group, names: Iterable[str]) -> bool:
         return any(matches(group, self._world.namespaces[name]) for name in names)
@@ -127,9 +127,9 @@ class _Scope:
         found = sorted(name for name, each in self._world.namespaces.items() if not terminating(each) and matches(group, each))
         if free := [name for name in found if name not in self._world.owner]:
             remedy = _assign(self._intent, self._world)
-            return f"matches namespaces without a Tenant ({_listed(free)}), which are not served: {remedy}"
+            return f"matches namespaces without a Tenant ({_format_names(free)}), which are not served: {remedy}"
         if found:
-            return f"matches only namespaces of Tenants that are not selected ({_listed(found)}): check spec.tenantSelector"
+            return f"matches only namespaces of Tenants that are not selected ({_format_names(found)}): check spec.tenantSelector"
         return "matches no namespace: correct it, or create a namespace that matches"
 
     def _are_absent(self, names: Sequence[str]) -> str:
@@ -140,7 +140,7 @@ class _Scope:
         return "do not exist: correct the names, or create the namespaces"
 
     def expected(self, group: Group) -> frozenset[str]:
-        """The author of a group for all namespaces does not mean those of Kubernetes and of the controller."""
+        """The reserved namespaces that need no hint. A group for all namespaces is not meant to include them."""
         names, selector = group.namespace_names, group.namespace_selector
         asks = (names is not None and names.include) or (selector is not None and not selector.matches({}))
         return frozenset() if asks or self._intent.scope.kind == ScopeKind.NAMESPACE else BUILT_IN | self._reserved
@@ -151,45 +151,45 @@ class _Scope:
         wanted = (name for name in self.withheld if name not in expected and matches(group, world.namespaces[name]))
         left = [name for name in wanted if name not in units or not serves(group, units[name], world)]
         if left and self._intent.scope.home:
-            yield f"left out {_listed(left)}: a TenantResource never serves reserved namespaces; use a GlobalTenantResource"
+            yield f"left out {_format_names(left)}: a TenantResource never serves reserved namespaces; use a GlobalTenantResource"
             return
         if system := [name for name in left if name not in self._reserved]:
             listing = group.namespace_names is not None and group.namespace_names.include
             others = "" if listing else ', beside "*" for the other namespaces'  # or their targets would be pruned
             yield (
-                f"left out {_listed(system)}: to serve a namespace that starts with {SYSTEM_PREFIX}, "
+                f"left out {_format_names(system)}: to serve a namespace that starts with {SYSTEM_PREFIX}, "
                 f"list its exact name in namespaceNames.include{others}"
             )
         if own := [name for name in left if name in self._reserved]:
             how = "use another parent with scope None and metadata.namespace"
-            yield f"left out {_listed(own)}, the controller's namespace: to write there, {how}"
+            yield f"left out {_format_names(own)}, the controller's namespace: to write there, {how}"
 
 
 def _filters(group: Group) -> str:
     found = []
     if group.namespace_selector is not None and group.namespace_selector.requirements:
-        found.append(f"namespaceSelector {_quoted(group.namespace_selector)}")
+        found.append(f"namespaceSelector {_quote(group.namespace_selector)}")
     if (names := group.namespace_names) is not None:
         patterns = [*names.include, *(f"not {pattern}" for pattern in names.exclude)]
-        found.append(f"namespaceNames {_quoted(', '.join(patterns))}")
+        found.append(f"namespaceNames {_quote(', '.join(patterns))}")
     return " with ".join(found)
 
 
-def _merged(by_group: Iterable[Iterable[str]]) -> tuple[str, ...]:
-    """Each text once, after the groups that it is about."""
+def _merge_hints(by_group: Iterable[Iterable[str]]) -> tuple[str, ...]:
+    """Each hint once, prefixed with the groups that it concerns."""
     places: dict[str, list[str]] = {}
     for index, texts in enumerate(by_group):
         for text in texts:
             places.setdefault(text, []).append(f"spec.resources[{index}]")
-    return tuple(f"{_listed(groups)}: {text}" for text, groups in places.items())
+    return tuple(f"{_format_names(groups)}: {text}" for text, groups in places.items())
 
 
 class Finding(NamedTuple):
-    """What one source or template gave for one unit. `gap` says why that was nothing, and is empty otherwise."""
+    """The result of one source or template for one unit. `gap` explains an empty result, and is empty otherwise."""
 
     place: str
     gap: str = ""
-    always: bool = False  # report the gap even if the same source gave something for another unit
+    always: bool = False  # report the gap even if the same source has a result for another unit
     missing: bool = False  # the source names one object, and that does not exist
 
 
@@ -204,7 +204,7 @@ def query_finding(place: str, query: Query, namespace: str, *, found: bool, copi
         where = f" in namespace {cut(namespace, MAX_QUOTE)}" if namespace else ""
         gap = f"no {query.kind} exists{where}: create one"
         if query.selector and query.selector.requirements:
-            gap = f"no {query.kind}{where} matches the selector {_quoted(query.selector)}: label a source, or correct it"
+            gap = f"no {query.kind}{where} matches the selector {_quote(query.selector)}: label a source, or correct it"
     return Finding(place, gap, always=copied, missing=bool(query.name))
 
 
@@ -218,7 +218,7 @@ def keys_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Findi
     """The finding of the `keys` of these sources. Raises Blocked if a key of a required source is missing."""
     for source in sources:
         if missing := [key for key in query.keys if not any(key in (source.get(name) or ()) for name in DATA_FIELDS)]:
-            gap = f"{Ref.of(source).key} has no key {_listed(missing)}: add it to the source, or remove it from keys"
+            gap = f"{Ref.of(source).key} has no key {_format_names(missing)}: add it to the source, or remove it from keys"
             if not query.optional:
                 raise Blocked(Reason.SOURCE_MISSING, f"{place}: {gap}")
             return Finding(place, gap, always=True)
@@ -231,13 +231,13 @@ def template_finding(place: str, *, rendered: bool) -> Finding:
 
 
 def warning_finding(place: str, warning: str, unit: Unit) -> Finding:
-    """The finding of a template that renders, but probably not what its author meant."""
+    """The finding of a template that renders, but probably not as its author intended."""
     where = f"in namespace {unit.namespace}, " if unit.namespace else f"for Tenant {unit.tenant}, " if unit.tenant else ""
     return Finding(place, where + warning, always=True)
 
 
 def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
-    """One hint for each source that gave nothing or has a warning. It does not depend on the order of the findings."""
+    """One hint for each source that has no result or has a warning. It does not depend on the order of the findings."""
     by_place: dict[str, set[Finding]] = {}
     for finding in set(findings):
         by_place.setdefault(finding.place, set()).add(finding)
@@ -252,12 +252,12 @@ def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
 def health_hints(records: RecordIndex) -> tuple[str, ...]:
     """The hint about the kinds whose targets count as healthy only because their status shows nothing."""
     kinds = sorted(records.unjudged)
-    return (f"policy.wait cannot judge the health of {_listed(kinds)}: set policy.readyExpr",) if kinds else ()
+    return (f"policy.wait cannot judge the health of {_format_names(kinds)}: set policy.readyExpr",) if kinds else ()
 
 
-def _listed(names: Sequence[str]) -> str:
+def _format_names(names: Sequence[str]) -> str:
     return ", ".join(names[:MAX_NAMES]) + (f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else "")
 
 
-def _quoted(value: object) -> str:
+def _quote(value: object) -> str:
     return f"'{cut(str(value), MAX_QUOTE)}'"

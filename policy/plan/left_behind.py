@@ -1,4 +1,4 @@
-"""The targets that a deleted parent could not prune: the commands that clean them up, and what those do with each target."""
+"""The commands that clean up the targets that a deleted parent could not prune, and their action for each target."""
 
 from collections.abc import Collection, Sequence
 from enum import StrEnum
@@ -35,7 +35,7 @@ def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bo
 
 
 class Cleanup(StrEnum):
-    """What `copyhold release` does with a target that it has found by its labels. The value is shown to the user."""
+    """The action of `copyhold release` for a target that it has found by its labels. The value is shown to the user."""
 
     UNLOCK = "unlock"
     DELETE = "delete"

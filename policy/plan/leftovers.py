@@ -27,7 +27,7 @@ UNKNOWN_FIELDS = "its managedFields do not show which fields the permit applied:
 
 
 def has_ended(permit: PermitMarks, now: datetime) -> bool:
-    """Whether the access of a deleted permit is over. An unreadable end has passed."""
+    """Whether the access of a deleted permit has ended. An invalid end time counts as passed."""
     try:
         return not permit.until or now >= parse_time(permit.until)
     except ValueError:

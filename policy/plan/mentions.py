@@ -55,6 +55,6 @@ class Mentions:
 
 
 def _fits(template: str, text: str) -> bool:
-    """Whether a string with expressions may render to this text. An empty string stands for any."""
+    """Whether a string with expressions may render to this text. An empty string matches any text."""
     start, *rest = _EXPRESSIONS.split(template)
     return text.startswith(start.strip()) and text.endswith(rest[-1].strip()) if rest else template in ("", text)

@@ -106,19 +106,19 @@ def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, 
     clashes: dict[Key, Invalid] = {}
     for key, several in renderings.items():
         try:
-            chosen[key] = _joined(several) if len(several) > 1 else several[0]
+            chosen[key] = _merge_renderings(several) if len(several) > 1 else several[0]
         except Invalid as problem:
             clashes[key] = problem
     return chosen, clashes
 
 
-def _joined(several: Sequence[Desired]) -> Desired:
+def _merge_renderings(several: Sequence[Desired]) -> Desired:
     """Merge all renderings of one target. The digest does not depend on their order, so reordering sources changes nothing."""
     both = several[0]
     for other in several[1:]:
-        manifest, clash = _merged(both, other)
+        manifest, clash = _merge_manifests(both, other)
         if clash:
-            raise Invalid(Reason.DUPLICATE_TARGET, _duplicate(both, other, clash))
+            raise Invalid(Reason.DUPLICATE_TARGET, _duplicate_message(both, other, clash))
         sources, nulls = dict.fromkeys(both.sources + other.sources), dict.fromkeys(both.nulls + other.nulls)
         write_options = replace(
             both.write_options,
@@ -138,7 +138,7 @@ def _ignored_by_all(first: Desired, second: Desired) -> tuple[str, ...]:
     return tuple(path for path in first.write_options.ignore if path in second.write_options.ignore)
 
 
-def _merged(first: Desired, second: Desired) -> tuple[Manifest, str]:
+def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
     if first.ref != second.ref:
         return first.manifest, "apiVersion"
     if first.policy != second.policy:
@@ -152,7 +152,7 @@ def _merged(first: Desired, second: Desired) -> tuple[Manifest, str]:
     return both, clash or (".".join(removed) if removed else "")
 
 
-def _duplicate(first: Desired, second: Desired, clash: str) -> str:
+def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:
     here, there = ", ".join(first.sources), ", ".join(second.sources)
     if first.unit != second.unit:  # one source can be rendered twice, so name the units to tell the two apart
         here, there = f"{here} for {first.unit}", f"{there} for {second.unit}"

@@ -1,4 +1,4 @@
-"""Matches a change to `deletion: Orphan` to the records. It needs no write to a target, so it counts in every state."""
+"""Matches a change to `deletion: Orphan` to the records. That writes no target, so it works even for a blocked parent."""
 
 from apis.intent import Deletion
 from apis.kind import Parent
@@ -19,10 +19,10 @@ def orphan_groups(parent: Parent) -> str:
 
 
 def guess(orphan: Mention, other: Mention | None, *, failed: bool, left: bool) -> Deletion | None:
-    """The policy of a target that no group has rendered, or None if it is unclear.
+    """The deletion policy of a target that no group has rendered, or None if it is unclear.
 
-    `orphan` is its mention in the groups with Orphan, and `other` in the other groups, if there are any. `failed`: the groups
-    with Orphan failed to render for its unit. `left`: its unit is no longer served.
+    `orphan` is its mention in the groups with Orphan, and `other` in the other groups, if there are any. `failed` means that the
+    groups with Orphan failed to render for its unit. `left` means that its unit has left the scope.
     """
     needed = Mention.POSSIBLE if failed else Mention.PATTERN if left else Mention.EXACT
     if orphan < needed or (other is Mention.EXACT and orphan < other):

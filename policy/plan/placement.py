@@ -132,7 +132,7 @@ def place(
         tenant=where.unit.tenant,
         policy=where.policy,
         manifest=clean,
-        digest=digest_of([_digested(clean, where), where.policy.protect, where.account, *_further(where, gone)]),
+        digest=digest_of([_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone)]),
         sources=(where.source,),
         until=where.until,
         write_options=where.write_options,
@@ -142,12 +142,12 @@ def place(
     )
 
 
-def _digested(manifest: Manifest, where: Place) -> Manifest:
-    """The digest is shown in the status, where it would confirm a guess of Secret values. It omits those that cannot change."""
+def _digest_input(manifest: Manifest, where: Place) -> Manifest:
+    """The manifest without Secret values that cannot change. The digest is in the status, where it could confirm a guess."""
     return manifest | {"data": None} if where.immutable and is_secret(manifest) else manifest
 
 
-def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
+def _extra_digest_inputs(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
     """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
     inputs = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
@@ -157,7 +157,7 @@ def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
 
 
 def _check_merged(manifest: Manifest, policy: Policy, what: str) -> None:
-    """Reject a path in `mergeLists` that leads to something else than a list. Other targets of the group may not have it."""
+    """Reject a path in `mergeLists` whose value is not a list. The path may be absent in some targets of the group."""
     for path in policy.merge_lists:
         if not isinstance(at(manifest, steps(path)), list | None):
             raise Invalid(Reason.INVALID, f"{what}: {path} is not a list: remove it from policy.mergeLists")

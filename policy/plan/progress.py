@@ -49,7 +49,7 @@ class Requests:
 
     @classmethod
     def of(cls, annotations: Mapping[str, str]) -> "Requests":
-        """Any value of the pause annotation pauses, except `false` and the empty one."""
+        """Read the annotations. Any value of the pause annotation pauses the rollout, except `false` and the empty string."""
         values = (annotations.get(key, "") for key in (RESUME_ROLLOUT, PROMOTE_ROLLOUT))
         resume, promote = (value if len(value) <= LONGEST_TOKEN else digest_of(value) for value in values)
         return cls(resume, promote, annotations.get(PAUSE_ROLLOUT, "").lower() not in ("", "false"))
@@ -126,8 +126,8 @@ class Progress:
         optional = {
             **{_KEYS[name]: getattr(self, name) for name in _OPTIONAL},
             **{_KEYS[name]: sorted(getattr(self, name)) for name in _LISTS},
-            **{_KEYS[name]: _exact(at) for name in _TIMES if (at := getattr(self, name))},
-            "unhealthy": [{"since": _exact(since), "units": units} for since, units in by_time.items()],
+            **{_KEYS[name]: _format_exact(at) for name in _TIMES if (at := getattr(self, name))},
+            "unhealthy": [{"since": _format_exact(since), "units": units} for since, units in by_time.items()],
             "halt": self.halt and self.halt.stored(),
             "promotion": self.promotion,
             "fullPromotion": self.full_promotion,
@@ -137,12 +137,12 @@ class Progress:
 
     @property
     def changed(self) -> Units:
-        """The units that have received the change, and so are judged."""
+        """The units that have received the change, and whose health therefore counts."""
         return self.earlier | self.current | self.failures
 
     @property
     def due(self) -> Units:
-        """The units that must be applied before they can be judged."""
+        """The units that must be applied before their health counts."""
         return self.current if self.applied_at is None else frozenset()
 
     @property
@@ -152,7 +152,7 @@ class Progress:
 
     @property
     def is_lasting(self) -> bool:
-        """Whether it is halted, and stays so if the failed units recover or leave."""
+        """Whether the rollout is halted, and stays halted even if the failed units recover or leave."""
         return self.phase is Phase.HALTED and (self.halt.lasting if self.halt else bool(self.pending))
 
     @property
@@ -164,14 +164,14 @@ class Progress:
     def promotion(self) -> str:
         """The value of the promote annotation that ends this wait, if any. The one for an interval starts no manual stage."""
         steps: dict[str, object] = {WaitingFor.INTERVAL: self.wave, WaitingFor.PROMOTION: "stage"}
-        return self._promoting(steps[self.waiting_for]) if self.waiting_for in steps else ""
+        return self._promotion_token(steps[self.waiting_for]) if self.waiting_for in steps else ""
 
     @property
     def full_promotion(self) -> str:
         """The value of the promote annotation that skips all waiting, if there is any."""
-        return self._promoting("full") if self.phase is Phase.PROGRESSING and self.pending else ""
+        return self._promotion_token("full") if self.phase is Phase.PROGRESSING and self.pending else ""
 
-    def _promoting(self, step: object) -> str:
+    def _promotion_token(self, step: object) -> str:
         return f"{digest_of([self.rendered, self.promoted])[:8]}-{step}"
 
     def is_resumed_by(self, request: str) -> bool:
@@ -179,10 +179,10 @@ class Progress:
         return self.phase is Phase.HALTED and request not in ("", self.resumed)
 
     def is_promoted_by(self, request: str) -> bool:
-        """Whether this value of the promote annotation is for this change, and for what it waits for."""
+        """Whether this value of the promote annotation matches the current change and the current wait."""
         return bool(request) and request in (self.promotion, self.full_promotion)
 
 
-def _exact(at: datetime) -> str:
+def _format_exact(at: datetime) -> str:
     """A time with its fraction of a second, so that an interval never ends early."""
     return at.isoformat().replace("+00:00", "Z")

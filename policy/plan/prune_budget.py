@@ -91,7 +91,7 @@ def budget(
     exceeded = planned > 0 and gone + planned > max(FLOOR, SHARE * (total + gone))
     if not exceeded and not blocked:
         return BudgetVerdict(True)
-    digest = digest_of([*sorted(_what(decision) for decision in removals), *([expired] if expired else [])])
+    digest = digest_of([*sorted(_identity(decision) for decision in removals), *([expired] if expired else [])])
     if confirmed == digest:
         return BudgetVerdict(True, digest)
     why = f" ({gone} were within the last hour), more than the budget of {FLOOR} and {SHARE:.0%}"
@@ -106,8 +106,8 @@ def is_blocked(record: Record | None) -> bool:
     return record is not None and record.reason == Reason.PRUNE_BLOCKED
 
 
-def _what(removal: Decision) -> tuple[str, ...]:
-    """Include the UID, so that an object that is recreated with the same name needs a new confirmation."""
+def _identity(removal: Decision) -> tuple[str, ...]:
+    """The identity of a removal. It includes the UID, so that a recreated object needs a new confirmation."""
     return (*removal.key, removal.item.live.uid if removal.item.live else "")
 
 

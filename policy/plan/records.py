@@ -43,7 +43,7 @@ def announce(decision: Decision, owner: Owner) -> Record | None:
     desired, record = decision.item.desired, decision.item.record
     if desired is None or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
         return None
-    if decision.keeps_content and (live := decision.item.live):  # a pending record would stand for an interrupted apply
+    if decision.keeps_content and (live := decision.item.live):  # a pending record would mean an interrupted apply
         first = first_record(desired, account=owner.account, reason=Reason.PROGRESSING)
         return replace(first, uid=live.uid, created=decision.created)
     if record is None:
@@ -63,21 +63,21 @@ def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> 
     if problem is not None:
         return _after_failure(decision, owner, problem)
     if decision.item.desired is None:
-        return _let_go(decision, owner)
-    return _kept(decision, decision.item.desired, owner)
+        return _settle_unwanted(decision, owner)
+    return _settle_desired(decision, decision.item.desired, owner)
 
 
 def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
-    """Return the record of a target that kin created, when its fields conflict. The parent owns only its labels and waits."""
+    """Return the record of a target that a kin parent created, if its fields conflict. This parent owns only its labels."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are joined
-    record = _unfinished(replace(decision, item=replace(decision.item, live=live)), desired, owner, problem)
+    record = _failed_record(replace(decision, item=replace(decision.item, live=live)), desired, owner, problem)
     mine = live.held_by(owner.manager)
     fields = mine.fields if mine else ""
     return replace(record, account=owner.account, uid=live.uid, created=decision.created, pending=False, fields=fields)
 
 
-def _let_go(decision: Decision, owner: Owner) -> Record | None:
+def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     record = decision.item.record
     if decision.reason in (Reason.ABSENT, Reason.REPLACED) or record is None:
         return None
@@ -107,7 +107,7 @@ def _never_created(record: Record, reading: bool | Problem) -> bool:
     return not record.resource or isinstance(reading, Invalid) or (isinstance(reading, Problem) and not record.pending)
 
 
-def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
+def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
     item, live = decision.item, decision.item.live
     record = item.record or first_record(desired)
     policy = desired.policy.kept
@@ -163,7 +163,7 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
 
 
 def _has_applied(record: Record, desired: Desired, live: Live | None) -> bool:
-    """Whether the last write applied this very payload to the live object, so that a condition withholds nothing new."""
+    """Whether the last write applied the same payload to the live object, so that a false condition withholds nothing."""
     return live is not None and (record.reason, record.uid, record.payload) == (Reason.SUCCEEDED, live.uid, desired.digest)
 
 
@@ -175,25 +175,25 @@ def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record
     record = decision.item.record or first_record(desired)
     if isinstance(problem, Forbidden) and problem.namespace_terminating and not owner.final:
         return replace(record, ok=True, reason=Reason.TERMINATING, message="") if record.uid else None
-    return _unfinished(decision, desired, owner, problem)
+    return _failed_record(decision, desired, owner, problem)
 
 
-def _unfinished(decision: Decision, desired: Desired, owner: Owner, problem: Problem) -> Record:
+def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: Problem) -> Record:
     record, live = decision.item.record or first_record(desired), decision.item.live
     refused = not isinstance(problem, Stale) or isinstance(problem, Conflict)
     return replace(
         record,
         account=record.account or owner.account,
-        pending=record.pending or (_makes(decision, owner) and _may_have_landed(problem)),
+        pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
         seen=conflict_basis(desired, live) if problem.reason in TRIED and live is not None else "",
         ok=False,
         reason=problem.reason if refused else Reason.STALE,
-        message=_cut(_conflict(problem, desired, owner) if isinstance(problem, Conflict) else str(problem)),
+        message=_cut(_conflict_message(problem, desired, owner) if isinstance(problem, Conflict) else str(problem)),
     )
 
 
-def _makes(decision: Decision, owner: Owner) -> bool:
-    """Whether this write would create or claim an object that is not in the inventory. A Create always makes a new UID."""
+def _adds_object(decision: Decision, owner: Owner) -> bool:
+    """Whether this write would create or adopt an object that is not in the inventory. A Create always makes a new UID."""
     return decision.verb == Verb.CREATE or (not decision.keeps_content and announce(decision, owner) is not None)
 
 
@@ -201,7 +201,7 @@ def _may_have_landed(problem: Problem) -> bool:
     return bool(getattr(problem, "maybe_done", False))
 
 
-def _conflict(problem: Conflict, desired: Desired, owner: Owner) -> str:
+def _conflict_message(problem: Conflict, desired: Desired, owner: Owner) -> str:
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
     return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary)}"
 

@@ -14,7 +14,7 @@ from policy.ssa.ownership import entry_of, is_item
 
 
 def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:
-    """The rejected fields, if the manifest has none of them: then only values of the live object are in the way.
+    """The rejected fields, if the manifest has none of them. Only values of the live object then cause the rejection.
 
     An example is the defaulted `spec.strategy.rollingUpdate` of a Deployment whose strategy changes to `Recreate`.
     """
@@ -45,7 +45,7 @@ def claim(decision: Decision, owner: Owner, found: Manifest, fields: Collection[
 
 
 def _keys(value: Any, owned: Manifest, path: tuple[str, ...]) -> list[str]:
-    """A path of the API server's validation as keys of a field set. It is empty for a list entry that the parent does not own."""
+    """Convert a path from a validation error to keys of a field set. Empty for a list entry that the parent does not own."""
     keys: list[str] = []
     for part in path:
         inner = at(value, (part,))

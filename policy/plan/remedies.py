@@ -1,4 +1,4 @@
-"""Chooses the advice for a conflict. It names only what works for this target and this kind of parent, and loses no data."""
+"""Chooses the advice for a conflict. It suggests only remedies that work for this target and parent, and that lose no data."""
 
 from collections.abc import Collection
 
@@ -19,7 +19,8 @@ NOT_TAKEN = (
 def foreign(desired: Desired, *, disposable: bool) -> str:
     """The message for an existing object that the parent does not manage.
 
-    It is not `disposable` if another parent manages it, or if it may be a source of a permit, whose snapshot does not name them.
+    The object is not `disposable` if another parent manages it, or if the parent is a permit. The object may then be a source,
+    because a permit's snapshot does not name its sources.
     """
     if (source := desired.as_source) is not None:
         what = f"the object is a source, which {source.place} reads"

@@ -42,7 +42,7 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What the rule knows besides the plan. The defaults keep nothing."""
+    """The inputs of the rule besides the plan. With the defaults, no removal is delayed."""
 
     parent: Parent
     records: RecordIndex  # after the applies
@@ -72,11 +72,11 @@ def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[s
     if facts.parent.deleting and ORPHANING in facts.parent.finalizers and not record.policy.until:
         return replace(decision, verb=Verb.ORPHAN)
     if key in facts.unmatched and decision.verb != Verb.ORPHAN:
-        return _keep(decision, Reason.ORPHAN_UNMATCHED, facts.unmatched[key])
+        return _postpone(decision, Reason.ORPHAN_UNMATCHED, facts.unmatched[key])
     if facts.postponed(decision):
-        return _keep(decision, Reason.ROLLOUT_PENDING, "the removal waits for its wave")
-    if awaited := _awaited(record, facts, unfinished):
-        return _keep(decision, Reason.REPLACEMENT_PENDING, f"it is kept until Copyhold reports Ready for {some(awaited)}")
+        return _postpone(decision, Reason.ROLLOUT_PENDING, "the removal waits for its wave")
+    if awaited := _awaited_targets(record, facts, unfinished):
+        return _postpone(decision, Reason.REPLACEMENT_PENDING, f"it is kept until Copyhold reports Ready for {some(awaited)}")
     claims = facts.claims.get(key, ())
     barred = {claim.parent for claim in claims if not claim.permitted}
     if decision.reason == Reason.HELD_BY_ANOTHER and barred.issuperset(hold.parent for hold in item.held):
@@ -84,14 +84,14 @@ def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[s
     return _hand_over(decision, claims, facts) if decision.verb == Verb.REMOVE and claims else decision
 
 
-def _keep(decision: Decision, reason: Reason, message: str) -> Decision:
+def _postpone(decision: Decision, reason: Reason, message: str) -> Decision:
     return Decision(decision.item, Verb.SKIP, reason, message, decision.created)
 
 
-def _awaited(record: Record, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]) -> list[str]:
+def _awaited_targets(record: Record, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]) -> list[str]:
     """The targets that have changed with this removal or after it, and are not Ready.
 
-    A target that had failed before and has changed again keeps data, but no access.
+    A target that had already failed and has changed again delays the removal of other objects, but not of roles and bindings.
     """
     removal = withdrawal(record)
     if removal is None or not unfinished or removal.confirmed == Reason.REPLACEMENT_PENDING or facts.has_left(record):
@@ -105,27 +105,27 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     change = withdrawal(decision.item.record) or Change()
     offered = change.offered or format_time(facts.now)
     waited = (facts.now - parse_time(offered)).total_seconds()
-    heirs = [claim for claim in claims if claim.permitted and waited < _patience(claim, facts.parent, decision.key)]
+    heirs = [claim for claim in claims if claim.permitted and waited < _max_delay(claim, facts.parent, decision.key)]
     if not heirs:
         return decision
-    first = max(heirs, key=lambda claim: _patience(claim, facts.parent, decision.key))
-    seconds = _patience(first, facts.parent, decision.key)
+    first = max(heirs, key=lambda claim: _max_delay(claim, facts.parent, decision.key))
+    seconds = _max_delay(first, facts.parent, decision.key)
     message = (
         f"it is kept{'' if seconds == inf else f' for up to {seconds:.0f} s'} until {first.title} takes it over: "
         f"{'check the status' if first.rendered else 'correct the rendering'} of that parent, or remove the target from it"
     )
     change = change._replace(heirs=tuple(claim.parent for claim in heirs), offered=offered)
-    return _keep(with_change(decision, change), Reason.HANDOVER_PENDING, message)
+    return _postpone(with_change(decision, change), Reason.HANDOVER_PENDING, message)
 
 
 def needs_poll(decision: Decision, claims: Sequence[Claim], parent: Parent) -> bool:
     """Whether a target is kept for a claim that can end without an event."""
     change = withdrawal(decision.item.record) if decision.reason == Reason.HANDOVER_PENDING else None
     heirs = (claim for claim in claims if change and claim.parent in change.heirs)
-    return any(not claim.rendered or _patience(claim, parent, decision.key) < inf for claim in heirs)
+    return any(not claim.rendered or _max_delay(claim, parent, decision.key) < inf for claim in heirs)
 
 
-def _patience(claim: Claim, parent: Parent, key: Key) -> float:
+def _max_delay(claim: Claim, parent: Parent, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
     if (claim.tenant and not parent.kind.namespaced) or (grants_access(key) and not claim.rendered):
         return SHORT_WAIT

@@ -17,16 +17,16 @@ from policy.ssa.entries import WIPED, below, entries_of
 from policy.ssa.ownership import applied_by, field_manager
 
 CONDITIONAL_WAIT = 60.0
-"""Seconds that a target waits whose content may have been generated once: it has a condition, or its instance freezes."""
+"""The wait in seconds for a target whose content may be generated only once: it has a condition, or its instance freezes."""
 
 PLAIN_WAIT = 10.0
-"""Seconds that any other target of a restored parent waits."""
+"""The wait in seconds for any other target of a restored parent."""
 
 VELERO_LABEL = "velero.io/restore-name"
 
 
 def origin_title(parent: Parent) -> str:
-    """How the origin annotation names a parent. Template instances write none: see `restored_instances.py`."""
+    """The parent's name in the origin annotation. Template instances write no origin: see `restored_instances.py`."""
     kind = parent.kind
     if kind.family is not Family.NATIVE or not kind.origins:
         return ""
@@ -44,7 +44,7 @@ def await_restore(
     result: list[Decision] = []
     waits: list[float] = []
     for decision in decisions:
-        if decision.verb == Verb.CREATE and (left := _left(decision, parent_age, plain, namespaces, now)) > 0:
+        if decision.verb == Verb.CREATE and (left := _seconds_left(decision, parent_age, plain, namespaces, now)) > 0:
             message = "a restore from a backup may still create it; if not, Copyhold creates it within a minute"
             decision = Decision(decision.item, Verb.SKIP, Reason.AWAITING_RESTORE, message)
             waits.append(left)
@@ -73,17 +73,19 @@ def arrives_restored(kind: Kind, sent: Manifest) -> bool:
 
 
 def was_restored(target: Manifest) -> bool:
-    """Whether a target is younger than a parent's managedFields entry. Its parent may be restored much later."""
+    """Whether a target was created after a parent's managedFields entry, as in a restore. The parent may follow much later."""
     metadata = target["metadata"]
     managers = set(map(field_manager, applied_by(target)))
     applied = (entry.get("time", "") for entry in entries_of(target) if entry.get("manager") in managers)
     if "deletionTimestamp" in metadata:  # the finalizer of a v2 target must not wait for an instance that is never restored
         return False
-    # A create sets the time of its entry first, which can be in the second before.
+    # A create sets the time of its entry first, which can be one second before the creation timestamp.
     return any(age(target, parse_time(time)) < -1 for time in applied if time)
 
 
-def _left(decision: Decision, parent_age: float | None, plain: float, namespaces: Mapping[str, Manifest], now: datetime) -> float:
+def _seconds_left(
+    decision: Decision, parent_age: float | None, plain: float, namespaces: Mapping[str, Manifest], now: datetime
+) -> float:
     desired, record = decision.item.desired, decision.item.record
     conditional = desired is not None and bool(
         desired.policy.condition or desired.keeps_content or (desired.write_options.take and desired.write_options.ignore)

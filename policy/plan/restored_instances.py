@@ -17,7 +17,7 @@ from policy.ssa.origin import Origin
 from policy.ssa.ownership import observe
 
 RESTORE_TIME = 3600.0
-"""Seconds after its restore in which a cluster-scoped instance is assumed to select only the namespaces that it had before."""
+"""For this many seconds after its restore, a cluster-scoped instance is assumed to select the same namespaces as before."""
 
 
 def may_be_restored(item: Item, parent: Parent) -> bool:
@@ -31,7 +31,7 @@ def may_be_restored(item: Item, parent: Parent) -> bool:
 def earlier_instance(
     found: Manifest, record: Record | None, parent: Parent, exists: Callable[[str], bool], now: datetime
 ) -> Origin | None:
-    """What the object's metadata says about this instance or its predecessor. None if the object is new to the instance."""
+    """The origin that the object's metadata shows for this instance or its predecessor. None if the object is new to it."""
     live, labels = observe(found), found["metadata"].get("labels") or {}
     annotations = found["metadata"].get("annotations") or {}
     marks = {key.removeprefix(PARENT_PREFIX): mark for key, mark in labels.items() if key.startswith(PARENT_PREFIX)}

@@ -8,12 +8,12 @@ from policy.plan.rollout import counted, may_start, next_wave, within
 from policy.plan.waves import Fleet, Units
 
 MAX_RESTARTS = 2
-"""How often in a row a source may start a rollout again. The next version then waits until an overdue wave has been applied."""
+"""The number of consecutive restarts that sources may cause. A later version then waits until an overdue wave is applied."""
 
 
 @dataclass(frozen=True, slots=True)
 class Revision:
-    """What a plan of all units shows. A group is a digest of its spec and its shared sources."""
+    """The result of planning all units. Each group is represented by a digest of its spec and its shared sources."""
 
     digest: str  # of the generation and the shared sources
     declared: str  # a digest of the part of the spec that is rolled out
@@ -22,7 +22,7 @@ class Revision:
     outdated: Units  # the units that need a change
     rendered: Rendered
     unready: Units = frozenset()  # the units with a failing target
-    retried: Units = frozenset()  # those whose failure the change may end, or in which it may cause another one
+    retried: Units = frozenset()  # those in which the change may fix or cause a failure
     recovering: Units = frozenset()  # those with an Unhealthy target that does not change
     same_output: bool = False  # the same units wait for the same targets as in the previous revision
 
@@ -38,7 +38,7 @@ def is_deferred(before: Progress, found: Revision, requests: Requests) -> bool:
 
 
 def is_starving(progress: Progress, requests: Requests) -> bool:
-    """Whether the sources change so often that some units would never get their turn."""
+    """Whether the sources change so often that some units would never be updated."""
     running = progress.phase is Phase.PROGRESSING and not requests.paused
     return running and progress.restarts >= MAX_RESTARTS and bool(progress.overdue)
 
@@ -60,7 +60,7 @@ def begin(before: Progress, fleet: Fleet, found: Revision, requests: Requests) -
     if fixed or not found.same_output:
         progress = replace(progress, rendered=found.digest, promoted_stages=frozenset(), unstarted=True)
     if fixed or (before.phase is not Phase.HALTED and not found.outdated <= progress.pending):
-        progress = _restarted(progress, fleet, found, fixed=fixed, edited=edited)
+        progress = _restart(progress, fleet, found, fixed=fixed, edited=edited)
         return counted(next_wave(progress, fleet) if may_start(progress, fleet, requests) else progress, fleet)
     pending = found.outdated | progress.first
     return counted(replace(progress, pending=pending, overdue=progress.overdue & (pending | progress.due)), fleet)
@@ -75,15 +75,19 @@ def _is_fixed(progress: Progress, before: Progress, found: Revision) -> bool:
     return before.halt.is_fixed(found.rendered, edited=found.declared != before.declared, failing=failed <= found.unready)
 
 
-def _restarted(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Progress:
-    """No wave has started yet. The units that have received the previous change are still judged, unless it is fixed."""
+def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Progress:
+    """Restart the rollout before its first wave.
+
+    The health of units with the previous change still counts, unless it is fixed.
+    """
     unfinished = progress.phase is not Phase.COMPLETE
-    first = _first(progress, fleet, found, fixed=fixed, edited=edited) & fleet.units
+    first = _first_units(progress, fleet, found, fixed=fixed, edited=edited) & fleet.units
     forgiven = first | (progress.failures & found.retried) if fixed or edited else progress.failures & found.retried
     failures = (progress.failures & fleet.units) - forgiven if unfinished else frozenset()
     earlier = frozenset() if fixed else (progress.earlier | progress.applied) - forgiven
     overdue = frozenset() if fixed else (progress.overdue or progress.pending | progress.due) & found.outdated
-    waited = progress.waiting_for in (WaitingFor.PROMOTION, WaitingFor.RESUME)  # for a user, and not because of the source
+    # The wait was for a user, so the source did not cause it.
+    waited = progress.waiting_for in (WaitingFor.PROMOTION, WaitingFor.RESUME)
     return replace(
         progress,
         phase=Phase.PROGRESSING,
@@ -107,11 +111,11 @@ def _restarted(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool
     )
 
 
-def _first(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Units:
+def _first_units(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Units:
     """The units that precede the others of their stage.
 
-    An interrupted wave has not passed. The next one must therefore not spread the change further, so it has only units
-    that have received it already. An edit may be the fix for a unit that is not healthy yet, which must not block it.
+    An interrupted wave has not passed, so the next wave contains only units that already have the change. An edit may fix a unit
+    that is not healthy yet, so that unit must not block the edit.
     """
     if fixed:
         return progress.current | (progress.failures - progress.accepted)

@@ -21,16 +21,16 @@ _KEPT_AT_THE_END = ("wave", "failures", "accepted", "forbidden", "revision", "re
 
 
 class Unready(IntEnum):
-    """Why a unit is not Ready. Its worst target decides."""
+    """The reason why a unit is not Ready. Its worst target decides."""
 
-    NOT_YET = 1  # a failure at the timeout
+    NOT_YET = 1  # counts as a failure after the timeout
     FORBIDDEN = 2  # a failure until the permission is granted, because GitOps tools apply roles and parents in any order
     FAILED = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """What the records and the health checks show."""
+    """The state of the units, from the records and the health checks."""
 
     unready: Mapping[str, Unready] = field(default_factory=dict)
     unconfirmed: Mapping[str, datetime] = field(default_factory=dict)  # the time of an apply that is newer than the status
@@ -43,18 +43,18 @@ class Evidence:
 
 
 def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> Progress:
-    """Judge the units that have received the change, and then halt, wait, or start the next wave.
+    """Check the units that have received the change, and then halt, wait, or start the next wave.
 
-    If the result `passes`, the caller must read these units again, and repeat the call with the new evidence.
+    If `passes` is true for the result, the caller must read these units again, and repeat the call with the new evidence.
     """
     known, spec = within(before, fleet), fleet.spec
-    progress = _judged(known, spec, evidence.unready, now)
+    progress = _update_failures(known, spec, evidence.unready, now)
     if before.is_resumed_by(requests.resume):
         progress = replace(progress, accepted=progress.failures, unhealthy=dict.fromkeys(progress.unhealthy, now))
-    elif before.is_lasting:  # a unit that fails and recovers in turns must not let the change through
+    elif before.is_lasting:  # a flapping unit must not let the change through
         lasting = known.failures - known.forbidden - known.accepted
         progress = replace(progress, failures=progress.failures | lasting, forbidden=progress.forbidden - lasting)
-    progress = _promoted(_served(progress, fleet), before, fleet, requests.promote)
+    progress = _apply_promotion(_update_overdue(progress, fleet), before, fleet, requests.promote)
     progress = replace(progress, resumed=requests.resume or before.resumed, promoted=requests.promote or before.promoted)
     if len(progress.failures - progress.accepted) > spec.max_failures:
         return counted(replace(progress, phase=Phase.HALTED, waiting_for="", healthy_since=None), fleet)
@@ -71,8 +71,8 @@ def passes(before: Progress, after: Progress) -> bool:
     return ended and (EVERY_STAGE not in after.promoted_stages or not before.pending)
 
 
-def _judged(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> Progress:
-    """A unit that has failed stays failed until it is healthy. One that has got its permission has the whole timeout again."""
+def _update_failures(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> Progress:
+    """Update the failures. A failed unit stays failed until it is healthy. A newly granted permission restarts the timeout."""
     if shared := unready.get(SHARED):
         unready = {**unready, **{unit: max(shared, unready.get(unit, shared)) for unit in progress.current}}
     judged = {unit: unready[unit] for unit in progress.changed.intersection(unready)}
@@ -90,8 +90,8 @@ def _judged(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], n
     )
 
 
-def _served(progress: Progress, fleet: Fleet) -> Progress:
-    """Note that overdue units have had their turn. A promotion covers its whole stage, so a source must not interrupt that."""
+def _update_overdue(progress: Progress, fleet: Fleet) -> Progress:
+    """Remove the current wave from the overdue units. A source must not interrupt a promoted stage, so it keeps `restarts`."""
     if progress.overdue.isdisjoint(progress.current):
         return progress
     overdue = progress.overdue - progress.current
@@ -99,7 +99,7 @@ def _served(progress: Progress, fleet: Fleet) -> Progress:
     return replace(progress, overdue=overdue, restarts=progress.restarts if promoted else 0)
 
 
-def _promoted(progress: Progress, before: Progress, fleet: Fleet, request: str) -> Progress:
+def _apply_promotion(progress: Progress, before: Progress, fleet: Fleet, request: str) -> Progress:
     if not before.is_promoted_by(request):
         return progress
     if request == before.promotion and before.healthy_since and before.waiting_for == WaitingFor.INTERVAL:
@@ -109,7 +109,10 @@ def _promoted(progress: Progress, before: Progress, fleet: Fleet, request: str) 
 
 
 def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> WaitingFor | None:
-    """Only the current wave must stay healthy for the interval. Among many earlier units, one is always scaling up."""
+    """What the rollout waits for, or None.
+
+    Only the current wave must stay healthy for the interval, because one of many earlier units is always scaling up.
+    """
     if progress.pending and EVERY_STAGE in progress.promoted_stages:
         return None
     if progress.pending and requests.paused:
@@ -154,7 +157,7 @@ def next_check(progress: Progress, spec: Rollout, evidence: Evidence, now: datet
 
 
 def within(progress: Progress, fleet: Fleet) -> Progress:
-    """Without the units that have left the scope. A halt outlasts the units that caused it."""
+    """The progress without the units that have left the scope. A halt stays even if the units that caused it have left."""
     lists = {name: getattr(progress, name) & fleet.units for name in UNIT_LISTS}
     lists["failures"] |= progress.failures - progress.accepted if progress.is_lasting else frozenset()
     return replace(progress, **lists)
@@ -185,7 +188,7 @@ def next_wave(progress: Progress, fleet: Fleet) -> Progress:
 
 
 def counted(progress: Progress, fleet: Fleet) -> Progress:
-    """With the numbers and names for users."""
+    """The progress with the counts and the stage name that users see."""
     behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.unhealthy)
     return replace(
         progress,

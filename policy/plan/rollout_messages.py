@@ -1,4 +1,4 @@
-"""The words in which the status and the Events describe a rollout."""
+"""The messages about a rollout, for the status and for Events."""
 
 from collections.abc import Iterator
 
@@ -12,7 +12,7 @@ from policy.plan.steering import command
 from policy.record_index import RecordIndex
 
 MAX_NAMES = 10
-"""How many targets a message names."""
+"""The maximum number of targets that a message names."""
 
 Event = tuple[str, Reason, str]
 """The type, the reason and the note of an Event."""
@@ -32,7 +32,7 @@ def stage_name(progress: Progress, parent: Parent) -> str:
 
 
 def next_step(progress: Progress, parent: Parent) -> list[str]:
-    """What a progressing rollout waits for, apart from the health of targets."""
+    """Messages about what a progressing rollout waits for, apart from the health of targets."""
     waits: dict[str, str] = {
         WaitingFor.INTERVAL: "waiting for spec.rollout.interval",
         WaitingFor.STATUS: f"waiting up to {SETTLE:.0f} s for a status that is newer than the apply",
@@ -45,7 +45,7 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
 
 
 def user_step(progress: Progress, parent: Parent) -> list[str]:
-    """What a user must do before the next wave, if anything."""
+    """The message about the action that a user must take before the next wave, if any."""
     if progress.waiting_for == WaitingFor.RESUME:
         return [f"the rollout is paused: run `{command('resume', parent)}`, or remove the annotation {PAUSE_ROLLOUT}"]
     if progress.waiting_for == WaitingFor.PROMOTION:
@@ -79,7 +79,7 @@ def wave_event(progress: Progress, parent: Parent) -> Event:
 
 
 def events(before: Progress, after: Progress, requests: Requests, parent: Parent) -> Iterator[Event]:
-    """The Events about one `advance`. The Ready condition causes that about a halt."""
+    """The Events for one call of `advance`. The Event for a halt comes from the Ready condition instead."""
     unpaused = before.waiting_for == WaitingFor.RESUME and not requests.paused
     if unpaused or (before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING):
         yield "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.wave}"

@@ -1,4 +1,4 @@
-"""What a rollout means for single targets: which decisions wait for a wave, and which records make a unit fail."""
+"""Applies a rollout to single targets: which decisions wait for a wave, and which records make a unit fail."""
 
 from collections.abc import Callable, Container, Iterable, Set
 from dataclasses import dataclass, replace
@@ -18,7 +18,7 @@ from policy.record_index import RecordIndex
 
 _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
 
-_PASSING = dict.fromkeys(
+_TRANSIENT = dict.fromkeys(
     (
         Reason.AWAITING_RESTORE,
         Reason.CONTESTED,
@@ -34,16 +34,16 @@ _PASSING = dict.fromkeys(
     ),
     Unready.NOT_YET,
 ) | dict.fromkeys((Reason.FORBIDDEN, Reason.ACCOUNT_MISSING), Unready.FORBIDDEN)
-"""The reasons that often pass without an edit of the parent. Every other reason is a failure."""
+"""The reasons that often resolve without an edit of the parent. Every other reason is a failure."""
 
 
 def group_of(source: str) -> str:
-    """The path of the group that a place in the spec belongs to."""
+    """The path of the group that contains this field path."""
     return source[: source.find("]") + 1]
 
 
 def is_change(decision: Decision) -> bool:
-    """Whether the parent wants a manifest that it has neither applied nor attempted. A repair or a retry is no change."""
+    """Whether the parent wants a manifest that it has neither applied nor attempted. A repair or a retry is not a change."""
     desired, record = decision.item.desired, decision.item.record
     if desired is None or (record is not None and record.change is not None and record.change.payload == desired.digest):
         return False
@@ -64,9 +64,10 @@ def is_pruned(decision: Decision) -> bool:
 
 
 def withdrawn_in_waves(record: Record, number: int) -> list[Record]:
-    """The record of an unrendered target if the plan with this number has withdrawn it, marked to wait for its wave.
+    """The record marked to wait for its wave, if the plan with this number has withdrawn its target.
 
-    A record without a payload is from a restore. Its target may belong to a Tenant that has left, so access ends at once.
+    A record without a payload is from a restore. Its target may belong to a Tenant that has left, so a role or a binding is
+    removed at once.
     """
     change = withdrawal(record) or Change(number)
     prompt = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
@@ -79,13 +80,13 @@ class Waiting:
 
     progress: Progress
     served: Container[str]  # units
-    tenants: Container[str]  # those that have not left
-    groups: Set[str]  # the paths of those that the rollout changes
+    tenants: Container[str]  # those that are still in the scope
+    groups: Set[str]  # the paths of the groups that the rollout changes
     creates: Container[tuple[str, str, str]] = ()  # unit, API group and kind of the targets whose creation waits
     immediate: Container[tuple[str, str]] = ()  # kind and name of the copies whose removal never waits
 
     def __call__(self, decision: Decision) -> bool:
-        """Only the change waits, and nothing waits that belongs to a namespace or a Tenant that has left."""
+        """Only changes wait. Nothing waits in a namespace or a Tenant that has left the scope."""
         desired, record, unit = decision.item.desired, decision.item.record, decision.source.unit
         pending = self.progress.pending
         if not (bool(pending) if unit == SHARED else unit in pending and unit in self.served):
@@ -102,9 +103,9 @@ class Waiting:
 
 
 def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Record | None:
-    """The record of a target whose change waits. A change to Orphan counts at once, because pruning may not wait.
+    """The record of a target whose change waits. A change to Orphan takes effect at once, because pruning might not wait.
 
-    A target that a restore has brought back, or may have, gets a record. It could otherwise not be pruned before its wave.
+    A target that may have been restored gets a record. Otherwise it could not be pruned before its wave.
     """
     desired, live, record = decision.item.desired, decision.item.live, decision.item.record
     if record is None and desired is not None and (restored or decision.former):
@@ -136,10 +137,10 @@ def unready_units(
     delayed: Set[Key],
     may_recover: Callable[[Record], bool],
 ) -> dict[str, Unready]:
-    """The units that are not Ready, and why. `problems` are those of rendering, by unit.
+    """The units that are not Ready, with the reasons. `problems` are the render problems, by unit.
 
     The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. No wave waits for
-    another parent. An Unhealthy target that `may_recover` has time until the timeout.
+    another parent. An Unhealthy target that `may_recover` fails only after the timeout.
     """
     done = _PRUNED | {Reason.HANDOVER_PENDING}
     kept = (one for key in leaving if (one := records[key]).reason not in done and (counts(one) or key in delayed))
@@ -150,5 +151,5 @@ def unready_units(
         if key not in delayed and counts(one)
     )
     for unit, reason in (*failed, *problems):
-        unready[unit] = max(unready.get(unit, Unready.NOT_YET), _PASSING.get(reason, Unready.FAILED))
+        unready[unit] = max(unready.get(unit, Unready.NOT_YET), _TRANSIENT.get(reason, Unready.FAILED))
     return unready

@@ -13,7 +13,7 @@ from policy.plan.progress import Progress
 
 
 class State(IntEnum):
-    """How much attention something needs, the most first."""
+    """The state of a parent, unit or target, the most urgent first."""
 
     FAILED = 0
     WAITING = 1
@@ -69,7 +69,7 @@ _REASONS: Mapping[Reason, tuple[State, str]] = {
 
 
 def assess(record: Record) -> tuple[State, str]:
-    """The state of a target, and what the user should do about it."""
+    """The state of a target, and the remedy for the user."""
     other = (State.APPLIED, "") if record.ok else (State.FAILED, "Follow the message, and read the parent's Ready condition.")
     return _FORGOTTEN if record.gone else _REASONS.get(record.reason, other)
 
@@ -90,9 +90,9 @@ def parent_standing(parent: Parent) -> Standing:
 
 
 def unit_standings(status: Manifest) -> dict[str, Standing]:
-    """What the status reports about whole units. Their records do not show a failure to render.
+    """The states of whole units, from the status. Records do not show a failure to render.
 
-    The unit "" is that of scope None. With another scope, it stands for the units that the status does not list.
+    The unit "" is that of scope None. With another scope, it represents the units that the status does not list.
     """
     progress = Progress.of(status)
     return {

@@ -19,7 +19,7 @@ _AFTER_AN_EDIT = "if you have just edited a source, run this command again"
 
 @dataclass(frozen=True, slots=True)
 class Action:
-    """The line for the user, and the annotations to patch. None removes an annotation."""
+    """The message for the user, and the annotations to patch. None removes an annotation."""
 
     message: str
     annotations: Mapping[str, str | None] = field(default_factory=dict)
@@ -31,21 +31,21 @@ def command(verb: str, parent: Parent) -> str:
 
 
 def is_current(parent: Parent) -> bool:
-    """Whether the status reflects the spec and the annotations, as far as the controller will act on them."""
+    """Whether the status reflects the spec, and all annotations on which the controller will act."""
     progress, requests = Progress.of(parent.status), Requests.of(parent.annotations)
     pausable = progress.phase is Phase.PROGRESSING and bool(progress.pending)
     unanswered = (
         progress.is_resumed_by(requests.resume)
         or progress.is_promoted_by(requests.promote)
         or (pausable and requests.paused != (progress.waiting_for == WaitingFor.RESUME))
-        or (pausable and not progress.wave and not progress.waiting_for)  # a new change that the controller has not judged yet
+        or (pausable and not progress.wave and not progress.waiting_for)  # a new change that the controller has not checked yet
     )
     return _is_observed(parent) and (not unanswered or bool(_obstacle(parent)))
 
 
 def promote(parent: Parent, *, full: bool = False, change: str | None = None) -> Action:
     """Start the waiting stage, or end the interval. `full` skips all waiting. `change` is the only change to promote."""
-    progress, requests = _active(parent), Requests.of(parent.annotations)
+    progress, requests = _active_progress(parent), Requests.of(parent.annotations)
     if change not in (None, progress.rendered):
         review = f"review it with `{command('status', parent)}`, and pass its ID"
         raise _refusal(parent, f"nothing was promoted: the present change is {progress.rendered}, not {change!r}: {review}")
@@ -56,7 +56,7 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
         if full:
             return Action(message)
         raise _refusal(parent, message)
-    if full or requests.promote == progress.full_promotion:  # a plain promotion must not replace an unanswered full one
+    if full or requests.promote == progress.full_promotion:  # a plain promotion must not replace a pending full one
         return Action(f"fully promoted the change {progress.rendered}", {PROMOTE_ROLLOUT: progress.full_promotion})
     skip = f"add --full to update {_units(parent, len(progress.pending))} at once"
     if requests.paused:
@@ -71,7 +71,7 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
 
 
 def promotion_result(before: Parent, after: Parent, value: str) -> str:
-    """What a promotion has started. `after` is the first version that has handled `value`, and `before` precedes it."""
+    """Describe the effect of a promotion. `after` is the first version that has handled `value`, and `before` precedes it."""
     old, new = Progress.of(before.status), Progress.of(after.status)
     if old.rendered != new.rendered or not old.is_promoted_by(value):
         moved = f"the change ID has changed from {old.rendered} to {new.rendered}"
@@ -90,8 +90,8 @@ def promotion_result(before: Parent, after: Parent, value: str) -> str:
 
 
 def pause(parent: Parent) -> Action:
-    """Start no further wave. A parent that is cordoned or blocked accepts it too, so that it does not continue later."""
-    progress = _stored(parent)
+    """Pause the rollout. This also works for a cordoned or blocked parent, so that its rollout does not continue later."""
+    progress = _stored_progress(parent)
     remedy = f"run `{command('resume', parent)}` to end the pause"
     if Requests.of(parent.annotations).paused:
         return Action(f"already paused: {remedy}")
@@ -103,19 +103,19 @@ def pause(parent: Parent) -> Action:
 
 def resume(parent: Parent) -> Action:
     """End the pause, or else the halt. One command never ends both, because the user may not know of the halt."""
-    progress = _stored(parent)
+    progress = _stored_progress(parent)
     left = f"{_units(parent, len(progress.pending))} left to update{_next_stage(progress)}"
     waiting = left if progress.pending else "no wave is waiting"
     if Requests.of(parent.annotations).paused:
-        halt = f"the halt remains: a second `{command('resume', parent)}` continues in spite of {_failed(parent)}"
+        halt = f"the halt remains: a second `{command('resume', parent)}` continues in spite of {_failed_units(parent)}"
         rest = _obstacle(parent) or (halt if progress.phase is Phase.HALTED else "")
         return Action(f"ended the pause, but {rest}" if rest else f"ended the pause: {waiting}", {PAUSE_ROLLOUT: None})
-    if _active(parent).phase is Phase.HALTED:
-        return Action(f"resumed in spite of {_failed(parent)}: {waiting}", {RESUME_ROLLOUT: progress.token})
+    if _active_progress(parent).phase is Phase.HALTED:
+        return Action(f"resumed in spite of {_failed_units(parent)}: {waiting}", {RESUME_ROLLOUT: progress.token})
     return Action("; ".join(filter(None, ("the rollout is neither paused nor halted", _promotion_hint(parent)))))
 
 
-def _stored(parent: Parent) -> Progress:
+def _stored_progress(parent: Parent) -> Progress:
     if parent.deleting:
         raise Blocked(Reason.DELETING, f"{parent} is being deleted, and a deletion has no waves")
     if "rollout" not in (parent.object.get("spec") or {}):
@@ -123,9 +123,9 @@ def _stored(parent: Parent) -> Progress:
     return Progress.of(parent.status)
 
 
-def _active(parent: Parent) -> Progress:
+def _active_progress(parent: Parent) -> Progress:
     """The rollout, if the controller works on it and has observed the spec."""
-    progress = _stored(parent)
+    progress = _stored_progress(parent)
     if cause := _obstacle(parent) or ("" if _is_observed(parent) else _UNOBSERVED):
         raise _refusal(parent, cause)
     return progress
@@ -136,7 +136,7 @@ def _is_observed(parent: Parent) -> bool:
 
 
 def _obstacle(parent: Parent) -> str:
-    """Why the controller handles no annotation, with the remedy."""
+    """The reason why the controller ignores the annotations, with the remedy. Empty if it handles them."""
     ready = ready_of(parent.status)
     if parent.cordoned:
         return "the parent is cordoned: set spec.cordoned to false to continue"
@@ -149,7 +149,7 @@ def _check_not_halted(parent: Parent) -> None:
     if Progress.of(parent.status).phase is Phase.HALTED:
         twice = " twice (the first ends the pause)" if Requests.of(parent.annotations).paused else ""
         remedy = f"correct or revert the change and run this command again, or run `{command('resume', parent)}`{twice}"
-        raise _refusal(parent, f"the rollout is halted by {_failed(parent)}, and a promotion ends no halt: {remedy}")
+        raise _refusal(parent, f"the rollout is halted by {_failed_units(parent)}, and a promotion ends no halt: {remedy}")
 
 
 def _promotion_hint(parent: Parent) -> str:
@@ -162,7 +162,7 @@ def _next_stage(progress: Progress) -> str:
     return f", starting with the stage {progress.next_stage}" if progress.next_stage else ""
 
 
-def _failed(parent: Parent) -> str:
+def _failed_units(parent: Parent) -> str:
     progress = Progress.of(parent.status)
     names = sorted(progress.failures - progress.accepted)
     return f"{_units(parent, len(names), 'failed ')} ({some(names)})"

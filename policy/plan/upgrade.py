@@ -1,4 +1,4 @@
-"""Keeps an upgrade alone from pruning the targets of a resource, or from applying them to more namespaces.
+"""Ensures that an upgrade alone neither prunes the targets of a parent nor applies them to more namespaces.
 
 The status shows which release has reconciled the spec: 0.1.0 wrote no `summary`, and 0.2.0 no `appliedSpec`.
 """
@@ -30,10 +30,10 @@ def has_condition(parent: Parent, type_: str) -> bool:
 
 def is_of_first_release(parent: Parent) -> bool:
     """Whether release 0.1.0 was the last to reconcile this spec of a TenantResource or GlobalTenantResource."""
-    return _is_of_a_release(parent) and "summary" not in parent.status
+    return _is_of_earlier_release(parent) and "summary" not in parent.status
 
 
-def _is_of_a_release(parent: Parent) -> bool:
+def _is_of_earlier_release(parent: Parent) -> bool:
     resource = parent.kind.family is Family.NATIVE and not (parent.kind.gated or parent.kind.library)
     return resource and is_unedited(parent) and "appliedSpec" not in parent.status
 
@@ -41,11 +41,11 @@ def _is_of_a_release(parent: Parent) -> bool:
 def kept_departures(
     parent: Parent, intent: Intent, records: Mapping[Key, Record], world: Tenancy, has_left: Callable[[Record], bool]
 ) -> dict[Key, Record]:
-    """The new records of the targets that a blocked parent keeps although they have left, and of those that have returned.
+    """The new records of a blocked parent's targets that have left the scope and are kept, or that have returned to it.
 
-    While a parent was blocked, 0.1.0 pruned nothing, and 0.2.0 only the targets of a TenantResource outside its Tenant.
+    While a parent was blocked, 0.1.0 pruned nothing, and 0.2.0 pruned only the targets of a TenantResource outside its Tenant.
     """
-    upgraded, first, spec = _is_of_a_release(parent), is_of_first_release(parent), f"generation {parent.generation}"
+    upgraded, first, spec = _is_of_earlier_release(parent), is_of_first_release(parent), f"generation {parent.generation}"
     found: dict[Key, Record] = {}
     for key, record in records.items():
         new = upgraded and not is_blocked(record) and (first or not is_outside(intent, world, key.namespace))
@@ -62,7 +62,7 @@ def stays_closed(parent: Parent) -> bool:
 
 
 def closed_namespaces(intent: Intent, served: Container[str]) -> set[str]:
-    """The namespaces that such a parent skips. It never skips one that has targets, which would prune them."""
+    """The namespaces that a parent with `stays_closed` skips. One that has targets is never skipped, which would prune them."""
     return {
         name for group in intent.groups for name in exact_names(group) if name.startswith(SYSTEM_PREFIX) and name not in served
     }

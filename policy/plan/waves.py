@@ -35,8 +35,8 @@ class Fleet:
         found: dict[Stage, list[str]] = {stage: [] for stage in self.members}
         for unit, labels in served.items():
             next(units for stage, units in found.items() if not stage.selector or stage.selector.matches(labels)).append(unit)
-        members = {stage: _replaced(units, planned, found[stage]) for stage, units in self.members.items()}
-        return Fleet(self.spec, _replaced(self.units, planned, served), members)
+        members = {stage: _replace_units(units, planned, found[stage]) for stage, units in self.members.items()}
+        return Fleet(self.spec, _replace_units(self.units, planned, served), members)
 
     @property
     def hints(self) -> tuple[str, ...]:
@@ -79,6 +79,6 @@ class Fleet:
             yield from ((waiting & first, size), (waiting - first, size))
 
 
-def _replaced(units: Units, old: Collection[str], new: Collection[str]) -> Units:
-    """Copies the set only if a unit joins or leaves it."""
+def _replace_units(units: Units, old: Collection[str], new: Collection[str]) -> Units:
+    """Replace the `old` units with the `new` ones. The set is copied only if a unit joins or leaves it."""
     return units if units.intersection(old) == set(new) else units.difference(old).union(new)

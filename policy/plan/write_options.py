@@ -49,10 +49,10 @@ def looks(decision: Decision) -> bool:
     if lists_in(desired.manifest, desired.policy.merge_lists) or has_merged(decision):
         return True
     write_options = desired.write_options
-    return write_options.retain or write_options.owner is not None or bool(_ignored(decision, desired))
+    return write_options.retain or write_options.owner is not None or bool(_ignored_paths(decision, desired))
 
 
-def _ignored(decision: Decision, desired: Desired) -> tuple[str, ...]:
+def _ignored_paths(decision: Decision, desired: Desired) -> tuple[str, ...]:
     """The paths that keep their live values. A takeover is forced, so an empty placeholder would overwrite a certificate."""
     return desired.write_options.ignore if decision.verb == Verb.APPLY or decision.reason == Reason.TAKE_OVER else ()
 
@@ -72,7 +72,7 @@ def _has_unowned_keys(decision: Decision) -> bool:
 
 
 def reclaimed_entries(decision: Decision, owner: Owner, found: Manifest) -> Entries:
-    """The managedFields of a restored or wiped target, with the parent's entry rebuilt."""
+    """The managedFields of a target that was restored or has lost them, with the parent's entry rebuilt."""
     desired = decision.item.desired
     manifest = {"apiVersion": decision.source.ref.api_version} if desired is None or decision.keeps_content else desired.manifest
     return reclaimed(found, owner.manager, decision.former or owner.parent, manifest, created=decision.created)
@@ -88,7 +88,7 @@ def without_former_controller(decision: Decision, found: Manifest) -> list[Manif
 
 
 def lacks_owner(decision: Decision, problem: Conflict) -> bool:
-    """Whether a conflict on a managed object may only be the result of a restore or a wipe."""
+    """Whether a conflict on a managed object may be caused only by a restore or by lost managedFields."""
     return decision.verb == Verb.APPLY and any(
         name in managers for managers in problem.fields.values() for name in (WIPED, UNKNOWN)
     )
@@ -119,7 +119,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     """Build an Adopt or Apply for this live object. `stored`: see `prepare_create`. Raises Blocked (ControllerTaken)."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    created, before = _owned(decision, desired, found)
+    created, before = _resolve_controller(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
     desired = _with_spared(decision, desired, found, fields)
     manifest = desired.manifest
@@ -128,12 +128,12 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
         found = alone
     if desired.write_options.retain:
         retained = without(extract(found, fields), tuple((name,) for name in data_fields(manifest)))
-        manifest = retain_fields(_ours(retained, desired), manifest, desired.nulls)
+        manifest = retain_fields(_without_added_metadata(retained, desired), manifest, desired.nulls)
         before += _removals(found, owner.manager, desired.nulls)
-    if ignored := _ignored(decision, desired):
+    if ignored := _ignored_paths(decision, desired):
         for path in ignored:
             manifest = ignoring(manifest, found, fields, parse(path))
-        manifest = restore_identity(_ours(manifest, desired), desired.manifest, desired.write_options.keep)
+        manifest = restore_identity(_without_added_metadata(manifest, desired), desired.manifest, desired.write_options.keep)
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
     shelter = _has_unowned_keys(replace(decision, created=created))
     before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, shelter=shelter)
@@ -141,13 +141,13 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     uid, version = found["metadata"]["uid"], found["metadata"]["resourceVersion"]
     desired = replace(desired, manifest=manifest)
     body = payload(desired, owner.parent, owner.account, created=created, uid=uid, version=version, title=owner.title)
-    # A change of other entries in a merged list is no repair, and must not count towards Contested.
+    # A change of other entries in a merged list is not a repair, and must not count towards Contested.
     reason = Reason.CHANGED if wanted and decision.reason == Reason.DRIFTED and same(body, found) else decision.reason
     return PreparedApply(replace(decision, created=created, reason=reason), body, tuple(pinned(found, before)), frozenset(wanted))
 
 
 def _with_spared(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
-    """The target with the values that release 0.1.0 had left in it, if only the upgrade or a repair would remove them."""
+    """Add the values that release 0.1.0 had left in the target, if only the upgrade or a repair would remove them."""
     spared, record = desired.write_options.spared, decision.item.record
     if spared is None or record is None or not desired.write_options.retain:
         return desired
@@ -177,10 +177,10 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     if decision.keeps_content:
         manifest = restore_identity(manifest, desired.manifest, desired.write_options.keep)
         if (controller := controller_of(found)) and controller["uid"] != (desired.write_options.owner or {}).get("uid"):
-            desired = replace(desired, write_options=replace(desired.write_options, owner=None))  # an object has only one
+            desired = replace(desired, write_options=replace(desired.write_options, owner=None))  # only one controller is allowed
     elif decision.former:  # the entry may be lost: own the rendered fields again, with their live values
-        manifest = _merged(_scalars_at(found, desired.manifest), manifest)
-    manifest = _ours(manifest, desired)
+        manifest = _merge(_scalars_at(found, desired.manifest), manifest)
+    manifest = _without_added_metadata(manifest, desired)
     metadata = manifest["metadata"] | {
         name: found["metadata"][name] for name in ("name", "namespace") if name in found["metadata"]
     }
@@ -219,7 +219,7 @@ def restore_identity(manifest: Manifest, wanted: Manifest, keep: tuple[str, ...]
     return {**manifest, "apiVersion": wanted["apiVersion"], "kind": wanted["kind"], "metadata": {**metadata, **fixed}}
 
 
-def _owned(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:
+def _resolve_controller(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:
     """Whether the object counts as created, and the patch that allows the new controller reference."""
     write_options, controller = desired.write_options, controller_of(found)
     if write_options.owner is None or controller is None:
@@ -247,31 +247,31 @@ def retain_fields(owned: Any, manifest: Any, nulls: tuple[tuple[str, ...], ...])
 
     A null removes only owned fields. `data: null` therefore does not remove what `stringData` provides.
     """
-    return _merged(without(owned, nulls), manifest)
+    return _merge(without(owned, nulls), manifest)
 
 
 def without(value: Any, paths: tuple[tuple[str, ...], ...]) -> Any:
     """A copy of the value without these paths."""
     for path in paths:
-        value = _removed(value, path)
+        value = _remove_path(value, path)
     return value
 
 
-def _merged(owned: Any, manifest: Any) -> Any:
+def _merge(owned: Any, manifest: Any) -> Any:
     if not (isinstance(owned, dict) and isinstance(manifest, dict)):
         return manifest
-    return owned | {key: _merged(owned.get(key), value) for key, value in manifest.items()}
+    return owned | {key: _merge(owned.get(key), value) for key, value in manifest.items()}
 
 
-def _removed(value: Any, path: tuple[str, ...]) -> Any:
+def _remove_path(value: Any, path: tuple[str, ...]) -> Any:
     if not isinstance(value, dict) or path[0] not in value:
         return value
     if len(path) == 1:
         return {key: inner for key, inner in value.items() if key != path[0]}
-    return value | {path[0]: _removed(value[path[0]], path[1:])}
+    return value | {path[0]: _remove_path(value[path[0]], path[1:])}
 
 
-def _ours(owned: Manifest, desired: Desired) -> Manifest:
+def _without_added_metadata(owned: Manifest, desired: Desired) -> Manifest:
     """The owned fields without those that each apply adds again: identity, Copyhold's keys and the owner reference."""
     metadata = {key: value for key, value in (owned.get("metadata") or {}).items() if key not in SERVER_SET}
     for place in ("labels", "annotations"):
@@ -285,7 +285,7 @@ def _ours(owned: Manifest, desired: Desired) -> Manifest:
 
 def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) -> list[Manifest]:
     """The patch for nulls on fields that other field managers own. Omitting a field removes it only for its sole owner."""
-    there = [path for null in nulls for path in _spared(_at(found, null), null)]
+    there = [path for null in nulls for path in _removable_paths(_at(found, null), null)]
     entries = found["metadata"].get("managedFields") or ()
     ours, sent = entry_of(found, holder) or {}, field_manager(holder)
     theirs = [entry.get("fieldsV1") or {} for entry in entries if entry.get("manager") != sent]
@@ -293,7 +293,7 @@ def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) 
     return [{"op": "remove", "path": pointer(path)} for path in shared]
 
 
-def _spared(value: Any, path: tuple[str, ...]) -> list[tuple[str, ...]]:
+def _removable_paths(value: Any, path: tuple[str, ...]) -> list[tuple[str, ...]]:
     """The paths that a null removes from this value. Copyhold's labels and annotations are never removed."""
     if value in (None, {}):
         return []

@@ -1,4 +1,4 @@
-"""Computes the least permissions for the sources, the targets and the inventory of one parent or permit template.
+"""Computes the minimal permissions for the sources, the targets and the inventory of one parent or permit template.
 
 A target is created by a server-side apply, whose path has the name. `resourceNames` therefore limits the verb `create` too.
 """
@@ -28,7 +28,7 @@ _BY_HAND = "grant that with a role of your own"
 
 
 class ResourceName(NamedTuple):
-    """How RBAC names a kind."""
+    """The resource name and the scope of a kind."""
 
     plural: str
     namespaced: bool
@@ -36,7 +36,7 @@ class ResourceName(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Outline:
-    """A parent or a permit template, as far as permissions depend on it.
+    """The parts of a parent or a permit template on which its permissions depend.
 
     The strings of `groups` have placeholders for their expressions, and the documents of a `template` are among the `targets`.
     """
@@ -58,7 +58,7 @@ class Outline:
 
 @dataclass(slots=True)
 class Needs:
-    """The permissions of the ServiceAccount, the (group, plural) that the controller watches, and what is left to the user."""
+    """The permissions of the ServiceAccount, the (group, plural) that the controller watches, and warnings for the user."""
 
     permissions: set[Permission] = field(default_factory=set)
     resources: set[tuple[str, str]] = field(default_factory=set)
@@ -66,7 +66,7 @@ class Needs:
 
 
 def targets_of(group: Group) -> Iterator[Manifest]:
-    """The targets of a group, and what is known of its copies. A list is replaced by its items."""
+    """The targets of a group, and outlines of its copies. A list is replaced by its items."""
     waiting = list(group.targets)
     for target in waiting:
         kind, items = text_at(target, "kind"), target.get("items")
@@ -105,7 +105,7 @@ def written_kinds(groups: Iterable[Group]) -> set[GroupKind]:
 
 
 def needs(outline: Outline, resources: Mapping[GroupKind, ResourceName]) -> Needs:
-    """What an outline needs. `resources` has every kind that it reads or writes."""
+    """The permissions that an outline needs. `resources` must have every kind that it reads or writes."""
     collector = _Collector(outline, resources)
     for position, group in enumerate(outline.groups):
         collector.add_group(group, group.place or f"spec.resources[{position}]")
@@ -199,9 +199,9 @@ class _Collector:
             )
 
     def _add_role(self, role: _Target) -> None:
-        """The API server lets a user write a role only with all its permissions, or with `escalate`, which allows more."""
+        """Add the permissions to write a role. RBAC requires all permissions in the role, or the broader verb `escalate`."""
         partial = role.policy.creation is not Creation.OWNER and ("rules" not in role.manifest or bool(role.policy.merge_lists))
-        granted = None if partial or role.manifest.get("aggregationRule") else self._granted(role)
+        granted = None if partial or role.manifest.get("aggregationRule") else self._role_permissions(role)
         if granted is not None:
             self.found.permissions |= granted
             self.covered.append(role)
@@ -213,7 +213,7 @@ class _Collector:
         self._grant(role.namespaces, RBAC, self.resources[role.kind].plural, self._values(role.name), ["escalate"])
         self._warn(role.place, f"{cause}, so the output has the verb escalate, which can grant any permission: review it")
 
-    def _granted(self, role: _Target) -> set[Permission] | None:
+    def _role_permissions(self, role: _Target) -> set[Permission] | None:
         """The permissions in the rules of a role, or None if they are unknown or have a wildcard."""
         rules, found = role.manifest.get("rules") or [], set[Permission]()
         for rule in rules if isinstance(rules, list) else [None]:
@@ -238,7 +238,7 @@ class _Collector:
         return None if any("*" in word for word in words) else words
 
     def add_bindings(self) -> None:
-        """The API server lets a user write a binding only with all permissions of its role, or with `bind` on that role."""
+        """Add the permissions to write bindings. RBAC requires all permissions of the role, or `bind` on that role."""
         for target in (target for target in self.targets if target.kind in BINDINGS):
             kind, name = (text_at(target.manifest, "roleRef", part) or UNKNOWN for part in ("kind", "name"))
             if _has_role(self.covered, target, kind, name):
@@ -257,7 +257,9 @@ class _Collector:
                 self._warn(target.place, f"{cause}, and the ServiceAccount needs bind on each possible role: {_BY_HAND}")
 
     def add_records(self) -> None:
-        """The recorded targets that the groups do not explain: those to prune, and those whose kind is computed."""
+        """Add the permissions for recorded targets that the groups do not show: those to prune, and those whose kind is
+        computed.
+        """
         planned = frozenset(self.found.permissions)
         anywhere = self.outline.per_namespace and any(self._units(group) == EVERYWHERE for group in self.outline.groups)
         for record in (record for record in self.outline.records if record.resource):
@@ -280,7 +282,7 @@ class _Collector:
         return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)))
 
     def _for_tenants(self) -> set[Permission]:
-        """A tenant gets no ClusterRoleBinding, no verb that grants further permissions, and nothing in other namespaces."""
+        """Drop the permissions that a tenant must not get: cluster-wide ones, those that grant more, and other namespaces."""
         outline = self.outline
         refused = {
             each
@@ -295,7 +297,7 @@ class _Collector:
         return self.found.permissions - refused
 
     def _without_new_namespaces(self, permissions: set[Permission]) -> set[Permission]:
-        """A Role cannot be applied to a namespace that the parent has yet to create."""
+        """Make permissions cluster-wide if the parent creates their namespace, because no Role can be applied there yet."""
         created = (target for target in self.targets if target.kind == _NAMESPACE and target.policy.creation != Creation.MERGE)
         new = {name for target in created for name in self._values(target.name)}
         new &= {each.namespace for each in permissions} - {""}

@@ -11,7 +11,7 @@ from zlib import crc32
 from apis.intent import Engine
 
 UNKNOWN = "\ue000"
-"""Starts each placeholder, and alone stands for any value. It is a private character that YAML accepts without quotes."""
+"""The first character of each placeholder. Alone, it means any value. It is a private-use character that YAML accepts."""
 
 # Without the bound, each quote of an unclosed string would be followed to the end of its line.
 _QUOTED = r""""(?:[^"\\\n]++|\\.){0,64}+"|'(?:[^'\\\n]++|\\.){0,64}+'|`[^`]*+`"""
@@ -26,7 +26,7 @@ _QUOTING = re.compile(r"\|(?:tojson|toJson|quote)$")
 
 
 def placeholder(expression: str) -> str:
-    """What stands for an expression. Spaces and a final quoting filter make no difference."""
+    """The placeholder for an expression. Spaces and a final quoting filter are ignored."""
     text = _QUOTING.sub("", "".join(expression.split())).lstrip("$.")
     return f"{UNKNOWN}{crc32(text.encode(errors='replace')):08x}"
 
@@ -44,16 +44,19 @@ def masked_value(value: Any, engine: Engine) -> Any:
         return {masked_value(key, engine): masked_value(item, engine) for key, item in value.items()}
     if isinstance(value, list):
         return [masked_value(item, engine) for item in value]
-    return _masked(value, Engine.JINJA, lambda _: UNKNOWN) if isinstance(value, str) else value
+    return _mask(value, Engine.JINJA, lambda _: UNKNOWN) if isinstance(value, str) else value
 
 
 def masked_text(text: str, engine: Engine) -> str:
     """A `template` with all its branches, and with the body of each loop once. A statement inside a value makes it unknown."""
-    return text if engine is Engine.NONE else _masked(text, engine, lambda line: UNKNOWN if line.strip(" \t-") else "")
+    return text if engine is Engine.NONE else _mask(text, engine, lambda line: UNKNOWN if line.strip(" \t-") else "")
 
 
-def _masked(text: str, engine: Engine, statement: Callable[[str], str]) -> str:
-    """`statement` gives what replaces a statement, from the text before it on its line."""
+def _mask(text: str, engine: Engine, statement: Callable[[str], str]) -> str:
+    """Replace the tags of a template.
+
+    `statement` returns the replacement for a statement, given the text before it on its line.
+    """
     parts, line, end = [], "", 0
     for found in _TAGS[engine].finditer(text):
         before, tag, end = text[end : found.start()], found[0], found.end()

@@ -32,7 +32,7 @@ def unshared(found: Manifest, holder: str, manifest: Manifest) -> Entries:
         path
         for key, fields in (entry_of(found, holder) or {}).items()
         if (part := part_of(rendered, key)) is not None
-        for path in _dropped(fields, part, (key,), replaced=key.removeprefix("f:") in maps)
+        for path in _dropped_paths(fields, part, (key,), replaced=key.removeprefix("f:") in maps)
     ]
     return [
         entry if entry.get("manager", "").startswith(MANAGER_PREFIX) else reduce(revoked, paths, [entry])[0]
@@ -40,7 +40,7 @@ def unshared(found: Manifest, holder: str, manifest: Manifest) -> Entries:
     ]
 
 
-def _dropped(fields: Manifest, value: Any, path: tuple[str, ...], *, replaced: bool) -> Iterator[tuple[str, ...]]:
+def _dropped_paths(fields: Manifest, value: Any, path: tuple[str, ...], *, replaced: bool) -> Iterator[tuple[str, ...]]:
     """The owned paths that `value` lacks. A field of a map counts only if the map is `replaced`, as in a list entry."""
     for key, inner in fields.items():
         if key == ".":
@@ -49,4 +49,4 @@ def _dropped(fields: Manifest, value: Any, path: tuple[str, ...], *, replaced: b
         if part is None and counts:
             yield (*path, key)
         elif part is not None:
-            yield from _dropped(inner, part, (*path, key), replaced=counts)
+            yield from _dropped_paths(inner, part, (*path, key), replaced=counts)

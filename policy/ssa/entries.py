@@ -37,11 +37,11 @@ def is_own(entry: Manifest, holder: str) -> bool:
 def replacing(found: Manifest, entries: Entries) -> list[Manifest]:
     """The JSON patch operations that store these entries. There are none if the object has them already."""
     stored = entries_of(found)
-    same = len(entries) == len(stored) and all(_untimed(entry) in map(_untimed, stored) for entry in entries)
+    same = len(entries) == len(stored) and all(_without_time(entry) in map(_without_time, stored) for entry in entries)
     return [] if same else [{"op": "add", "path": "/metadata/managedFields", "value": entries}]
 
 
-def _untimed(entry: Manifest) -> Manifest:
+def _without_time(entry: Manifest) -> Manifest:
     return {key: value for key, value in entry.items() if key != "time"}
 
 
@@ -107,11 +107,11 @@ def keeper(api_version: str) -> Manifest:
 
 
 def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, created: bool) -> Entries:
-    """Rebuild a parent's entry after a restore or a wipe of managedFields. `former` is the parent's UID in the object's labels.
+    """Rebuild a parent's entry after a restore or a loss of managedFields. `former` is the parent's UID in the object's labels.
 
     The entry inherits the fields of that parent, and owns its labels and annotations, so that the next apply replaces them. An
-    Update entry that owns these labels stands for the restore or the wipe, not for a decision about any field. It loses the
-    fields of the `manifest`, and the others pass to `UNKNOWN`.
+    Update entry that owns these labels comes from the restore or the loss, and not from a deliberate edit. It loses the fields of
+    the `manifest`, and its other fields pass to `UNKNOWN`.
     """
     metadata, version = found["metadata"], manifest["apiVersion"]
     keys = [
@@ -126,7 +126,7 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
     for entry in entries_of(found):
         if not is_own(entry, holder) and _is_predecessor(entry, former, metadata.get("labels") or {}):
             inherited = union(inherited, entry["fieldsV1"])
-        elif _is_wholesale(entry, former) or (created and entry.get("manager") == UNKNOWN):
+        elif _is_restore_entry(entry, former) or (created and entry.get("manager") == UNKNOWN):
             unknown = union(unknown, reduce(_without, keys, minus(entry["fieldsV1"], manifest, created=created)))
         else:
             kept.append(entry)
@@ -198,7 +198,10 @@ def _leaves(value: Any, path: Keys) -> list[Keys]:
 
 
 def _is_predecessor(entry: Manifest, former: str, labels: Manifest) -> bool:
-    """Velero restores managedFields in a second request. After a takeover in between, the entry owns a label that is absent."""
+    """Whether an Apply entry belongs to the former parent.
+
+    Velero restores managedFields in a second request. After a takeover in between, the entry owns a label that is absent.
+    """
     manager = entry.get("manager", "")
     if not manager.startswith(MANAGER_PREFIX) or entry.get("operation") != "Apply":
         return False
@@ -206,7 +209,7 @@ def _is_predecessor(entry: Manifest, former: str, labels: Manifest) -> bool:
     return _owns_label(entry, f"{PARENT_PREFIX}{uid}") and (uid == former or f"{PARENT_PREFIX}{uid}" not in labels)
 
 
-def _is_wholesale(entry: Manifest, former: str) -> bool:
+def _is_restore_entry(entry: Manifest, former: str) -> bool:
     account = below(entry, ("f:metadata", "f:annotations", f"f:{ACCOUNT_PREFIX}{former}"))
     return entry.get("operation") == "Update" and account is not None and _owns_label(entry, f"{PARENT_PREFIX}{former}")
 

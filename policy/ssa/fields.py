@@ -20,17 +20,17 @@ Path = tuple[str, ...]
 
 
 def steps(path: str) -> Path:
-    """The parts of a path; the numbers of list items are parts like others."""
+    """Split a path into its parts. List indexes are strings like the other parts."""
     return tuple(quoted or bracketed or _ESCAPED.sub(r"\1", plain) for _, quoted, bracketed, plain in _PART.findall(path))
 
 
 def step(key: str) -> str:
-    """One more part of a path, as it is written: `.key`, or `[example.com/key]`."""
+    """Format a key as a part of a path: `.key`, or `[example.com/key]`."""
     return f"[{key}]" if "." in key or "/" in key else f".{key}"
 
 
 def at(value: Any, path: Sequence[str]) -> Any:
-    """What stands at a path; None when nothing does."""
+    """The value at a path, or None if it is absent."""
     for part in path:
         if isinstance(value, list):
             index = index_of(value, part)
@@ -43,7 +43,7 @@ def at(value: Any, path: Sequence[str]) -> Any:
 
 
 def index_of(items: Sequence[Any], part: str) -> int | None:
-    """The item of a list that is meant: by its number, or by a field of it as in `name=web`; None when there is none."""
+    """The index of the list item that `part` names, by position or as in `name=web`. None if there is no such item."""
     if part.isdecimal():
         return int(part) if int(part) < len(items) else None
     name, sign, wanted = part.partition("=")
@@ -53,7 +53,7 @@ def index_of(items: Sequence[Any], part: str) -> int | None:
 
 @dataclass(frozen=True, slots=True, order=True)
 class Holder:
-    """A field manager that owns a field, or a part of it. `operation` is `Apply` or `Update`, `subresource` mostly empty."""
+    """A field manager that owns a field or a part of it. `operation` is `Apply` or `Update`. `subresource` is usually empty."""
 
     manager: str
     operation: str
@@ -61,7 +61,7 @@ class Holder:
 
 
 def holders(manifest: Manifest, path: Sequence[str]) -> list[Holder]:
-    """Who owns a field: the field itself, something below it, or the whole of which it is a part. By name; none for no entry."""
+    """The field managers that own a field, a field below it, or an atomic value that contains it. Sorted by name."""
     found = set()
     for entry in manifest["metadata"].get("managedFields") or ():
         if _owns(entry.get("fieldsV1") or {}, manifest, path):
@@ -73,13 +73,13 @@ def _owns(fields: Manifest, value: Any, path: Sequence[str]) -> bool:
     if not path:
         return True
     if all(key == "." for key in fields):
-        return bool(fields) or value is not None  # a leaf: all that is below it is owned as one piece
-    inner = next((nested for key, nested in fields.items() if _names(key, path[0], value)), None)
+        return bool(fields) or value is not None  # a leaf: everything below it is owned as one value
+    inner = next((nested for key, nested in fields.items() if _refers_to(key, path[0], value)), None)
     return inner is not None and _owns(inner, at(value, path[:1]), path[1:])
 
 
-def _names(key: str, part: str, value: Any) -> bool:
-    """Does a key of a field set name this part of a value?"""
+def _refers_to(key: str, part: str, value: Any) -> bool:
+    """Whether a key of a field set refers to this part of a value."""
     if key.startswith("f:"):
         return key[2:] == part
     item = at(value, (part,)) if isinstance(value, list) else None

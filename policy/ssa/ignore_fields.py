@@ -16,13 +16,13 @@ Step = str | int | None
 
 
 def ignoring(manifest: Manifest, live: Manifest, fields: Manifest, path: FieldPath) -> Manifest:
-    """The manifest, with what stands at one path brought in line with the live object. `fields` is our entry's field set."""
-    result: Manifest = _ignoring(manifest, live, fields, path.steps, whole=False)
+    """The manifest with the live values at one path. `fields` is the field set of Copyhold's managedFields entry."""
+    result: Manifest = _ignore_path(manifest, live, fields, path.steps, whole=False)
     return result
 
 
-def _ignoring(value: Any, live: Any, fields: Manifest | None, steps: tuple[Step, ...], *, whole: bool) -> Any:
-    """One step down. `whole`: within a value that is written as a whole, where what is left out would be lost."""
+def _ignore_path(value: Any, live: Any, fields: Manifest | None, steps: tuple[Step, ...], *, whole: bool) -> Any:
+    """Process one step of the path. `whole` is True inside an atomic value, where an omitted field would be removed."""
     whole = whole or (fields is not None and not any(key != "." for key in fields))  # a leaf: owned as one value
     step, rest = steps[0], steps[1:]
     if isinstance(step, str):
@@ -34,7 +34,7 @@ def _in_map(value: Manifest, live: Any, fields: Manifest | None, key: str, rest:
     there = live.get(key) if isinstance(live, dict) else None
     nested = (fields or {}).get(f"f:{key}")
     if rest:
-        return value | {key: _ignoring(value[key], there, nested, rest, whole=whole)} if key in value else value
+        return value | {key: _ignore_path(value[key], there, nested, rest, whole=whole)} if key in value else value
     others = {name: inner for name, inner in value.items() if name != key}
     if there is None or (nested is None and not whole):
         return others
@@ -43,7 +43,7 @@ def _in_map(value: Manifest, live: Any, fields: Manifest | None, key: str, rest:
 
 def _in_list(value: list[Any], live: Any, fields: Manifest | None, steps: tuple[Step, ...], *, whole: bool) -> list[Any]:
     step, rest = steps[0], steps[1:]
-    # A list that nothing of is ours any more was replaced by somebody as a whole, or is not there.
+    # If Copyhold owns nothing in a list, another client has replaced the whole list, or the list is absent.
     whole = whole or not fields
     result = []
     for at, item in enumerate(value):
@@ -51,14 +51,14 @@ def _in_list(value: list[Any], live: Any, fields: Manifest | None, steps: tuple[
         if step not in (None, at) or found is None:
             result.append(item)
         elif rest:
-            result.append(_ignoring(item, found, nested, rest, whole=whole))
+            result.append(_ignore_path(item, found, nested, rest, whole=whole))
         elif whole or nested is not None:
             result.append(found if whole else extract_at(found, nested or {}))
     return result
 
 
 def _element(item: Any, at: int, live: Any, fields: Manifest, *, whole: bool) -> tuple[Any, Manifest | None]:
-    """The live element that an element of the manifest is, and what we own of it."""
+    """The live element that corresponds to an element of the manifest, and Copyhold's field set for it."""
     if not isinstance(live, list):
         return None, None
     if whole:

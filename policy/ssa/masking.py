@@ -1,7 +1,7 @@
 """Masks Secret values as digests, so that a reader sees only the keys.
 
-A keyed digest is an HMAC-SHA256 of the value and its place. Without the key it confirms no guess, and does not show that a value
-equals a known one elsewhere. A plain SHA-256, as in permits that an earlier release stored, does both.
+A keyed digest is an HMAC-SHA256 of the value and its location. Without the key, a reader can neither confirm a guess nor see that
+two values are equal. A plain SHA-256, as in permits that an earlier release stored, allows both.
 """
 
 import base64
@@ -19,28 +19,31 @@ from policy.ssa.payload import LAST_APPLIED
 
 def mask_targets(targets: Sequence[Manifest], key: bytes = b"") -> list[Manifest]:
     """The targets, with each Secret value as `hmac-sha256:<hex>`, or without a key as `sha256:<hex>`."""
-    return [_masked(target, key) if is_secret(target) else target for target in targets]
+    return [_mask_secret(target, key) if is_secret(target) else target for target in targets]
 
 
 def matches(shown: Sequence[Manifest], clear: Sequence[Manifest], key: bytes = b"") -> bool:
-    """Are these the clear targets behind the masked ones?"""
+    """Whether masking the `clear` targets gives the `shown` ones."""
     return canonical(mask_targets(clear, key)) == canonical(list(shown))
 
 
 def is_secret(target: Manifest) -> bool:
-    """Is it a Secret of the core group?"""
+    """Whether the target is a Secret of the core group."""
     return target.get("apiVersion") == "v1" and target.get("kind") == "Secret"
 
 
-def _masked(secret: Manifest, key: bytes) -> Manifest:
+def _mask_secret(secret: Manifest, key: bytes) -> Manifest:
     shown, digest = _without_last_applied(secret), partial(_digest, key, Ref.of(secret))
-    return {field: value if field in _OPEN or value is None else _hidden(field, value, digest) for field, value in shown.items()}
+    return {
+        field: value if field in _UNMASKED or value is None else _mask_field(field, value, digest)
+        for field, value in shown.items()
+    }
 
 
-def _hidden(field: str, values: Any, digest: Callable[[str, bytes], str]) -> Any:
+def _mask_field(field: str, values: Any, digest: Callable[[str, bytes], str]) -> Any:
     read = _READ.get(field)
     if read is None or not isinstance(values, dict):
-        return digest(field, canonical(values))  # the server will refuse it; what it holds is hidden all the same
+        return digest(field, canonical(values))  # the server will reject this field, but its content must still be hidden
     return {name: digest(f"{field}.{name}", read(value)) for name, value in values.items()}
 
 
@@ -51,7 +54,7 @@ def _digest(key: bytes, secret: Ref, path: str, value: bytes) -> str:
     return f"hmac-sha256:{hmac.new(key, place + value, sha256).hexdigest()}"
 
 
-def _decoded(value: Any) -> bytes:
+def _decode(value: Any) -> bytes:
     try:
         return base64.b64decode(value, validate=True)
     except (TypeError, ValueError, binascii.Error):
@@ -62,14 +65,14 @@ def _plain(value: Any) -> bytes:
     return value.encode(errors="surrogatepass") if isinstance(value, str) else canonical(value)
 
 
-_OPEN = frozenset({"apiVersion", "kind", "metadata", "type", "immutable"})
-"""The fields of a Secret that tell nothing. One that is none of its fields may be `stringData`, misspelt."""
+_UNMASKED = frozenset({"apiVersion", "kind", "metadata", "type", "immutable"})
+"""The fields of a Secret that are not masked. Unknown fields are masked, because one may be a misspelt `stringData`."""
 
-_READ: dict[str, Callable[[Any], bytes]] = {"data": _decoded, "stringData": _plain}
+_READ: dict[str, Callable[[Any], bytes]] = {"data": _decode, "stringData": _plain}
 
 
 def _without_last_applied(secret: Manifest) -> Manifest:
-    """`kubectl apply` keeps the whole Secret there, in clear text."""
+    """Remove the annotation in which `kubectl apply` keeps the whole Secret in clear text."""
     metadata = secret.get("metadata") or {}
     annotations = metadata.get("annotations") or {}
     if LAST_APPLIED not in annotations:

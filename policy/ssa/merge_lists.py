@@ -25,7 +25,7 @@ Lists = Mapping[str, list[Any]]
 """Lists, or the digests of their entries, by path."""
 
 KEEPER = "copyhold-merged-lists"
-"""The field manager that owns a list after a parent has left it. Unlike those of `UNKNOWN`, its fields always conflict."""
+"""The field manager that owns a list after a parent has released it. Unlike those of `UNKNOWN`, its fields always conflict."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ def lists_in(manifest: Manifest, paths: Collection[str]) -> Lists:
 
 
 def atomic(wanted: Lists, found: Manifest) -> Lists:
-    """The lists that server-side apply does not merge by itself. Entries of the others appear in managedFields."""
+    """The lists that server-side apply does not merge by itself. managedFields show single entries only for merged lists."""
     return {path: value for path, value in wanted.items() if not any(below(entry, _keys(path)) for entry in entries_of(found))}
 
 
@@ -56,17 +56,17 @@ def merged(manifest: Manifest, wanted: Lists, found: Manifest, member: Member) -
     recorded: dict[str, list[str]] = {}
     for path, entries in wanted.items():
         live = _live(found, path)
-        mine, shared = _recorded(found, member, path)
+        mine, shared = _recorded_digests(found, member, path)
         by_digest = {digest_of(entry): entry for entry in entries}
         kept = [entry for entry in live if (digest := digest_of(entry)) in by_digest or digest not in mine - shared]
         present = set(map(digest_of, kept))
-        manifest = _with(
+        manifest = _set_at(
             manifest, _steps(path), [*kept, *(entry for digest, entry in by_digest.items() if digest not in present)]
         )
         recorded[path] = sorted(digest for digest in by_digest if digest not in present or digest in mine | shared)
     if not recorded:
         return manifest
-    return _with(manifest, ("metadata", "annotations", member.annotation), orjson.dumps(recorded).decode())
+    return _set_at(manifest, ("metadata", "annotations", member.annotation), orjson.dumps(recorded).decode())
 
 
 def leave(
@@ -83,7 +83,7 @@ def leave(
         live = _live(found, path)
         if path in merging or not live:
             continue
-        mine, shared = _recorded(found, member, path)
+        mine, shared = _recorded_digests(found, member, path)
         rest = [entry for entry in live if digest_of(entry) not in mine - shared]
         if rest:
             keeper = {"manager": KEEPER, "operation": "Update", "apiVersion": found["apiVersion"]}
@@ -94,7 +94,7 @@ def leave(
     return [*operations, *replacing(found, entries)]
 
 
-def _recorded(found: Manifest, member: Member, path: str) -> tuple[set[str], set[str]]:
+def _recorded_digests(found: Manifest, member: Member, path: str) -> tuple[set[str], set[str]]:
     """The digests of the entries that this parent has added, and of those that other parents have added."""
     uids = (key.removeprefix(LISTS_PREFIX) for key in found["metadata"].get("annotations") or {} if key.startswith(LISTS_PREFIX))
     shared = {digest for uid in uids if uid != member.recorded_as for digest in _record(found, uid).get(path, ())}
@@ -127,5 +127,5 @@ def _keys(path: str) -> list[str]:
     return [f"f:{step}" for step in _steps(path)]
 
 
-def _with(value: Manifest, steps: tuple[str, ...] | list[str], new: Any) -> Manifest:
-    return value | {steps[0]: _with(value.get(steps[0]) or {}, steps[1:], new) if len(steps) > 1 else new}
+def _set_at(value: Manifest, steps: tuple[str, ...] | list[str], new: Any) -> Manifest:
+    return value | {steps[0]: _set_at(value.get(steps[0]) or {}, steps[1:], new) if len(steps) > 1 else new}

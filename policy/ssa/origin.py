@@ -32,7 +32,7 @@ PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
 
 @value_class
 class Origin:
-    """What an object's metadata says about one parent. Release 0.1.0 wrote no origin: its protected targets have no `title`."""
+    """The origin of an object for one parent. Release 0.1.0 wrote no origin, so its protected targets have no `title`."""
 
     parent: str  # the UID
     target: str  # the object that the metadata names
@@ -42,7 +42,7 @@ class Origin:
     orphan: bool = False
 
     def names(self, key: Key, title: str, user: str) -> bool:
-        """Whether it is about this object, and about a parent with this title or, lacking one, with this ServiceAccount."""
+        """Whether it names this object and a parent with this title. Without a title, the ServiceAccount must match."""
         return self.is_about(key) and (self.title == title if self.title else self.user == user)
 
     def is_about(self, key: Key) -> bool:
@@ -63,7 +63,7 @@ def protection_in(value: str) -> str:
 
 
 def origins(metadata: Manifest) -> Iterator[Origin]:
-    """The origins that admission has guarded."""
+    """The origins on an object that admission guards."""
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
     if MANAGED not in labels:
         return

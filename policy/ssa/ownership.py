@@ -1,6 +1,7 @@
 """Reads `metadata.managedFields` to find which parents manage an object and which fields they own.
 
-A parent manages an object if its field manager's Apply entry owns the parent label. The label alone could have been copied.
+A parent manages an object if its field manager's Apply entry owns the parent label. The label alone could have been copied. A
+"holder" identifies one parent as `<field manager prefix>/<kind>/<uid>`.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -44,7 +45,7 @@ _OWNED_DATA = tuple(f"f:{name}" for name in DATA_FIELDS)
 
 
 def field_manager(holder: str) -> str:
-    """The field manager that a holder sends: itself, unless its kind shares one among all its objects (`Kind.field_manager`)."""
+    """The field manager of a holder. It is the holder itself, unless all objects of its kind share one (`Kind.field_manager`)."""
     return holder if holder.startswith(MANAGER_PREFIX) else holder.partition("/")[0]
 
 
@@ -65,24 +66,24 @@ def may_exist(holder: str, exists: Callable[[str], bool]) -> bool:
 
 
 def library_title(manifest: Manifest, holder: str) -> str:
-    """How messages name an owner of the Python library that manages this object."""
+    """The display name of an owner of the Python library that manages this object."""
     _, group, kind, uid = holder.split("/")
     title = next((one.title for one in origins(manifest["metadata"]) if one.parent == uid and one.title), "")
     return title.replace("//", "/").replace("/", " ", 1) or f"a {kind}.{group}"
 
 
 @cache
-def _sharing() -> dict[str, str]:
-    """The field managers that all objects of a kind share, and the kind in lower case."""
+def _shared_managers() -> dict[str, str]:
+    """Map each field manager that all objects of a kind share to that kind in lower case."""
     return {kind.field_manager: kind.kind.lower() for kind in parents(EVERY) if kind.field_manager != GROUP}
 
 
 @value_class
 class Holding:
-    """One parent's proven hold on an object."""
+    """One parent's ownership of an object, as proven by managedFields."""
 
     manager: str  # the holder: copyhold.dev/<kind>/<uid>
-    mark: str  # "created" or "adopted": what that parent applied
+    mark: str  # "created" or "adopted": the value of its parent label
     fields: str  # digest of its managedFields entry: the fields, and when an apply last changed the object
     protection: str = ""  # `policy.protection` according to its origin annotation; "" if it has none
     lists: bool = False  # it has merged entries into lists (`policy.mergeLists`)
@@ -102,7 +103,7 @@ class Holding:
 
 @value_class
 class Live:
-    """What is there, as far as deciding needs it: metadata only."""
+    """The metadata of a live object that decisions need."""
 
     uid: str
     version: str
@@ -111,22 +112,22 @@ class Live:
     finalizers: tuple[str, ...] = ()
     controller: str = ""  # the UID in its controller owner reference
     origins: tuple[Origin, ...] = field(default=(), compare=False)  # only if the object was read; the index omits them
-    lists: bool = field(default=False, compare=False)  # the same: any parent, proven or not, has merged entries into lists
+    lists: bool = field(default=False, compare=False)  # only if it was read: any parent has merged entries into lists
     unguarded: bool = False  # it has origin annotations that any user may have written
     retention: Retention = Retention.DELETE  # only v2 instances act on it
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
-    replications: tuple[str, ...] = field(default=(), compare=False)  # the same: see `replication_of`
-    foreign_reference: bool = field(default=False, compare=False)  # the same: a client that is no parent has set `controller`
+    replications: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `replication_of`
+    foreign_reference: bool = field(default=False, compare=False)  # only if it was read: a non-parent client set `controller`
 
     def held_by(self, manager: str) -> Holding | None:
-        """The hold of this manager, if it is proven."""
+        """The holding of this holder, if managedFields prove one."""
         for holding in self.holdings:
             if holding.manager == manager:
                 return holding
         return None
 
     def others(self, manager: str) -> tuple[Holding, ...]:
-        """The proven holds of other parents."""
+        """The holdings of the other parents."""
         return tuple(holding for holding in self.holdings if holding.manager != manager)
 
 
@@ -171,11 +172,11 @@ def _others_refer(metadata: Manifest, uid: str) -> bool:
 def replication_of(entry: Manifest) -> str:
     """The prefix that identifies a Capsule replication, if this is one of its Apply entries, and otherwise ""."""
     manager: str = entry.get("manager", "")
-    return manager.partition("/")[0] if manager.endswith("/") and _applies(entry) else ""
+    return manager.partition("/")[0] if manager.endswith("/") and _is_apply_entry(entry) else ""
 
 
 def controller_of(manifest: Manifest) -> Manifest | None:
-    """The owner reference of its controller; an object has one at most."""
+    """The owner reference with `controller: true`. An object has at most one."""
     owners = manifest["metadata"].get("ownerReferences") or ()
     return next((owner for owner in owners if owner.get("controller")), None)
 
@@ -183,7 +184,7 @@ def controller_of(manifest: Manifest) -> Manifest | None:
 def _holdings(metadata: Manifest) -> Iterator[Holding]:
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
     for entry in metadata.get("managedFields") or ():
-        if not _applies(entry):
+        if not _is_apply_entry(entry):
             continue
         fields = entry.get("fieldsV1") or {}
         owned = fields.get("f:metadata", {}).get("f:labels", {})
@@ -197,51 +198,52 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                 )
                 keys = sum([len(own) - ("." in own) for name in _OWNED_DATA if (own := fields.get(name))])
                 orphans = f"{ORPHAN_PREFIX}{uid}" in annotations and is_library(holder)
-                # The time: an apply of ours that we do not know of (sent before a crash, landing late) may change values alone.
+                # The digest includes the time, because a late apply from before a crash may change values without changing the
+                # fields.
                 yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists, keys, orphans)
 
 
 def _holders(manager: str, labels: Manifest) -> Sequence[str]:
-    """The parents for whom an entry may speak: the one whose own manager it is, or those whose labels a shared one owns."""
+    """The holders of a managedFields entry. For a shared field manager, they are derived from the parent labels that it owns."""
     if manager.startswith(MANAGER_PREFIX):
         return (manager,) if manager.count("/") == 2 or is_library(manager) else ()
-    if manager not in _sharing():
+    if manager not in _shared_managers():
         return ()
     prefix = f"f:{PARENT_PREFIX}"
-    return [f"{manager}/{_sharing()[manager]}/{label[len(prefix) :]}" for label in labels if label.startswith(prefix)]
+    return [f"{manager}/{_shared_managers()[manager]}/{label[len(prefix) :]}" for label in labels if label.startswith(prefix)]
 
 
 def applied_by(manifest: Manifest) -> Iterator[str]:
-    """The parents whose entries an object has, proven or not; of those that share a manager, whose label its entry owns."""
+    """The holders of all managedFields entries of an object, even those whose parent label is missing."""
     for entry in manifest["metadata"].get("managedFields") or ():
         labels = (entry.get("fieldsV1") or {}).get("f:metadata", {}).get("f:labels", {})
         yield from _holders(entry.get("manager", ""), labels)
 
 
-def _applies(entry: Manifest) -> bool:
+def _is_apply_entry(entry: Manifest) -> bool:
     return entry.get("operation") == "Apply" and not entry.get("subresource")
 
 
 def entry_of(manifest: Manifest, manager: str) -> Manifest | None:
-    """The `fieldsV1` of this holder's Apply entry, proven or not."""
+    """The `fieldsV1` of this holder's Apply entry, even if its parent label is missing."""
     sent = field_manager(manager)
     for entry in manifest["metadata"].get("managedFields") or ():
-        if entry.get("manager") == sent and _applies(entry):
+        if entry.get("manager") == sent and _is_apply_entry(entry):
             return entry.get("fieldsV1") or {}
     return None
 
 
 def extract(manifest: Manifest, fields: Manifest) -> Manifest:
-    """The part of a live object that a field set owns (structured-merge-diff's extraction).
+    """The part of a live object that a field set owns, like the extraction in structured-merge-diff.
 
-    Sets are written as `f:<field>`, `k:<key of an associative list>`, `v:<value of a set>`; `.` owns the place itself.
+    Keys have the forms `f:<field>`, `k:<key of an associative list>` and `v:<value of a set>`. `.` is the node itself.
     """
     owned = extract_at(manifest, fields) if fields else {}
     return {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], **owned}
 
 
 def extract_at(value: Any, fields: Manifest) -> Any:
-    """The owned part of a value; a leaf of the field set owns all that is below it."""
+    """The owned part of a value. A leaf of the field set owns everything below it."""
     inner = {key: nested for key, nested in fields.items() if key != "."}
     if not inner:
         return value
@@ -271,15 +273,16 @@ def paths(fields: Manifest, prefix: str = "") -> Iterator[str]:
 
 
 def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
-    """The JSON patch that drops our marks and our managedFields entry and leaves the content; `manager` is the holder that goes.
+    """The JSON patch that removes the labels, annotations and managedFields entry of the holder `manager`, and keeps the
+    content.
 
-    Marks that several parents share go with the last of them, and so does what v2 lets nobody else take off. `exists` says
-    whether the parent with a UID still lives: marks of the dead bind nobody. The patch tests the resourceVersion, so it is only
-    applied to the object that was looked at.
+    Metadata that several parents share is removed with the last of them. That includes the metadata of v2 instances, which other
+    clients may not remove. `exists` tells whether the parent with a UID still exists. The metadata of deleted parents is removed
+    too. The patch tests the resourceVersion.
     """
     metadata = manifest["metadata"]
     others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
-    staying = _Staying(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
+    staying = _RemainingParents(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
     operations: list[Manifest] = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata["resourceVersion"]}]
     for place in ("labels", "annotations"):
         gone = (key for key in metadata.get(place) or {} if is_mark(key) and not staying.need(key))
@@ -288,7 +291,7 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     if any(field_manager(hold.manager) == sent for hold in others):
         return operations
     if sent != manager:
-        operations.extend(_let_loose(manifest))
+        operations.extend(_remove_v2_metadata(manifest))
     entries = metadata.get("managedFields") or []
     for index in reversed(range(len(entries))):
         if entries[index].get("manager") == sent:
@@ -297,7 +300,7 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     return operations
 
 
-def _let_loose(manifest: Manifest) -> list[Manifest]:
+def _remove_v2_metadata(manifest: Manifest) -> list[Manifest]:
     """The operations that remove the labels, the annotation and the finalizer of a v2 instance from its target."""
     keys = (
         {"op": "remove", "path": pointer(("metadata", place, key))}
@@ -309,9 +312,10 @@ def _let_loose(manifest: Manifest) -> list[Manifest]:
 
 
 def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
-    """The operations by which garbage collection does not take an object after what a parent gave it: owner references go.
+    """The operations that remove owner references, so that the garbage collector does not delete an unlocked object.
 
-    Those to the parent itself; and to other objects of ours, as a Template, unless another living parent holds the object.
+    The reference to the parent is always removed. References to other kinds of Copyhold, such as a Template, are removed unless
+    another existing parent manages the object.
     """
     alone = not any(may_exist(hold.manager, exists) for hold in observe(manifest).others(holder))
     return without_owner(manifest, holder.rpartition("/")[2], copyhold_kinds=alone)
@@ -330,7 +334,7 @@ def without_owner(manifest: Manifest, uid: str, *, copyhold_kinds: bool = False)
 
 
 def without_finalizer(manifest: Manifest, finalizer: str) -> list[Manifest]:
-    """The operations that take one finalizer off, tested; none when it is not there."""
+    """The operations that test and remove one finalizer. There are none if it is absent."""
     finalizers = manifest["metadata"].get("finalizers") or []
     if finalizer not in finalizers:
         return []
@@ -339,14 +343,14 @@ def without_finalizer(manifest: Manifest, finalizer: str) -> list[Manifest]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Staying:
-    """The other living parents when one leaves, and the annotations by which they protect."""
+class _RemainingParents:
+    """The other existing parents of an object, and its annotations, which show whether they protect it."""
 
     living: frozenset[str]
     annotations: Manifest
 
     def need(self, mark: str) -> bool:
-        """Does this mark stay? Shared ones while somebody applies them, others while their own parent lives."""
+        """Whether a label or annotation must stay, because a remaining parent applies it."""
         if mark == MANAGED:
             return bool(self.living)
         if mark == PROTECTED:
@@ -355,7 +359,7 @@ class _Staying:
 
 
 def pointer(path: Iterable[str]) -> str:
-    """The place of a field as a JSON patch names it."""
+    """The JSON pointer for a path."""
     return "".join(f"/{_escape(key)}" for key in path)
 
 

@@ -21,30 +21,30 @@ class FieldPath:
     steps: tuple[str | int | None, ...]
 
     def covers(self, place: Sequence[str | int]) -> bool:
-        """Does this path name that place, or one above it?"""
+        """Whether this path names that location, or one above it."""
         return len(place) >= len(self.steps) and all(map(_fits, self.steps, place))
 
     def __str__(self) -> str:
-        return "".join(map(_written, self.steps)).removeprefix(".")
+        return "".join(map(_format_step, self.steps)).removeprefix(".")
 
 
 def _fits(step: str | int | None, part: str | int) -> bool:
     return isinstance(part, int) if step is None else step == part and type(step) is type(part)
 
 
-def _written(step: str | int | None) -> str:
+def _format_step(step: str | int | None) -> str:
     if isinstance(step, str):
         return f".{step}" if re.fullmatch(r"""[^.\[\]"'\s]+""", step) else f'["{step}"]'
     return "[*]" if step is None else f"[{step}]"
 
 
 def parse(text: str) -> FieldPath:
-    """A path as written. Raises Invalid, naming the path and the place that cannot be read."""
+    """Parse a path. Raises Invalid with the path and the position of the error."""
     steps: list[str | int | None] = []
     at = 0
     while at < len(text):
         found = _STEP.match(text, at)
-        if found is None or not _stands(found, first=not steps):
+        if found is None or not _is_valid_step(found, first=not steps):
             raise Invalid(
                 Reason.INVALID,
                 f"ignoreFields: {text!r} is invalid at character {at + 1}: write it like spec.replicas, "
@@ -57,8 +57,8 @@ def parse(text: str) -> FieldPath:
     return FieldPath(tuple(steps))
 
 
-def _stands(found: re.Match[str], *, first: bool) -> bool:
-    """A path begins with a name; the dot stands before every other one, and nowhere else."""
+def _is_valid_step(found: re.Match[str], *, first: bool) -> bool:
+    """Whether a step is valid here. A path begins with a name, and a dot precedes only the later names."""
     return first != found[0].startswith(".") if found["name"] is not None else not first
 
 

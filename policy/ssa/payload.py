@@ -31,7 +31,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.nulls import without_nulls
 from policy.ssa.origin import origin_value
 
-# What only the server may set, or what says nothing when it is applied.
+# The metadata fields that only the server sets, or that have no effect in an apply.
 SERVER_SET = frozenset(
     (
         "creationTimestamp",
@@ -57,7 +57,7 @@ PLAIN = WriteOptions()
 
 @dataclass(frozen=True, slots=True)
 class SourceUse:
-    """The place in the spec that reads an object. It is `shared` if the other namespaces of the parent are rendered from it."""
+    """The field path in the spec that reads an object. It is `shared` if the parent's other namespaces are rendered from it."""
 
     place: str
     shared: bool
@@ -65,7 +65,7 @@ class SourceUse:
 
 @value_class
 class Desired:
-    """One target as its parent wants it."""
+    """The desired state of one target."""
 
     ref: Ref
     resource: str
@@ -73,12 +73,12 @@ class Desired:
     unit: str
     tenant: str
     policy: Policy
-    manifest: Manifest  # normalised, without marks
-    digest: str  # over the manifest and the marks that depend on policy and account
+    manifest: Manifest  # normalised, without Copyhold's labels and annotations
+    digest: str  # of the manifest, and of the metadata that depends on the policy and the ServiceAccount
     sources: tuple[str, ...]  # where it was rendered, for messages: "spec.resources[0].targets[1]"
-    until: str = ""  # the end of temporary access, as the target says it
-    write_options: WriteOptions = PLAIN  # how it is written where that is not plain server-side apply
-    nulls: tuple[tuple[str, ...], ...] = ()  # where the manifest says null, and its manner is to remove what is there
+    until: str = ""  # the end of temporary access, as written in the target's annotation
+    write_options: WriteOptions = PLAIN  # any differences from a plain server-side apply
+    nulls: tuple[tuple[str, ...], ...] = ()  # the paths of nulls that remove live fields
     own_unit: bool = False  # the target is the Namespace that it was rendered for
     states_orphan: bool = False  # it has `deletion: Orphan` in an annotation, because nothing guards its parent's inventory
     peers: tuple[tuple[str, tuple[str, ...]], ...] = ()  # other parents' field managers, and where their manifests differ
@@ -91,7 +91,7 @@ class Desired:
 
     @property
     def keeps_content(self) -> bool:
-        """Whether its instance leaves the applied object alone, so that a restored one must not be overwritten."""
+        """Whether its instance never updates the applied object, so that a restored one must not be overwritten."""
         return self.write_options.once or bool(self.write_options.salt)
 
 
@@ -101,15 +101,15 @@ def digest_of(value: Any) -> str:
 
 
 def is_mark(key: str) -> bool:
-    """True for a label or annotation key that only the manager writes on targets."""
+    """Whether this is one of Copyhold's label or annotation keys on targets, which only the controller writes."""
     return key in LABEL_MARKS or key.startswith(_PREFIXES)
 
 
 def nulls(manifest: Manifest) -> list[tuple[str, ...]]:
-    """Where a manifest says null, as paths of keys, sorted. Within lists a null says nothing: lists are written as a whole.
+    """The sorted paths of the nulls in a manifest. Nulls inside lists are ignored, because lists are written as a whole.
 
-    What only the server sets, the identity, `status` and our marks cannot be removed. What stands below another null, as in
-    `data: null` beside `stringData: {key: null}`, goes with it.
+    Server-set fields, the identity, `status`, and Copyhold's labels and annotations cannot be removed, and are left out. So is a
+    null below another null, as with `data: null` beside `stringData: {key: null}`.
     """
     secret = (manifest.get("apiVersion"), manifest.get("kind")) == ("v1", "Secret")
     found: set[tuple[str, ...]] = set()
@@ -129,7 +129,7 @@ def _nulls(value: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
 
 
 def stands(value: Any, path: Iterable[str]) -> bool:
-    """Is there anything at this place?"""
+    """Whether a value exists at this path."""
     for key in path:
         if not isinstance(value, dict) or key not in value:
             return False
@@ -138,9 +138,10 @@ def stands(value: Any, path: Iterable[str]) -> bool:
 
 
 def normalise(manifest: Manifest, nullable: Collection[tuple[str | int, ...]] = ()) -> Manifest:
-    """A copy without what the server sets, `status`, nulls and our marks; `stringData` of a Secret has become `data`.
+    """A copy without server-set fields, `status`, nulls, and Copyhold's labels and annotations. `stringData` becomes `data`.
 
-    Empty maps and lists stay: `ingress: [{}]` and `selector: {}` mean something. So do the nulls at the paths in `nullable`.
+    Empty maps and lists stay, because `ingress: [{}]` and `selector: {}` have a meaning. So do the nulls at the paths in
+    `nullable`.
     """
     clean: Manifest = without_nulls(manifest)
     for *steps, last in nullable:
@@ -161,14 +162,14 @@ def normalise(manifest: Manifest, nullable: Collection[tuple[str | int, ...]] = 
 
 
 def itself(ref: Ref) -> str:
-    """The value of the `target` annotation, by which an object means itself: `ConfigMap./x`, `Deployment.apps/web`."""
+    """The value of the `target` annotation, which names the object itself: `ConfigMap./x`, `Deployment.apps/web`."""
     return f"{ref.kind}.{ref.group}/{ref.name}"
 
 
 def marks(
     desired: Desired, parent: str, account: str, *, created: bool, title: str = ""
 ) -> tuple[dict[str, str], dict[str, str]]:
-    """The labels and annotations of a target under the parent with this UID, acting as `account` ("namespace/name").
+    """Copyhold's labels and annotations on a target. `parent` is a UID, and `account` a ServiceAccount as "namespace/name".
 
     With the parent's `title`, they include the origin annotation.
     """
@@ -190,9 +191,10 @@ def marks(
 def payload(
     desired: Desired, parent: str, account: str, *, created: bool, uid: str = "", version: str = "", title: str = ""
 ) -> Manifest:
-    """What is sent: the manifest with our marks, and what makes the apply create-only (version "1") or update-only (uid).
+    """The body of an apply: the manifest with Copyhold's labels and annotations.
 
-    An adopted object and an object of the cluster get no owner reference, so that the garbage collector never deletes them.
+    `version` "1" makes the apply create-only, and `uid` makes it update-only. Adopted objects and objects that the cluster needs
+    get no owner reference, so that the garbage collector never deletes them.
     """
     labels, annotations = marks(desired, parent, account, created=created, title=title)
     metadata = desired.manifest["metadata"]
@@ -214,14 +216,14 @@ def payload(
 
 
 def marks_only(desired: Desired, parent: str, account: str, *, created: bool, uid: str, title: str = "") -> Manifest:
-    """The payload that takes hold of an object and leaves its content to others."""
+    """The payload that applies only Copyhold's labels and annotations, and no content."""
     metadata = {"name": desired.ref.name} | ({"namespace": desired.ref.namespace} if desired.ref.namespace else {})
     bare = {"apiVersion": desired.ref.api_version, "kind": desired.ref.kind, "metadata": metadata}
     return payload(replace(desired, manifest=bare, write_options=PLAIN), parent, account, created=created, uid=uid, title=title)
 
 
 def identity_only(ref: Ref, uid: str, version: str) -> Manifest:
-    """The payload that gives everything back: nothing but the identity, pinned to the object on which it was decided."""
+    """The payload that releases all fields. It has only the identity, and is pinned to this UID and resourceVersion."""
     metadata = {"name": ref.name, "uid": uid, "resourceVersion": version}
     if ref.namespace:
         metadata["namespace"] = ref.namespace
@@ -229,7 +231,7 @@ def identity_only(ref: Ref, uid: str, version: str) -> Manifest:
 
 
 def merge(first: Any, second: Any, path: str = "") -> tuple[Any, str]:
-    """Two renderings of one object as one, and "" - or the first path at which they disagree."""
+    """Merge two renderings of one object. Also returns the first path at which they conflict, or "" if there is none."""
     if isinstance(first, dict) and isinstance(second, dict):
         result = dict(first)
         for key, value in second.items():
@@ -240,5 +242,5 @@ def merge(first: Any, second: Any, path: str = "") -> tuple[Any, str]:
             if clash:
                 return first, clash
         return result, ""
-    # By digest: for Python true equals 1, and for the API server it does not.
+    # Compare digests, because True equals 1 in Python, but not for the API server.
     return (first, "") if digest_of(first) == digest_of(second) else (first, path or "the object")

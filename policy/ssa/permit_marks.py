@@ -1,4 +1,4 @@
-"""Reads what a target's labels and annotations say about its permits. They are the only record left after a restore.
+"""Reads the permits of a target from its labels and annotations, which are the only record left after a restore.
 
 Admission lets only the controller and an administrator write metadata for which `permit_marks` returns something
 (`manager/admission/origin.py`). Change the two together.

@@ -1,7 +1,7 @@
-"""Recognises empty values that stand in for a field which a controller fills, such as `rules: []` in an aggregated ClusterRole.
+"""Recognises empty placeholders for fields that a controller fills, such as `rules: []` in an aggregated ClusterRole.
 
-Applying such a value would conflict with that controller forever. Only the fields in this table count: elsewhere an empty value
-is a statement, such as `ingress: []` in a NetworkPolicy, and a change of it is drift.
+Applying such a value would conflict with that controller forever. Only the fields in this table count. Elsewhere an empty value
+has a meaning, such as `ingress: []` in a NetworkPolicy, and a change of it is drift.
 """
 
 from collections.abc import Callable

@@ -10,12 +10,12 @@ def refers_to(manifest: Manifest, uid: str) -> bool:
     """Whether an object has an owner reference with this UID. The manifest may be invalid."""
     metadata = manifest.get("metadata")
     references = metadata.get("ownerReferences") if isinstance(metadata, dict) else None
-    return isinstance(references, list) and any(_names(each, uid) for each in references)
+    return isinstance(references, list) and any(_has_uid(each, uid) for each in references)
 
 
 def without_reference(manifest: Manifest, uid: str) -> Manifest:
     """The manifest without its owner reference with this UID."""
-    others = [each for each in manifest["metadata"]["ownerReferences"] if not _names(each, uid)]
+    others = [each for each in manifest["metadata"]["ownerReferences"] if not _has_uid(each, uid)]
     return manifest | {"metadata": manifest["metadata"] | {"ownerReferences": others or None}}
 
 
@@ -30,5 +30,5 @@ def has_lost_reference(found: Manifest, holder: str, record: Record) -> bool:
     return not refers_to(found, uid) and before is not None and before.fields == record.fields
 
 
-def _names(reference: object, uid: str) -> bool:
+def _has_uid(reference: object, uid: str) -> bool:
     return isinstance(reference, dict) and reference.get("uid") == uid

@@ -7,7 +7,7 @@ from apis.stakater.marks import DELETION_POLICY, HELM_RESOURCE_POLICY
 
 
 class Retention(StrEnum):
-    """What the annotations of an object ask for. The index of targets stores the value."""
+    """The retention that the annotations of an object request. The index of targets stores the value."""
 
     DELETE = "d"
     KEEP = "k"

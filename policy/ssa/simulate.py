@@ -1,6 +1,7 @@
 """Simulates a server-side apply from managedFields, without a server and without defaulting.
 
-A list is merged if an entry names its keys, else replaced. A field that its only owner no longer applies is removed.
+A list is merged if a managedFields entry names its keys, and is replaced otherwise. A field is removed if its only owner no
+longer applies it.
 """
 
 from collections.abc import Iterator
@@ -14,7 +15,7 @@ from policy.ssa.fields import step
 from policy.ssa.ownership import entry_of, field_manager, is_item, paths
 from policy.ssa.payload import is_mark
 
-# What managedFields say.
+# Reading managedFields.
 
 _IDENTITY = frozenset({"f:name", "f:namespace", "f:uid"})
 
@@ -25,8 +26,8 @@ def _entries(live: Manifest) -> Iterator[tuple[str, Manifest]]:
             yield entry.get("manager", ""), entry.get("fieldsV1") or {}
 
 
-def _others(live: Manifest, holder: str) -> Manifest:
-    """What all other managers own, as one field set."""
+def _owned_by_others(live: Manifest, holder: str) -> Manifest:
+    """The union of the field sets of all other field managers."""
     owned: Manifest = {}
     sent = field_manager(holder)
     for name, fields in _entries(live):
@@ -36,9 +37,9 @@ def _others(live: Manifest, holder: str) -> Manifest:
 
 
 def falling(live: Manifest, manager: str) -> tuple[str, ...]:
-    """The fields that fall to their defaults, or go, when this manager gives its fields back. Marks are not told."""
+    """The fields that are removed or reset if this field manager releases its fields. Copyhold's metadata is left out."""
     mine = entry_of(live, manager) or {}
-    others = set(paths(_others(live, manager)))
+    others = set(paths(_owned_by_others(live, manager)))
     return tuple(sorted(path for path in paths(mine) if path not in others and not _is_mark_path(path)))
 
 
@@ -50,7 +51,7 @@ def _is_mark_path(path: str) -> bool:
 
 
 def held_by_others(body: Manifest, live: Manifest, manager: str) -> dict[str, str]:
-    """The fields of a payload that others hold with another value: server-side apply's conflicts, path -> manager."""
+    """The conflicts of a payload: maps each path that other field managers own with another value to their names."""
     found: dict[str, str] = {}
     sent = field_manager(manager)
     for name, fields in _entries(live):
@@ -80,25 +81,25 @@ def _field(key: str) -> str:
 
 
 def _part(value: Any, key: str) -> Any:
-    """The part of a value that one key of a field set names; None when it is not there."""
+    """The part of a value that one key of a field set names, or None if it is absent."""
     if key.startswith("f:"):
         return value.get(key[2:]) if isinstance(value, dict) else None
     return next((item for item in value if is_item(item, key)), None) if isinstance(value, list) else None
 
 
-# Server-side apply on paper.
+# Simulating an apply.
 
 
 def simulate_apply(live: Manifest, body: Manifest, manager: str) -> Manifest:
-    """The object after this manager applied this payload, as far as managedFields tell."""
-    mine, others = entry_of(live, manager) or {}, _others(live, manager)
+    """The object after this field manager has applied the payload, as far as managedFields determine that."""
+    mine, others = entry_of(live, manager) or {}, _owned_by_others(live, manager)
     kept = _without(live, mine, body, others)
     result: Manifest = _merge(kept, {**body, "apiVersion": live["apiVersion"]}, union(mine, others) or None)
     return result
 
 
 def _merge(live: Any, wanted: Any, owned: Manifest | None) -> Any:
-    """`owned` is what anybody owns here: None when nobody does, empty when it is owned as one piece."""
+    """Merge a payload into a live value. `owned` is None if no field manager owns it, and empty if it is owned as one value."""
     if same(wanted, live):
         return live
     if isinstance(live, dict) and isinstance(wanted, dict):
@@ -132,7 +133,7 @@ def _identity(item: Any, names: tuple[str, ...]) -> tuple[Any, ...]:
 
 
 def _without(live: Any, mine: Manifest, wanted: Any, others: Manifest) -> Any:
-    """Without the fields that we owned, no longer want, and nobody else owns."""
+    """Remove the fields that this field manager owned alone and no longer applies."""
     for key, nested in mine.items():
         there = None if key == "." else _part(live, key)
         if there is None:
@@ -158,7 +159,7 @@ def _put(value: Any, key: str, part: Any) -> Any:
 
 
 def same(wanted: Any, live: Any) -> bool:
-    """Does the live value say what is wanted? It may say more: a server fills in defaults."""
+    """Whether the live value contains the wanted one. It may have more fields, because the server fills in defaults."""
     if isinstance(wanted, dict) and isinstance(live, dict):
         return all(key in live and same(value, live[key]) for key, value in wanted.items())
     if isinstance(wanted, list) and isinstance(live, list):

@@ -35,7 +35,7 @@ Path = tuple[str, ...]
 
 
 def remnants(found: Manifest, manifest: Manifest) -> list[Path]:
-    """The paths of the values that are removed. `found` needs only its metadata."""
+    """The paths of the values that a takeover removes. `found` needs only its metadata."""
     metadata, wanted = found["metadata"], manifest["metadata"]
     paths: list[Path] = [
         ("metadata", place, key)
@@ -69,7 +69,7 @@ def _unshared(entries: Entries, applied: Manifest) -> Entries:
 
 
 def _minus(fields: Manifest, applied: Manifest) -> Manifest:
-    """The difference of two field sets. The key `.`, or an empty set, stands for the place itself."""
+    """The difference of two field sets. The key `.`, or an empty set, means the node itself."""
     rest: Manifest = {}
     for key, inner in fields.items():
         if key not in applied:
@@ -88,6 +88,6 @@ def _owns(entry: Manifest, path: Path) -> bool:
 
 
 def _is_parent(entry: Manifest) -> bool:
-    """Template instances share a field manager, so the parent label shows their entries."""
+    """Whether an entry is a parent's. Template instances share a field manager, so Copyhold's label identifies their entries."""
     labels = below(entry, ("f:metadata", "f:labels")) or ()
     return entry.get("operation") == "Apply" and (entry["manager"].startswith(MANAGER_PREFIX) or f"f:{MANAGED}" in labels)
