@@ -272,7 +272,7 @@ class Rollout:
 
 @dataclass(frozen=True, slots=True)
 class Intent:
-    """What one parent wants to apply."""
+    """The desired state of one parent."""
 
     groups: tuple[Group, ...]
     scope: Scope

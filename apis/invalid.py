@@ -21,7 +21,7 @@ def explain(title: str, error: ValidationError, model: type[BaseModel] | None = 
 
     With the `model` that was validated, the fix for an unknown field suggests a similar one.
     """
-    errors = _first_hand(error.errors(include_url=False, include_input=False))
+    errors = _without_follow_on_errors(error.errors(include_url=False, include_input=False))
     lines = [_line(one, model) for one in errors[:MAX_ERRORS]]
     more = [f"and {len(errors) - MAX_ERRORS} more"] if len(errors) > MAX_ERRORS else []
     return f"{title}: " + "; ".join(lines + more)
@@ -32,7 +32,7 @@ def path(place: tuple[int | str, ...]) -> str:
     return "".join(_step(part) for part in place).removeprefix(".")
 
 
-def _first_hand(errors: list[ErrorDetails]) -> list[ErrorDetails]:
+def _without_follow_on_errors(errors: list[ErrorDetails]) -> list[ErrorDetails]:
     """Drop follow-on errors: pydantic also reports a list as too short when its entries are invalid."""
     places = [error["loc"] for error in errors]
 
@@ -63,18 +63,18 @@ def _similar_field(model: Any, place: tuple[int | str, ...]) -> str:
 
 
 def _line(error: ErrorDetails, model: type[BaseModel] | None) -> str:
-    text = _REMEDIES.get(error["type"], _as_pydantic_says)(error.get("ctx") or {}, error["msg"])
+    text = _REMEDIES.get(error["type"], _pydantic_message)(error.get("ctx") or {}, error["msg"])
     if error["type"] == "extra_forbidden" and (similar := _similar_field(model, error["loc"])):
         text = f"unknown field: {similar}"
     line = f"{path(error['loc'])}: {text}"
     return line if len(line) <= MAX_LENGTH else line[: MAX_LENGTH - 1] + "…"
 
 
-def _as_pydantic_says(_: Mapping[str, Any], message: str) -> str:
+def _pydantic_message(_: Mapping[str, Any], message: str) -> str:
     return message[:1].lower() + message[1:]
 
 
-def _says(text: str) -> Callable[[Mapping[str, Any], str], str]:
+def _fixed_text(text: str) -> Callable[[Mapping[str, Any], str], str]:
     return lambda ctx, _: text.format(**ctx)
 
 
@@ -93,23 +93,23 @@ def _too_short(ctx: Mapping[str, Any], _: str) -> str:
 
 
 _REMEDIES: dict[str, Callable[[Mapping[str, Any], str], str]] = {
-    "extra_forbidden": _says("unknown field: remove it, or correct its spelling"),
-    "value_error": _says("{error}"),
-    "missing": _says("required: add it"),
-    "enum": _says("must be one of {expected}"),
-    "literal_error": _says("must be one of {expected}"),
-    "string_type": _says("must be a string: put it in quotes"),
-    "bool_type": _says("must be true or false, without quotes"),
-    "int_type": _says("must be a whole number, without quotes"),
-    "dict_type": _says("must be a map of keys and values"),
-    "model_type": _says("must be a map of fields"),
-    "tuple_type": _says("must be a list: begin each entry with `- `"),
-    "list_type": _says("must be a list: begin each entry with `- `"),
+    "extra_forbidden": _fixed_text("unknown field: remove it, or correct its spelling"),
+    "value_error": _fixed_text("{error}"),
+    "missing": _fixed_text("required: add it"),
+    "enum": _fixed_text("must be one of {expected}"),
+    "literal_error": _fixed_text("must be one of {expected}"),
+    "string_type": _fixed_text("must be a string: put it in quotes"),
+    "bool_type": _fixed_text("must be true or false, without quotes"),
+    "int_type": _fixed_text("must be a whole number, without quotes"),
+    "dict_type": _fixed_text("must be a map of keys and values"),
+    "model_type": _fixed_text("must be a map of fields"),
+    "tuple_type": _fixed_text("must be a list: begin each entry with `- `"),
+    "list_type": _fixed_text("must be a list: begin each entry with `- `"),
     "string_too_short": _too_short,
-    "string_too_long": _says("must have at most {max_length} characters: shorten it"),
-    "string_pattern_mismatch": _says("must match {pattern}: correct it"),
+    "string_too_long": _fixed_text("must have at most {max_length} characters: shorten it"),
+    "string_pattern_mismatch": _fixed_text("must match {pattern}: correct it"),
     "too_short": _size("at least"),
     "too_long": _size("at most"),
-    "greater_than_equal": _says("must be {ge} or more"),
-    "less_than_equal": _says("must be {le} or less"),
+    "greater_than_equal": _fixed_text("must be {ge} or more"),
+    "less_than_equal": _fixed_text("must be {le} or less"),
 }

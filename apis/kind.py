@@ -193,7 +193,7 @@ class Parent:
         return self.kind.title(self.object)
 
     def intent(self) -> Intent:
-        """What the parent wants to apply. Raises Invalid if its spec is wrong."""
+        """The parent's desired state. Raises Invalid if its spec is invalid."""
         if self.kind.lower is None:
             raise Invalid(Reason.INVALID, f"{self}: this kind manages no objects: name a parent, such as a TenantResource")
         return self.kind.lower(self.kind.parse(self.object), self.object)

@@ -135,7 +135,7 @@ class Reason(StrEnum):
 
 
 KEPT = frozenset({Reason.REPLACEMENT_PENDING, Reason.HANDOVER_PENDING, Reason.KEPT_SINCE_UPGRADE})
-"""Reasons for which a withdrawn target stays in place. They are no failure of that target."""
+"""Reasons for which a withdrawn target stays in place. They do not count as a failure of that target."""
 
 AUTHOR = frozenset(
     {

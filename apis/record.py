@@ -32,14 +32,14 @@ class Record:
     ref: Ref
     resource: str  # the plural, so that pruning needs no discovery
     cluster_scoped: bool
-    unit: str  # what it was rendered for: a namespace, a tenant, "" for scope None, or SHARED
+    unit: str  # the namespace or tenant that it was rendered for, "" for scope None, or SHARED
     tenant: str
     policy: Policy = field(default_factory=Policy)  # from the last success, without the condition; decides how it is pruned
     account: str = ""  # "namespace/name" of the ServiceAccount last used for it
     uid: str = ""  # "" until the server has responded
-    created: bool = False  # the server responded with 201, or the parent joined a target that kin created
+    created: bool = False  # the server responded with 201, or the parent joined a target that a kin parent created
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
-    payload: str = ""  # digest of what was applied
+    payload: str = ""  # digest of the applied manifest
     fields: str = (
         ""  # digest of the parent's managedFields entry after that apply; of a deleted Job: see `policy.plan.cleaned_up`
     )

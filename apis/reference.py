@@ -34,7 +34,7 @@ def reference(kinds: Iterable[Kind]) -> str:
 
 def _page(members: Sequence[Kind]) -> str:
     schemas = {kind: _schema(kind) for kind in sorted(members, key=lambda kind: kind.kind)}
-    shared = _shared(schemas.values())
+    shared = _shared_models(schemas.values())
     first = members[0]
     lines = [
         f"# {first.api_version}\n",
@@ -58,16 +58,16 @@ def _page(members: Sequence[Kind]) -> str:
 
 def _schema(kind: Kind) -> Schema:
     schema = kind.model.model_json_schema(by_alias=True)
-    return _resolved(schema, schema.get("$defs", {}))
+    return _resolve(schema, schema.get("$defs", {}))
 
 
-def _resolved(schema: Schema, definitions: Schema) -> Schema:
+def _resolve(schema: Schema, definitions: Schema) -> Schema:
     """Resolve all references. Unlike a CRD, the result keeps the name of each model in `title`."""
     flat = flatten(schema, definitions, "")[0]
     nested = {
-        key: _resolved(flat[key], definitions) for key in ("items", "additionalProperties") if isinstance(flat.get(key), dict)
+        key: _resolve(flat[key], definitions) for key in ("items", "additionalProperties") if isinstance(flat.get(key), dict)
     }
-    fields = {name: _resolved(field, definitions) for name, field in flat.get("properties", {}).items()}
+    fields = {name: _resolve(field, definitions) for name, field in flat.get("properties", {}).items()}
     return flat | nested | {"properties": fields}
 
 
@@ -75,7 +75,7 @@ def _type_id(schema: Schema) -> _TypeId:
     return (schema.get("title", ""), *schema["properties"])
 
 
-def _shared(schemas: Iterable[Schema]) -> dict[_TypeId, Schema]:
+def _shared_models(schemas: Iterable[Schema]) -> dict[_TypeId, Schema]:
     """The models that more than one field uses, sorted by name."""
     uses: Counter[_TypeId] = Counter()
     models: dict[_TypeId, Schema] = {}

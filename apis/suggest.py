@@ -11,7 +11,7 @@ def closest(word: str, names: Iterable[str]) -> str | None:
     """Return the name that differs least from `word`, or None if none is similar. Case, `_` and `-` do not count."""
     if len(word) > _LONGEST:
         return None
-    scored = [(-_similarity(_folded(word), _folded(name)), name) for name in names if name != word and len(name) <= _LONGEST]
+    scored = [(-_similarity(_fold(word), _fold(name)), name) for name in names if name != word and len(name) <= _LONGEST]
     score, name = min(scored, default=(0.0, ""))
     return name if -score >= _SIMILAR else None
 
@@ -28,10 +28,10 @@ def closest_kind(api_version: str, kind: str, served: Iterable[tuple[str, str]])
     It corrects case, plurals, typing errors, the API group and the version. A kind of an unknown group with a dot in its
     name is corrected only to a similar group, because its CRD is probably not installed yet.
     """
-    pairs = [pair for pair in served if _related(_group(api_version), _group(pair[0]))]
+    pairs = [pair for pair in served if _is_related(_group(api_version), _group(pair[0]))]
     kinds = {name for _, name in pairs}
     singular = (kind, kind.removesuffix("s"), kind.removesuffix("es"), kind.removesuffix("ies") + "y")
-    exact = next((name for form in singular for name in sorted(kinds) if _folded(name) == _folded(form)), None)
+    exact = next((name for form in singular for name in sorted(kinds) if _fold(name) == _fold(form)), None)
     meant = kind if kind in kinds else exact or closest(kind, kinds)
     found = [pair for pair in pairs if pair[1] == meant and pair != (api_version, kind)]
     return min(found, key=lambda pair: (pair[0] != api_version, _group(pair[0]) != _group(api_version)), default=None)
@@ -49,7 +49,7 @@ def correction(written: tuple[str, str], meant: tuple[str, str]) -> str:
     return "did you mean " + " and ".join(f"`{field}: {right}`" for field, wrong, right in fields if wrong != right) + "?"
 
 
-def _folded(word: str) -> str:
+def _fold(word: str) -> str:
     return word.casefold().replace("_", "").replace("-", "")
 
 
@@ -62,7 +62,7 @@ def _group(api_version: str) -> str:
     return api_version.rpartition("/")[0]
 
 
-def _related(written: str, served: str) -> bool:
+def _is_related(written: str, served: str) -> bool:
     if "." not in written or written == served:
         return True
     built_in = all("." not in group or group.endswith(".k8s.io") for group in (written, served))

@@ -1,1 +1,1 @@
-"""What the manager costs, measured on a real API server beside a bare loop that sends the same requests."""
+"""Benchmarks of the controller on a real API server, compared with a bare loop that sends the same requests."""

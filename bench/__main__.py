@@ -1,4 +1,4 @@
-"""`python -m bench`: start a control plane, measure, print a table. Ratios count; the times are this machine's."""
+"""`python -m bench` starts a control plane and prints measurements. Compare the ratios: the times depend on the machine."""
 
 import argparse
 import asyncio
@@ -19,7 +19,7 @@ from tests.support.embedded import EmbeddedServer
 
 
 def main() -> int:
-    """Parse, run, print."""
+    """Run the selected benchmark, and return the exit code."""
     parser = argparse.ArgumentParser(prog="python -m bench", description=__doc__)
     parts = "the measurements of the controller. " + "; ".join(f"{name}: {text}" for name, text in comparison.PARTS.items())
     parser.add_argument("--only", nargs="+", choices=comparison.PARTS, default=comparison.PARTS, metavar="PART", help=parts)

@@ -36,7 +36,7 @@ FAN_OUT = {"wide", "peer", "day2"}
 BARE = "bare loop"
 
 Measurement = Callable[[Version, Note, Lane], Awaitable[None]]
-"""It starts its own control plane."""
+"""Measures one version, on a control plane that it starts itself."""
 
 
 async def compare(arguments: argparse.Namespace) -> None:
@@ -105,7 +105,7 @@ async def _wide(shape: Shape, only: set[str], version: Version, note: Note, lane
 
 
 async def _bare(shape: Shape, only: set[str], version: Version, note: Note, lane: Lane) -> None:
-    """The bare loop beside `_wide`."""
+    """The bare loop's counterpart of `_wide`."""
     async with prepared(version, shape, lane) as run:
         await run.install_policies()
         if only & FAN_OUT:

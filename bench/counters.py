@@ -1,4 +1,4 @@
-"""Parses the counters that others keep: Prometheus metrics, and the byte counts of sockets that `ss` prints."""
+"""Parses Prometheus metrics, and the byte counts of sockets that `ss` prints."""
 
 import re
 from collections import Counter

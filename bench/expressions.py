@@ -1,6 +1,6 @@
-"""How many conditions per second of CPU: ours beside cel-python and cel-expr-python, each on an object not seen before.
+"""Compares the speed of Copyhold's CEL engine with cel-python and cel-expr-python. Each evaluation gets a new object.
 
-What a binding costs is part of the evaluation: cel-python and cel-expr-python convert the object first, ours reads it as it is.
+The time includes the conversion of the object. cel-python and cel-expr-python convert it first, and Copyhold does not.
 """
 
 import importlib
@@ -17,7 +17,7 @@ from policy import cel
 
 ROUNDS = 5
 SECONDS = 0.1
-"""Of one round of one engine; the best of all rounds counts."""
+"""The duration of one round of one engine. The best round is reported."""
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 ROTATED = "keys.example.org/rotated-at"
@@ -38,14 +38,14 @@ APPROVALS = [
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """A condition and the object that it is about."""
+    """A condition, and the object that it is evaluated on."""
 
     name: str
     text: str
     object: Any
 
     def fresh(self, count: int) -> list[Any]:
-        """Copies that nobody has seen."""
+        """New copies of the object, so that no engine can use a cached result."""
         text = json.dumps(self.object)
         return [json.loads(text) for _ in range(count)]
 
@@ -81,14 +81,18 @@ Evaluate = Callable[[Any], Any]
 
 @dataclass(frozen=True, slots=True)
 class Engine:
-    """An implementation of CEL: `compile` prepares a text, what it returns evaluates one object. `goal`: our times of it."""
+    """A CEL implementation.
+
+    `compile` returns a function that evaluates the expression on one object. `goal` is Copyhold's minimum speedup over this
+    engine.
+    """
 
     name: str
     compile: Callable[[str], Evaluate]
     goal: float
 
 
-def _ours(text: str) -> Evaluate:
+def _copyhold(text: str) -> Evaluate:
     program = cel.compile(text, {"object": "dyn", "now": "timestamp"})
     return lambda value: program.evaluate({"object": value, "now": NOW})
 
@@ -117,12 +121,12 @@ def _cel_expr_python(module: ModuleType) -> Callable[[str], Evaluate]:
 
 
 OTHERS = (("cel-python", "celpy", _cel_python, 100.0), ("cel-expr-python", "cel_expr_python.cel", _cel_expr_python, 2.0))
-"""Name, module, how it is used, and how many times as fast ours shall be at least."""
+"""The name, the module and the adapter of each other engine, and Copyhold's minimum speedup over it."""
 
 
 def engines() -> Iterator[Engine]:
-    """Ours first, then the others that can be imported here."""
-    yield Engine("ours", _ours, 1.0)
+    """Copyhold's engine, and then the other engines that are installed."""
+    yield Engine("ours", _copyhold, 1.0)
     for name, module, adapted, goal in OTHERS:
         try:
             yield Engine(name, adapted(importlib.import_module(module)), goal)
@@ -131,7 +135,7 @@ def engines() -> Iterator[Engine]:
 
 
 def rate(evaluate: Evaluate, case: Case, seconds: float) -> float:
-    """Evaluations per second of CPU in one round: what others do on the machine does not count."""
+    """The evaluations per CPU second in one round. CPU time does not include other processes on the machine."""
     (first,) = case.fresh(1)
     begun = process_time()
     evaluate(first)
@@ -144,7 +148,7 @@ def rate(evaluate: Evaluate, case: Case, seconds: float) -> float:
 
 
 def compare(case: Case, known: Sequence[Engine], rounds: int = ROUNDS, seconds: float = SECONDS) -> list[float]:
-    """The best rate of each engine, the rounds taken in turns. Raises AssertionError when two do not answer alike."""
+    """The best rate of each engine, from alternating rounds. Raises AssertionError if their results differ."""
     programs = [engine.compile(case.text) for engine in known]
     answers = {engine.name: bool(program(case.fresh(1)[0])) for engine, program in zip(known, programs, strict=True)}
     assert len(set(answers.values())) == 1, answers
@@ -155,7 +159,7 @@ def compare(case: Case, known: Sequence[Engine], rounds: int = ROUNDS, seconds: 
 
 
 def measure(say: Callable[[str], None]) -> None:
-    """Measure all cases and print a table: evaluations per second, and how many times as many ours makes."""
+    """Measure all cases, and print a table of the evaluations per second and of Copyhold's speedup."""
     known = list(engines())
     say("evaluations per CPU second, each on a new object; x is Copyhold's speedup, and its goal is next to the name")
     titles = [engine.name if engine.goal == 1 else f"{engine.name} ({engine.goal:.0f}x)" for engine in known]

@@ -1,4 +1,4 @@
-"""Measures the first day: the time from new parents until they are Ready, and what that costs."""
+"""Measures the fan-out: the time and the resources that new parents need to become Ready."""
 
 from apis.meta import Manifest
 from bench.baseline import PARENT, BareLoop, body, replay
@@ -14,16 +14,16 @@ REPLAYED = 200
 """The maximum number of parents whose writes are sent again."""
 
 SMALL_SHARE = 1 / 3
-"""The bare loop's share of a slice beside small parents, which take about three times as long."""
+"""The bare loop's share of a slice when it is compared with small parents, which take about three times as long."""
 
 
 def title(shape: Shape) -> str:
-    """The section of the fan-out."""
+    """The title of the report's section for this fan-out."""
     return f"Fan-out: {shape}"
 
 
 async def fan_out(run: Run, note: Note) -> None:
-    """Measure the fan-out of a controller. The parents stay."""
+    """Measure the fan-out of a controller. The parents are not deleted afterwards."""
     shape = run.shape
     async with run.controller() as process:
         await run.warm_up()
@@ -37,7 +37,7 @@ async def fan_out(run: Run, note: Note) -> None:
 
 
 async def bare_fan_out(run: Run, note: Note) -> BareLoop:
-    """Measure the bare loop with as many ConfigMaps as the fan-out has. They stay."""
+    """Measure the bare loop with as many ConfigMaps as the fan-out has. They are not deleted afterwards."""
     shape = run.shape
     await run.warm_up()
     loop = BareLoop(run.stand, CONFIG_MAPS, protect=shape.protect)
@@ -57,7 +57,7 @@ async def measure(shape: Shape, version: Version, note: Note, lane: Lane) -> Non
 
 
 async def measure_bare(shape: Shape, version: Version, note: Note, lane: Lane) -> None:
-    """The bare loop beside `measure`."""
+    """The bare loop's counterpart of `measure`."""
     async with prepared(version, shape, lane) as run:
         await run.install_policies()
         loop = await bare_fan_out(run, note)

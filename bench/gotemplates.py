@@ -1,4 +1,4 @@
-"""Measures a Go template that ranges over all namespaces for each tenant, beside the same loops written in Python."""
+"""Measures a Go template that ranges over all namespaces for each tenant, compared with the same loops in Python."""
 
 from collections.abc import Callable
 from datetime import UTC, datetime

@@ -1,4 +1,4 @@
-"""Measures what a piece of work costs. The counters are those of Linux and of the API server, so they fit every version."""
+"""Measures the cost of an operation. The counters come from Linux and the API server, so they work for every version."""
 
 import asyncio
 import os
@@ -24,7 +24,7 @@ CLIENT = "the client and its workers"
 
 @dataclass(slots=True)
 class Cost:
-    """The duration of the work, and what was used until everything was idle again."""
+    """The duration of an operation, and the resources that were used until all processes were idle again."""
 
     seconds: float = 0.0
     cpu: dict[str, float] = field(default_factory=dict)
@@ -33,11 +33,11 @@ class Cost:
     transferred: tuple[int, int] | None = None
 
     def cpu_each(self, count: int) -> dict[str, float]:
-        """The CPU time for each of this many targets."""
+        """The CPU time per target, for `count` targets."""
         return {f"CPU of {name}, ms per target": 1000 * seconds / count for name, seconds in self.cpu.items()}
 
     def each(self, count: int) -> dict[str, float]:
-        """All figures for each of this many targets."""
+        """All figures per target, for `count` targets."""
         figures = self.cpu_each(count) | {f"{kind}s per target": self.totals[kind] / count for kind in ("read", "write")}
         if self.transferred:
             sent, received = self.transferred
@@ -68,7 +68,7 @@ class Meter:
 
     @asynccontextmanager
     async def measuring(self, client: Process | None = None, share: float = 1.0) -> AsyncIterator[Cost]:
-        """Measure the block, in turns with the other lanes. The cost is complete after it."""
+        """Measure the block, alternating with the other lanes. The cost is complete after the block."""
         async with self._lane.timed(partial(self._signal, client), share), self.counting(client) as cost:
             yield cost
 

@@ -1,7 +1,7 @@
-"""The end of access in numbers: from `until` of a permit until what it gave is gone, also when a replica dies just then.
+"""Measures the time from a permit's expiry until its RoleBinding is deleted, also when a replica is killed at that moment.
 
-Measured is, on one watch of RoleBindings that the bench itself keeps open, the moment at which DELETED arrives, less `until` as
-the permit's status has it. Server, managers and bench run on one machine, so that all of it is on one clock. Below zero is early.
+The time is measured from `status.active.until` to the DELETED event on the benchmark's own watch of RoleBindings. The API server,
+the controllers and the benchmark run on one machine, so they share a clock. A negative time is an early deletion.
 """
 
 import asyncio
@@ -26,44 +26,44 @@ RBAC = "rbac.authorization.k8s.io"
 NAMESPACE = "bench-permits"
 COUNT = 100
 PREPARING, LASTING = timedelta(seconds=25), "15s"
-"""From the first request to the common start of all permits, and from there to their ends: enough on a slow machine."""
+"""The time from the first request until all permits start, and their duration. Both are long enough for a slow machine."""
 
 GOAL, GOAL_AFTER_DEATH = 1.0, 5.0
-"""Seconds."""
+"""The goals for the revocation, in seconds."""
 
 
 async def measure(stand: Stand, server: str, say: Callable[[str], None]) -> None:
-    """Plain deletions, the end of permits, and the same with a replica killed at the first of these ends."""
+    """Measure plain deletions, then expiring permits, and then expiring permits with a replica killed at the first expiry."""
     await stand.prepare(0)
-    await _place(stand)
-    times = await _deletions(stand)
-    say(f"{server}: {COUNT} RoleBindings deleted one after the other: {sum(times):.2f} s; each {_said(times)}")
+    await _create_namespace(stand)
+    times = await _time_deletions(stand)
+    say(f"{server}: {COUNT} RoleBindings deleted one after the other: {sum(times):.2f} s; each {_format_times(times)}")
     async with stand.manager(*_options("one")):
-        await _template(stand)
-        ends = await _ends(stand, "alone")
-        say(f"{server}: end -> revoked, {COUNT} permits: {_said(ends)} (goal {GOAL:.0f} s)")
+        await _create_template(stand)
+        ends = await _time_revocations(stand, "alone")
+        say(f"{server}: end -> revoked, {COUNT} permits: {_format_times(ends)} (goal {GOAL:.0f} s)")
     async with AsyncExitStack() as stack:
         heir = await stack.enter_async_context(stand.manager(*_options("heir")))
         victim = await stack.enter_async_context(stand.manager(*_options("victim")))
-        await _share(heir, victim)
-        ends = await _ends(stand, "orphaned", victim)
-        say(f"{server}: the same, one of two replicas killed at the end: {_said(ends)} (goal {GOAL_AFTER_DEATH:.0f} s)")
+        await _wait_for_shards(heir, victim)
+        ends = await _time_revocations(stand, "orphaned", victim)
+        say(f"{server}: the same, one of two replicas killed at the end: {_format_times(ends)} (goal {GOAL_AFTER_DEATH:.0f} s)")
 
 
 def _options(identity: str) -> tuple[str, ...]:
     return "--identity", identity, "--admission-url", "https://127.0.0.1:0"
 
 
-async def _place(stand: Stand) -> None:
-    """A namespace, and an account that may give rights there."""
+async def _create_namespace(stand: Stand) -> None:
+    """Create a namespace, and a ServiceAccount that may grant permissions in it."""
     await stand.apply(_manifest("v1", "Namespace", NAMESPACE))
     await stand.apply(_manifest("v1", "ServiceAccount", "giver", namespace=NAMESPACE))
     subject = {"kind": "ServiceAccount", "name": "giver", "namespace": NAMESPACE}
     await stand.apply(_binding("giver", "cluster-admin", subject))
 
 
-async def _deletions(stand: Stand) -> list[float]:
-    """Seconds of each."""
+async def _time_deletions(stand: Stand) -> list[float]:
+    """The duration of each plain deletion of a RoleBinding, in seconds."""
     names = [f"plain-{number}" for number in range(COUNT)]
     await asyncio.gather(*(stand.apply(_binding(name, "view", _ALICE)) for name in names))
     times = []
@@ -74,7 +74,7 @@ async def _deletions(stand: Stand) -> list[float]:
     return times
 
 
-async def _template(stand: Stand) -> None:
+async def _create_template(stand: Stand) -> None:
     spec = {
         "impersonation": {"name": "giver"},
         "approvals": {"auto": True},
@@ -82,21 +82,21 @@ async def _template(stand: Stand) -> None:
         "keepFor": "1h",
         "resources": [{"targets": [_binding("{{ request.name }}", "view", _ALICE)]}],
     }
-    await _patiently(
+    await _retry(
         lambda: stand.apply(
             _manifest("copyhold.dev/v1alpha1", "ResourcePermitTemplate", "viewer", namespace=NAMESPACE) | {"spec": spec}
         )
     )
 
 
-async def _ends(stand: Stand, word: str, victim: Process | None = None) -> list[float]:
-    """Make permits that all begin at one time; seconds from the end of each until its binding is gone."""
+async def _time_revocations(stand: Stand, word: str, victim: Process | None = None) -> list[float]:
+    """Create permits with the same start time. Return the seconds from each expiry until the RoleBinding is deleted."""
     names = [f"{word}-{number}" for number in range(COUNT)]
-    async with _deleted(stand) as deleted:
+    async with _watch_deletions(stand) as deleted:
         start = datetime.now(UTC) + PREPARING
         for name in names:
-            await _patiently(lambda name=name: _ask(stand, name, start))
-        until = await _until(stand, names)
+            await _retry(lambda name=name: _create_permit(stand, name, start))
+        until = await _wait_for_activation(stand, names)
         if victim is not None:
             await asyncio.sleep(max((min(until.values()) - datetime.now(UTC)).total_seconds(), 0.0))
             os.kill(victim.pid, signal.SIGKILL)
@@ -106,14 +106,14 @@ async def _ends(stand: Stand, word: str, victim: Process | None = None) -> list[
     return [(deleted[name] - until[name]).total_seconds() for name in names]
 
 
-async def _ask(stand: Stand, name: str, start: datetime) -> None:
+async def _create_permit(stand: Stand, name: str, start: datetime) -> None:
     spec = {"template": {"kind": TEMPLATES.kind, "name": "viewer"}, "startTime": format_time(start)}
     permit = _manifest("copyhold.dev/v1alpha1", PERMITS.kind, name, namespace=NAMESPACE) | {"spec": spec}
     await stand.cluster.create(PERMITS, NAMESPACE, permit)
 
 
-async def _until(stand: Stand, names: list[str]) -> dict[str, datetime]:
-    """Wait until all of these permits are Active, or were; the end of each."""
+async def _wait_for_activation(stand: Stand, names: list[str]) -> dict[str, datetime]:
+    """Wait until all of these permits are Active or Expired, and return the expiry time of each."""
     found: dict[str, datetime] = {}
     async with asyncio.timeout(120):
         while not set(names) <= found.keys():
@@ -126,8 +126,8 @@ async def _until(stand: Stand, names: list[str]) -> dict[str, datetime]:
 
 
 @asynccontextmanager
-async def _deleted(stand: Stand) -> AsyncIterator[dict[str, datetime]]:
-    """When each RoleBinding was seen to be gone, from now on."""
+async def _watch_deletions(stand: Stand) -> AsyncIterator[dict[str, datetime]]:
+    """Record the time at which the deletion of each RoleBinding is seen."""
     found: dict[str, datetime] = {}
     since = (await stand.cluster.list(BINDINGS, NAMESPACE, metadata=True)).resource_version
 
@@ -144,15 +144,15 @@ async def _deleted(stand: Stand) -> AsyncIterator[dict[str, datetime]]:
         await asyncio.gather(following, return_exceptions=True)
 
 
-async def _share(*processes: Process) -> None:
+async def _wait_for_shards(*processes: Process) -> None:
     """Wait until two replicas have half of the shards each."""
     async with asyncio.timeout(60):
         while {await asyncio.to_thread(process.leases) for process in processes} != {2}:
             await asyncio.sleep(0.2)
 
 
-async def _patiently(work: Callable[[], Awaitable[None]]) -> None:
-    """A kind, a webhook and a template are there a moment after they were made."""
+async def _retry(work: Callable[[], Awaitable[None]]) -> None:
+    """Retry for 30 seconds, because a new CRD, webhook or template is available only after a short delay."""
     async with asyncio.timeout(30):
         while True:
             try:
@@ -173,7 +173,7 @@ def _manifest(api_version: str, kind: str, name: str, **metadata: str) -> Manife
     return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **metadata}}
 
 
-def _said(times: list[float]) -> str:
+def _format_times(times: list[float]) -> str:
     ordered = sorted(times)
     at = {"min": ordered[0], "p50": ordered[len(ordered) // 2], "p99": ordered[int(len(ordered) * 0.99) - 1], "max": ordered[-1]}
     return ", ".join(f"{name} {seconds * 1000:.0f} ms" for name, seconds in at.items())

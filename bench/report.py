@@ -1,4 +1,4 @@
-"""The order of the rounds, and the table of their figures. Nothing here measures."""
+"""The order of the rounds, and the table of their figures."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from statistics import median

@@ -34,7 +34,7 @@ class Run:
 
     @asynccontextmanager
     async def controller(self) -> AsyncIterator[Process]:
-        """An idle controller. It has installed the admission policies, which stay after it ends."""
+        """Run a controller, and wait until it is idle. The admission policies that it installs remain after it ends."""
         async with self.stand.manager() as process:
             await self.meter.idle(process, 1)
             yield process
@@ -45,7 +45,7 @@ class Run:
             pass
 
     def config_maps(self, prefix: str, most: int | None = None) -> list[Manifest]:
-        """As many rendered ConfigMaps as the shape has targets, or the first of them."""
+        """One rendered ConfigMap for each target of the shape, up to `most`."""
         return rendered(self.shape.names, [target(number, prefix) for number in range(self.shape.targets)])[:most]
 
     async def warm_up(self) -> None:
@@ -61,7 +61,7 @@ class Run:
         return {RATE: count / cost.seconds} | cost.cpu_each(count)
 
     async def parents(self, like: Manifest) -> list[Manifest]:
-        """The stored parents of this one's kind."""
+        """The stored parents of the same kind as `like`."""
         return (await self.stand.cluster.list(await self.stand.cluster.resource(like["apiVersion"], like["kind"]))).items
 
     async def fan_out(self, parents: list[Manifest]) -> float:

@@ -133,7 +133,7 @@ async def growth(large: Shape, version: Version, note: Note, lane: Lane) -> None
 async def _probing(process: Process, title: str, bare: float, figures: dict[str, float]) -> AsyncIterator[None]:
     """Note the slowest response of /healthz. The event loop serves it, so it shows the longest stall."""
     probe = await asyncio.create_subprocess_exec(sys.executable, "-m", "bench.probe", str(process.port), stdin=PIPE, stdout=PIPE)
-    await asyncio.sleep(1)  # its start
+    await asyncio.sleep(1)  # wait for the probe to start
     try:
         yield
     finally:
@@ -159,7 +159,7 @@ async def stall(shape: Shape, version: Version, note: Note, lane: Lane) -> None:
 
 
 async def largest(shape: Shape, idle: float, version: Version, note: Note, lane: Lane) -> None:
-    """Measure one very wide parent: its memory, a namespace that is created during its fan-out, its silence and a restart."""
+    """Measure one very wide parent: its memory, a namespace created during its fan-out, its idle writes and a restart."""
     async with prepared(version, shape, lane) as run:
         events = Events(run)
         figures = events.figures

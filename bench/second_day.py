@@ -1,4 +1,4 @@
-"""Measures the second day of a wide parent: a spec edit, a resync, its deletion, and a rotated Secret.
+"""Measures day-2 operations on a wide parent: a spec edit, a resync, its deletion, and a rotated Secret.
 
 Each measurement has a counterpart for the bare loop, with the same sequence of timed blocks.
 """
@@ -90,14 +90,14 @@ def _pull_secret(name: str, namespace: str, text: str) -> Manifest:
 
 
 async def _bare_updates(run: Run, loop: BareLoop, manifests: Callable[[str], list[Manifest]]) -> dict[str, float]:
-    """The median figures of changes of objects that the loop has created, one in each namespace."""
+    """Update one of the loop's objects in each namespace, several times. Return the median figures."""
     return _medians([await run.bare(loop.applying(manifests(str(number))), run.shape.namespaces) for number in range(REPEATS)])
 
 
 async def _changes(
     run: Run, process: Process, resource: Resource, name: str, cause: Callable[[str], Manifest]
 ) -> dict[str, float]:
-    """The median figures of applies of `cause`, each of which changes one target in every namespace."""
+    """Apply `cause` several times, and return the median figures. Each apply changes one target in every namespace."""
     found = []
     for number in range(REPEATS):
         rate, cost = await _change(run, process, resource, name, cause(str(number)))
@@ -117,7 +117,7 @@ async def _change(run: Run, process: Process, resource: Resource, name: str, cau
     """
     cluster, fields = run.stand.cluster, f"metadata.name={name}"
     since = (await cluster.list(resource, run.shape.names[-1], fields=fields, metadata=True)).resource_version
-    last = asyncio.create_task(_first(run, resource, run.shape.names[-1], name, since, "MODIFIED"))
+    last = asyncio.create_task(_first_event(run, resource, run.shape.names[-1], name, since, "MODIFIED"))
     async with run.meter.measuring(process) as cost:
         await run.stand.apply(cause)
         version = int((await last)["metadata"]["resourceVersion"])
@@ -128,7 +128,7 @@ async def _change(run: Run, process: Process, resource: Resource, name: str, cau
     return sum(one <= version for one in versions) / cost.seconds, cost
 
 
-async def _first(run: Run, resource: Resource, namespace: str, name: str, since: str, kind: str) -> Manifest:
+async def _first_event(run: Run, resource: Resource, namespace: str, name: str, since: str, kind: str) -> Manifest:
     """The metadata of an object in its first watch event of this type."""
     fields = f"metadata.name={name}"
     async with asyncio.timeout(1800):
@@ -159,4 +159,4 @@ async def _set_resync(run: Run, process: Process, period: str) -> None:
 async def _delete(run: Run) -> None:
     metadata = (await run.stand.cluster.get(PARENTS, "", "bench") or {})["metadata"]
     await run.stand.cluster.delete(PARENTS, "", "bench", uid=metadata["uid"], resource_version="")
-    await _first(run, PARENTS, "", "bench", metadata["resourceVersion"], "DELETED")
+    await _first_event(run, PARENTS, "", "bench", metadata["resourceVersion"], "DELETED")

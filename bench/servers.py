@@ -1,4 +1,4 @@
-"""The embedded cluster beside the real control plane: applies per second, watch latency, memory at many objects."""
+"""Compares the embedded cluster with the real control plane: applies per second, watch latency, and memory."""
 
 import asyncio
 import statistics
@@ -16,12 +16,16 @@ from tests.support.controller import endpoint
 
 MANAGER = "bench"
 AT_ONCE = 16
-"""Requests in flight, as the manager has them."""
+"""The number of concurrent requests, which is the same as in the controller."""
 
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """One server: applies per second (new objects, and again without a change), seconds from a write to its event, megabytes."""
+    """The results of one server.
+
+    `creates` and `repeats` are applies per second, of new and of unchanged objects. `latency` and `slowest` are the median and
+    the 99th percentile of the seconds from a write to its watch event. `empty` and `full` are megabytes of memory.
+    """
 
     creates: float
     repeats: float
@@ -32,7 +36,7 @@ class Measured:
 
 
 async def compare(servers: dict[str, tuple[Access, list[int]]], objects: int, say: Callable[[str], None]) -> None:
-    """Measure each server in turn and print a table; the last column is the first server's figure over the second's."""
+    """Measure each server and print a table. The last column is the ratio of the first server to the second."""
     measured = {name: await _measure(access, pids, objects) for name, (access, pids) in servers.items()}
     say(f"{f'{objects} ConfigMaps':34}" + "".join(f"{name:>12}" for name in measured) + f"{'ratio':>8}")
     rows = {
@@ -67,7 +71,7 @@ def _memory(pids: list[int]) -> float:
 
 
 async def _rate(cluster: ApiCluster, objects: int) -> float:
-    """So many applies, sixteen at a time, as a rate per second."""
+    """Apply this many objects, `AT_ONCE` at a time, and return the applies per second."""
     numbers = iter(range(objects))
 
     async def worker() -> None:
@@ -80,7 +84,7 @@ async def _rate(cluster: ApiCluster, objects: int) -> float:
 
 
 async def _latencies(cluster: ApiCluster, count: int) -> list[float]:
-    """Seconds from sending an apply until its event has come, one after the other."""
+    """Send `count` applies one after another, and return the seconds from each apply to its watch event."""
     listed = await cluster.list(CONFIG_MAPS, "bench-servers", fields="metadata.name=watched")
     events = cluster.watch(CONFIG_MAPS, "bench-servers", fields="metadata.name=watched", since=listed.resource_version)
     times = []

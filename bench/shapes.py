@@ -66,7 +66,7 @@ class Shape:
             await stand.apply(binding | {"subjects": [{"apiGroup": RBAC, "kind": "Group", "name": "system:serviceaccounts"}]})
 
     def parents(self, *groups: Manifest, prefix: str = "settings", text: str = "x") -> list[Manifest]:
-        """The parents, with these further groups. Another `text` changes the last target."""
+        """The parents, with these additional groups. `text` sets the content of the last target."""
         targets = [*(target(number, prefix) for number in range(self.targets - 1)), target(self.targets - 1, prefix, text)]
         policy = {"protect": self.protect, "force": True} | ({"wait": True} if self.rollout else {})
         resources = [{"policy": policy, "targets": targets}, *groups]

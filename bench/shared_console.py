@@ -59,10 +59,10 @@ def _create_permits(made: Site) -> Manifest:
 
 async def _measure(made: Site, pid: int, permit: str, say: Say) -> None:
     async def report(state: str, pages: list[tuple[httpx.AsyncClient, str]], seconds: float) -> None:
-        started, cpu, (before, _) = perf_counter(), cpu_seconds(pid), _audited(made)
+        started, cpu, (before, _) = perf_counter(), cpu_seconds(pid), _count_requests(made)
         polls = (_poll(*page, OPENING_SECONDS * index / len(pages), started + seconds) for index, page in enumerate(pages))
         _, *polled = await asyncio.gather(asyncio.sleep(seconds), *polls)
-        elapsed, used, (requests, watches) = perf_counter() - started, cpu_seconds(pid) - cpu, _audited(made)
+        elapsed, used, (requests, watches) = perf_counter() - started, cpu_seconds(pid) - cpu, _count_requests(made)
         say(f"{state}: {resident(pid):.0f} MB, {used / elapsed:.1%} of a core, {watches} open watches")
         sent = requests - before
         say(f"  {sent.total() / elapsed:.1f} requests a second to the API server; in {elapsed:.0f} s: {dict(sent.most_common())}")
@@ -106,7 +106,7 @@ async def _poll(browser: httpx.AsyncClient, path: str, delay: float, until: floa
     return responses
 
 
-def _audited(made: Site) -> tuple[Counter[str], int]:
+def _count_requests(made: Site) -> tuple[Counter[str], int]:
     """The users' requests so far by verb and resource, and the number of their open watches."""
     *lines, _incomplete = (made.place.folder / "audit").read_text().split("\n")
     last = {event["auditID"]: event for event in map(json.loads, lines)}

@@ -49,7 +49,7 @@ class Process:
     port: int = 0
 
     def resident(self) -> float:
-        """Megabytes that the manager process holds."""
+        """The resident memory of the controller process, in megabytes."""
         return resident(self.pid)
 
     @property
@@ -83,11 +83,11 @@ class Process:
             await asyncio.sleep(seconds)
 
     def writes(self) -> float:
-        """Requests that write, but for Leases, since it started."""
+        """The number of write requests since the controller started, except those for Leases."""
         return sum(count for resource, count in self.written().items() if resource != "leases")
 
     def written(self) -> Counter[str]:
-        """The same by resource, Leases too. A review is a question that is posted, and stores nothing."""
+        """The write requests by resource, including Leases. Reviews are left out, because they store nothing."""
         found: Counter[str] = Counter()
         for labels, value in self._series("copyhold_requests_total"):
             if labels["verb"] not in ("GET", "WATCH") and not labels["resource"].endswith("reviews"):
@@ -95,11 +95,11 @@ class Process:
         return found
 
     def leases(self) -> int:
-        """Shards that it holds."""
+        """The number of shards that the controller holds."""
         return sum(int(value) for _, value in self._series("copyhold_leases_held"))
 
     def reconciles(self) -> int:
-        """The reconciles that have ended."""
+        """The number of completed reconciles."""
         return sum(int(value) for _, value in self._series("copyhold_reconcile_passes_total"))
 
     def _series(self, name: str) -> Iterable[tuple[dict[str, str], float]]:
@@ -124,7 +124,7 @@ async def concurrently(action: Callable[[Any], Awaitable[object]], items: Iterab
 
 
 def resident(pid: int, field: str = "VmRSS") -> float:
-    """Megabytes that a process holds."""
+    """The resident memory of a process, in megabytes."""
     status = Path(f"/proc/{pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) / 1024 for line in status if line.startswith(field))
 
@@ -149,7 +149,7 @@ class CountingClient(Client):
 
 
 class Stand:
-    """The administrator's hands on the server. `tree` is the folder with the version's code and `deploy/`."""
+    """An administrator's client for the API server. `tree` is the folder with the version's code and `deploy/`."""
 
     def __init__(self, access: Access, tree: Path = ROOT) -> None:
         self.access, self.tree = access, tree
@@ -157,7 +157,7 @@ class Stand:
         self.cluster = ApiCluster(self.client)
 
     async def prepare(self, namespaces: int) -> list[str]:
-        """The CRDs, the controller's permissions, a ServiceAccount that may do everything, and namespaces of one tenant."""
+        """Create the CRDs, the controller's RBAC, a cluster-admin ServiceAccount, and a Tenant with its namespaces."""
         crds, folder = self.tree / "deploy/crds", self.tree / "deploy/manager"
         listed = yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]
         for file in (*sorted(crds.glob("*.yaml")), *(folder / name for name in listed)):
@@ -178,7 +178,7 @@ class Stand:
         return names
 
     async def served(self, families: frozenset[Family] = NATIVE) -> None:
-        """A kind is served a moment after its definition was taken."""
+        """Wait until the API server serves the kinds, which happens shortly after their CRDs are created."""
         for attempts_left in reversed(range(100)):
             try:
                 await self.cluster.discovery.refresh()
@@ -191,7 +191,7 @@ class Stand:
                 await asyncio.sleep(0.1)
 
     async def namespace(self, name: str) -> None:
-        """A namespace of the tenant."""
+        """Create a namespace of the tenant."""
         manifest = manifest_of("v1", "Namespace", name)
         manifest["metadata"]["labels"] = {"copyhold.dev/tenant": TENANT}
         await self.apply(manifest)
@@ -206,7 +206,7 @@ class Stand:
 
     @asynccontextmanager
     async def manager(self, *options: str) -> AsyncIterator[Process]:
-        """A manager process, ready; it may be killed meanwhile. `options` are further ones of `copyhold run`."""
+        """Start a controller with these extra `copyhold run` options, and wait until it is ready. The caller may kill it."""
         token, (port,) = self.access.account_token(NAMESPACE, ACCOUNT, seconds=7200), free_ports(1)
         with TemporaryDirectory(prefix="copyhold-bench-") as folder, Path(folder, "log").open("w") as log:
             kubeconfig = self.access.kubeconfig(Path(folder, "kubeconfig"), token=token)
@@ -222,7 +222,7 @@ class Stand:
                 start_new_session=True,
             )
             try:
-                await _ready(port, process, Path(log.name))
+                await _wait_until_ready(port, process, Path(log.name))
                 yield Process(process.pid, port)
             finally:
                 with suppress(ProcessLookupError):  # a measurement has killed it
@@ -230,7 +230,7 @@ class Stand:
                 await process.wait()
 
     async def parent(self, name: str, targets: list[dict[str, Any]], *, protect: bool, force: bool = False) -> None:
-        """A GlobalTenantResource over all namespaces of the tenant."""
+        """Create a GlobalTenantResource for all namespaces of the tenant."""
         spec = {
             "serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace},
             "resources": [{"policy": {"protect": protect, "force": force}, "targets": targets}],
@@ -277,7 +277,7 @@ def manifest_of(api_version: str, kind: str, name: str, namespace: str = "") -> 
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata}
 
 
-async def _ready(port: int, process: asyncio.subprocess.Process, log: Path) -> None:
+async def _wait_until_ready(port: int, process: asyncio.subprocess.Process, log: Path) -> None:
     started = perf_counter()
     while perf_counter() - started < 60:
         if process.returncode is not None:

@@ -1,12 +1,9 @@
-"""A ClusterTemplateInstance over many namespaces, beside a bare loop and a native parent of as many objects of the same size.
+"""Compares a ClusterTemplateInstance in many namespaces with a bare loop and with a GlobalTenantResource of the same size.
 
-| measured | and counted |
-| --- | --- |
-| from its creation until it is deployed everywhere | |
-| an edit of the Template's manifests, until it has arrived everywhere | writes by kind: what is copied is not written |
-| a namespace that leaves, and one that joins, until its objects are gone, or there | writes by kind |
-| a selector that matches nothing any more, until all is gone | |
-| a restart | writes: none |
+It measures the first deployment, an edit of the Template's manifests, a namespace that leaves and joins the selection, a restart,
+and a selector that no longer matches any namespace.
+
+It also counts the writes by kind. An edit must not write the copied objects, and a restart must write nothing.
 """
 
 import asyncio
@@ -26,10 +23,10 @@ from manager.kube.interfaces import Resource
 from tests.support.controller_rbac import FAMILIES
 
 SIZE = 300
-"""Namespaces."""
+"""The number of namespaces."""
 
 TARGETS = 4
-"""Manifests of the Template; a fifth object in each namespace is a copy."""
+"""The number of manifests in the Template. Each namespace also gets one copied Secret."""
 
 GROUP = "templates.stakater.com"
 TEMPLATES = Resource(GROUP, "v1alpha1", "Template", "templates", namespaced=False)
@@ -38,29 +35,30 @@ OPTIONS = ("--family", Family.V1.value, "--template-service-account", f"{RUNNER.
 
 NAME = "bench"
 LABEL = {"copyhold.dev/tenant": "bench"}
-"""Of every namespace of the stand."""
+"""The label of every namespace of the test stand."""
 
 SOURCE = "bench-source"
 OURS = frozenset({"clustertemplateinstances", "tenants", "targetrecords", "leases", "events", "selfsubjectaccessreviews"})
-"""What is written down of a change, and what is asked by a POST."""
+"""The resources whose writes are not reported: the controller's own records, and access reviews."""
 
 
 async def measure(stand: Stand, say: Callable[[str], None]) -> None:
-    """Everything, in one run on one server."""
+    """Run all measurements on one API server, and print the results."""
     names = await stand.prepare(SIZE)
-    await _place(stand)
+    await _install_family(stand)
     size = SIZE * (TARGETS + 1)
-    async with stand.manager(*OPTIONS) as process:  # it installs the admission policies, so that the bare loop passes them too
+    # The controller installs the admission policies, so they also apply to the bare loop.
+    async with stand.manager(*OPTIONS) as process:
         await asyncio.sleep(2)
         targets = [target(number) for number in range(TARGETS + 1)]
         before = await plain(stand, names, targets, protect=False)
-        native = await _native(stand, targets, size)
-        deployed = await _timed(_deploy(stand, size))
+        native = await _time_native_parent(stand, targets, size)
+        deployed = await _time(_deploy(stand, size))
         await _changes(stand, names, process, size, say)
     async with stand.manager(*OPTIONS) as process:
         await asyncio.sleep(10)
-        say(f"restart over {size} unchanged targets: writes: {_said(process.written())}; memory {process.resident():.0f} MB")
-        removed = await _timed(_narrow(stand))
+        say(f"restart over {size} unchanged targets: writes: {_summary(process.written())}; memory {process.resident():.0f} MB")
+        removed = await _time(_select_nothing(stand))
         after = await plain(stand, names, targets, protect=False)
     rate, loop = size / deployed, (before + after) / 2
     say(f"{SIZE} namespaces, {size} targets: deployed in {deployed:.2f} s, {rate:.0f} targets/s")
@@ -70,7 +68,7 @@ async def measure(stand: Stand, say: Callable[[str], None]) -> None:
 
 
 async def _changes(stand: Stand, names: Sequence[str], process: Process, size: int, say: Callable[[str], None]) -> None:
-    """What happens to an instance that is deployed, one thing after the other."""
+    """Measure changes to a deployed instance, one after another."""
     changes: Mapping[str, Callable[[], Awaitable[None]]] = {
         f"edit of {TARGETS} manifests -> the last object": lambda: _edit(stand, size),
         "namespace leaves -> its last object is deleted": lambda: _relabel(stand, names[0], selected=False),
@@ -79,24 +77,24 @@ async def _changes(stand: Stand, names: Sequence[str], process: Process, size: i
     for word, change in changes.items():
         await asyncio.sleep(2)
         written = process.written()
-        seconds = await _timed(change())
+        seconds = await _time(change())
         await asyncio.sleep(2)
         counts = {kind: count - written.get(kind, 0) for kind, count in process.written().items()}
-        say(f"{word}: {seconds:.2f} s; writes: {_said(counts)}")
+        say(f"{word}: {seconds:.2f} s; writes: {_summary(counts)}")
 
 
-def _said(counts: Mapping[str, int]) -> str:
+def _summary(counts: Mapping[str, int]) -> str:
     return ", ".join(f"{count} {kind}" for kind, count in sorted(counts.items()) if count and kind not in OURS) or "none"
 
 
-async def _timed(work: Awaitable[Any]) -> float:
+async def _time(work: Awaitable[Any]) -> float:
     started = perf_counter()
     await work
     return perf_counter() - started
 
 
-async def _place(stand: Stand) -> None:
-    """The kinds of the family, what its manager may do, and what is copied."""
+async def _install_family(stand: Stand) -> None:
+    """Create the family's CRDs, the controller's RBAC, and the Secret that is copied."""
     for kind in kinds(frozenset({Family.V1})):
         await stand.apply(crd(kind))
     for folder in ("stakater-v1", "account"):
@@ -109,8 +107,8 @@ async def _place(stand: Stand) -> None:
     await stand.apply({"apiVersion": "v1", "kind": "Secret", "metadata": where, "stringData": {"text": "x" * 200}})
 
 
-async def _native(stand: Stand, targets: list[Manifest], size: int) -> float:
-    """Seconds of a GlobalTenantResource for as many targets."""
+async def _time_native_parent(stand: Stand, targets: list[Manifest], size: int) -> float:
+    """The seconds that a GlobalTenantResource needs for the same number of targets."""
     started = perf_counter()
     await stand.parent("native", targets, protect=False)
     await stand.ready("native", size)
@@ -135,10 +133,10 @@ async def _deploy(stand: Stand, size: int) -> None:
     await stand.cluster.create(TEMPLATES, "", {**head, "kind": TEMPLATES.kind, "resources": resources})
     spec = {"template": NAME, "sync": True, "selector": {"matchLabels": LABEL}}
     await stand.cluster.create(INSTANCES, "", {**head, "kind": INSTANCES.kind, "spec": spec})
-    await _settled(stand, size)
+    await _wait_until_ready(stand, size)
 
 
-async def _settled(stand: Stand, size: int) -> None:
+async def _wait_until_ready(stand: Stand, size: int) -> None:
     """Wait until the instance is Ready with this many targets."""
     async with asyncio.timeout(300):
         while True:
@@ -151,7 +149,7 @@ async def _settled(stand: Stand, size: int) -> None:
 
 
 async def _edit(stand: Stand, size: int) -> None:
-    """Until every object of the manifests says something else."""
+    """Edit the Template's manifests, and wait until every target has the new value."""
     patch = {"resources": {"manifests": _manifests("two")}}
     await stand.cluster.merge_patch(TEMPLATES, "", NAME, patch, manager="bench")
     async with asyncio.timeout(300):
@@ -160,11 +158,11 @@ async def _edit(stand: Stand, size: int) -> None:
             if len(found) == SIZE * TARGETS and all(one["data"]["tenant"] == "two" for one in found):
                 break
             await asyncio.sleep(0.1)
-    await _settled(stand, size)
+    await _wait_until_ready(stand, size)
 
 
 async def _relabel(stand: Stand, name: str, *, selected: bool) -> None:
-    """Until its objects are gone, or there."""
+    """Add or remove the label of a namespace, and wait until its targets are created or deleted."""
     label = {"metadata": {"labels": {key: value if selected else None for key, value in LABEL.items()}}}
     await stand.cluster.merge_patch(NAMESPACES, "", name, label, manager="bench")
     wanted = TARGETS if selected else 0
@@ -173,11 +171,11 @@ async def _relabel(stand: Stand, name: str, *, selected: bool) -> None:
             await asyncio.sleep(0.005)
 
 
-async def _narrow(stand: Stand) -> None:
-    """Until nothing is left."""
+async def _select_nothing(stand: Stand) -> None:
+    """Change the selector to match no namespace, and wait until all targets are deleted."""
     selector = {"spec": {"selector": {"matchLabels": {"nobody": "has"}}}}
     await stand.cluster.merge_patch(INSTANCES, "", NAME, selector, manager="bench")
     async with asyncio.timeout(300):
         while (await stand.cluster.list(CONFIG_MAPS, labels="bench", metadata=True)).items:
             await asyncio.sleep(0.05)
-    await _settled(stand, 0)
+    await _wait_until_ready(stand, 0)

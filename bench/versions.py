@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 
 ROOT = Path(__file__).parents[1]
 FOLDERS = ("apis", "policy", "manager", "copyhold", "deploy")
-"""What a controller and its installation need."""
+"""The folders that are needed to install and run a controller."""
 
 WORKING_TREE = "working tree"
 

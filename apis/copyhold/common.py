@@ -45,7 +45,7 @@ def _dependencies_differ(spec: "CommonSpec") -> bool:
     return len(names) == len(set(names))
 
 
-def _period_is_bearable(spec: "CommonSpec") -> bool:
+def _period_is_valid(spec: "CommonSpec") -> bool:
     period = seconds(spec.resync_period)
     return period == 0 or period >= 1
 
@@ -66,7 +66,7 @@ class CommonSpec(Ruled):
         Rule(
             "duration(self.resyncPeriod) == duration('0s') || duration(self.resyncPeriod) >= duration('1s')",
             "resyncPeriod must be 0s (never) or at least 1s, and less than 292 years",
-            _period_is_bearable,
+            _period_is_valid,
             ("resyncPeriod",),
         ),
     )

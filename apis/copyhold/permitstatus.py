@@ -1,4 +1,4 @@
-"""The status of a ResourcePermit. Only the controller writes it, and the admission webhook when a user requests a transition."""
+"""The status of a ResourcePermit. The controller writes it. The admission webhook also does when a user requests a transition."""
 
 from enum import StrEnum
 from typing import Annotated, Any

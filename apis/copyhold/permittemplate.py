@@ -46,7 +46,7 @@ class Approver(Ruled):
     """The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`."""
 
 
-def _one_at_least(approvals: "Approvals") -> bool:
+def _auto_fits_required(approvals: "Approvals") -> bool:
     return not (approvals.auto and approvals.required > 1)
 
 
@@ -57,7 +57,7 @@ class Approvals(Ruled):
         Rule(
             "!has(self.auto) || !self.auto || !has(self.required) || self.required <= 1",
             "auto cannot be combined with more than one required approval: remove auto, or set required to 1",
-            _one_at_least,
+            _auto_fits_required,
             ("required",),
             "FieldValueForbidden",
         ),
@@ -102,7 +102,7 @@ def _no_group(spec: "PermitTemplateSpec", field: str) -> bool:
     return all(getattr(group, field) is None for group in spec.resources)
 
 
-def _capped(spec: "PermitTemplateSpec") -> bool:
+def _default_within_max(spec: "PermitTemplateSpec") -> bool:
     if spec.default_duration is None or spec.max_duration is None:
         return True
     return extended_seconds(spec.default_duration) <= extended_seconds(spec.max_duration)
@@ -166,7 +166,7 @@ class PermitTemplateSpec(Ruled):
             "FieldValueForbidden",
         ),
         # CEL durations have no days or weeks, so this is reported by the admission webhook and in the status.
-        Rule("", "defaultDuration is longer than maxDuration: shorten it", _capped, ("defaultDuration",)),
+        Rule("", "defaultDuration is longer than maxDuration: shorten it", _default_within_max, ("defaultDuration",)),
     )
 
     description: Annotated[str, Field(max_length=1024)] | None = None
