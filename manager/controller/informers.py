@@ -123,7 +123,7 @@ class Informers:
         self._namespaces: set[str] = set()
         self._tenants: set[str] = set()
         self._tenancy_before = cache.tenancy
-        self._flush_timer: asyncio.TimerHandle | None = None
+        self._settling: asyncio.TimerHandle | None = None
         self._rediscovery_timer: asyncio.TimerHandle | None = None
         self._generations: dict[str, int] = {}  # of the CRDs
         self._edits: dict[str, asyncio.TimerHandle] = {}
@@ -156,7 +156,7 @@ class Informers:
     async def stop(self) -> None:
         """End all watches."""
         distrusts = (stream.distrust for stream in self._streams.values())
-        for timer in (self._flush_timer, self._rediscovery_timer, *self._edits.values(), *distrusts):
+        for timer in (self._settling, self._rediscovery_timer, *self._edits.values(), *distrusts):
             if timer is not None:
                 timer.cancel()
         tasks = [stream.task for stream in self._streams.values()] + ([self._repair_task] if self._repair_task else [])
@@ -367,12 +367,12 @@ class Informers:
                 self.repair_policies()  # some policies must now be deleted with this namespace
 
     def _schedule_flush(self) -> None:
-        if self._started and self._flush_timer is None:
-            self._flush_timer = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
+        if self._started and self._settling is None:
+            self._settling = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
 
     def _flush(self) -> None:
         """Process a batch of namespace and Tenant changes."""
-        self._flush_timer = None
+        self._settling = None
         namespaces, self._namespaces = self._namespaces, set()
         tenants, self._tenants = self._tenants, set()
         before, self._tenancy_before = self._tenancy_before, self._cache.tenancy
@@ -438,10 +438,10 @@ class Informers:
             metadata=True,
             seen=seen,
             lost=lost,
-            listed=partial(self._remove_unlisted, group, kind),
+            listed=partial(self._listed, group, kind),
         )
 
-    def _remove_unlisted(self, group: str, kind: str, listing: Listing) -> None:
+    def _listed(self, group: str, kind: str, listing: Listing) -> None:
         """Remove the index entries that this list lacks: those objects were deleted while no watch was running."""
         self._index.mark_listed(group, kind, listing.resource_version)
         there = places_of(listing)
