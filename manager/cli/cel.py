@@ -139,7 +139,7 @@ def _convert(name: str, kind: Type, value: Any) -> Any:
     except (cel.CelError, binascii.Error, ValueError, TypeError, OverflowError):
         fits = False
     if not fits:
-        raise click.UsageError(f"--var {name}: the value is no {kind}")
+        raise click.UsageError(f"--var {name}: the value is not of type {kind}")
     return brought
 
 

@@ -107,7 +107,7 @@ async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | N
         if live is None:
             click.echo(plain(outcome(latest)[1]))
         steps = user_step(Progress.of(latest.status), parent) if is_current(latest) else []
-        remedy = steps[0] if steps else "goes on: raise --timeout"
+        remedy = steps[0] if steps else "is still in progress: raise --timeout to wait longer"
         raise Unavailable(f"{parent}: the rollout has not ended within {seconds:g}s, and {remedy}") from None
     if last is None:
         raise Gone(f"{parent} was deleted before its rollout ended")

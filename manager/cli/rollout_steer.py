@@ -33,7 +33,7 @@ async def perform(cluster: ApiCluster, parent: Parent, action: Action, seconds: 
         if not is_answered(after):
             ((key, value),) = action.annotations.items()
             effect = f"the annotation {key} is {'set' if value else 'removed'} and will take effect"
-            unless = ", unless the change or its step is another one by then" if promotion else ""
+            unless = ", unless the rollout moves to another change or step first" if promotion else ""
             late = f"the controller has not answered within {seconds:g}s"
             raise Unavailable(f"{parent}: {late}; {effect}{unless}: follow it with `{command('status', parent)}`")
         if promotion:  # if the response has the answer already, an earlier command has set the same value

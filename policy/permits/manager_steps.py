@@ -150,7 +150,7 @@ def _ever_begun(status: Manifest) -> bool:
 def _require_phase(status: Manifest, *phases: Phase | None) -> Phase | None:
     phase = phase_of(status)
     if phase not in phases:
-        raise ValueError(f"no step leads there from the phase {phase}")
+        raise ValueError(f"this transition is not allowed in the phase {phase}")
     return phase
 
 

@@ -56,7 +56,7 @@ class Sessions:
         self, endpoint: Endpoint, namespaces: Sequence[str], keys_namespace: str, limit: int, now: Callable[[], float]
     ) -> None:
         if endpoint.tls is None or endpoint.tls.verify_mode != CERT_REQUIRED:
-            why = f"the shared console sends its users' tokens only to a verified API server, and {endpoint.authority} is none"
+            why = f"{endpoint.authority} is not verified, and the shared console sends tokens only to a verified API server"
             raise Invalid(Reason.INVALID, f"{why}; in the kubeconfig, use https:// and remove `insecure-skip-tls-verify`")
         self.endpoint = endpoint
         self._namespaces, self._keys_namespace, self._limit, self._now = namespaces, keys_namespace, limit, now

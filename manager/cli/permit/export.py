@@ -125,7 +125,7 @@ def keys_in(objects: Sequence[Manifest], source: str) -> Mapping[str, bytes]:
 
 
 def _wrong_content_error(source: str, what: str, remedy: str) -> Invalid:
-    return Invalid(Reason.INVALID, f"{source} holds {what}: {remedy}")
+    return Invalid(Reason.INVALID, f"{source} contains {what}: {remedy}")
 
 
 def keys_place(namespace: str) -> str:

@@ -109,7 +109,7 @@ def approve(
 def deny(access: Access, name: str, message: str | None) -> int:
     """Deny a request.
 
-    Copyhold keeps the permit for the time in its keepFor, and then deletes it.
+    Copyhold keeps the permit for the time in its keepFor, or for a day if it has no keepFor, and then deletes it.
 
     \b
     Example:

@@ -110,7 +110,7 @@ def _check_snapshot(permit: Manifest, transitions: list[Manifest]) -> Iterator[F
     request = _dict_field(status, "request")
     signed = transitions[-1].get("digest") if transitions else None
     if request.get("digest") != signed:
-        told = "names another" if signed else "names none"
+        told = "has a different digest" if signed else "has no digest"
         message = f"status.request.digest is not the signed digest: the last transition {told}"
         yield Finding(FindingPart.SNAPSHOT, message, _last_index(transitions))
     if request.get("digest") and request["digest"] != digest(

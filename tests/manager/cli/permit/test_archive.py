@@ -79,10 +79,10 @@ def test_permit_name_cannot_be_combined_with_the_options_for_many_permits(words:
     [
         pytest.param(lambda line: line[:-9], "it is not JSON", id="truncated"),
         pytest.param(lambda _: "Warning: something", "it is not JSON", id="text"),
-        pytest.param(lambda _: "[]", "holds 0 ResourcePermits", id="no permit"),
+        pytest.param(lambda _: "[]", "contains 0 ResourcePermits", id="no permit"),
         pytest.param(lambda line: line.replace("INC-1042", "other"), "spec.requester.seal", id="changed"),
         pytest.param(lambda _: '{"kind": "ResourcePermit", "metadata": {}, "status": 1}', "seal is missing", id="malformed"),
-        pytest.param(lambda _: '{"kind": "ConfigMap", "data": 1}', "holds 0 ResourcePermits", id="malformed keys"),
+        pytest.param(lambda _: '{"kind": "ConfigMap", "data": 1}', "contains 0 ResourcePermits", id="malformed keys"),
     ],
 )
 def test_one_bad_line_fails_the_file(number: int, spoil: Callable[[str], str], says: str) -> None:

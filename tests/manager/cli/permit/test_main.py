@@ -500,8 +500,8 @@ def test_truncated_audit_trail_is_detected_with_a_known_hash(opened: Open) -> No
         pytest.param(None, 3, "no such file", id="absent"),
         pytest.param('{"a"', 1, "line 1: invalid JSON", id="no JSON"),
         pytest.param("a: [", 1, "file line 1", id="no YAML"),
-        pytest.param("{}", 1, "holds 0 ResourcePermits", id="no permit"),
-        pytest.param(json.dumps(keys()), 1, "holds 0 ResourcePermits", id="something else"),
+        pytest.param("{}", 1, "contains 0 ResourcePermits", id="no permit"),
+        pytest.param(json.dumps(keys()), 1, "contains 0 ResourcePermits", id="something else"),
     ],
 )
 def test_file_without_a_permit_is_reported(opened: Open, tmp_path: Path, text: str | None, code: int, says: str) -> None:
@@ -522,7 +522,7 @@ def test_invalid_keys_are_refused(opened: Open, tmp_path: Path) -> None:
     (tmp_path / "keys.json").write_text(json.dumps(forged))
     result = call("verify", "incident-1042", "--keys", str(tmp_path / "keys.json"))
     assert result.exit_code == 1
-    assert "holds no public keys" in result.stderr
+    assert "contains no public keys" in result.stderr
 
 
 # The command group.
