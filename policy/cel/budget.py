@@ -2,17 +2,17 @@
 
 from policy.cel.error import Exhausted
 
-LIMIT = 1_000_000  # units, as Kubernetes allows for one expression
-READ = 10  # characters or bytes that are looked at for one unit
-GROWTH = 4  # characters or bytes that are made for one unit: 4 bytes each at worst
-FAILURE = 50  # units for a failure that is absorbed: raising one takes as long as many steps
+LIMIT = 1_000_000  # cost units; the Kubernetes limit for one expression
+READ = 10  # characters or bytes read per unit
+GROWTH = 4  # characters or bytes produced per unit; each takes up to 4 bytes
+FAILURE = 50  # units for an absorbed error, because raising one takes as long as many steps
 MESSAGE = "the expression costs more than its budget allows"
 
 
 class Budget:
-    """The units that are left. One belongs to one evaluation; nested evaluations may share it.
+    """The remaining cost units of one evaluation. Nested evaluations may share a budget.
 
-    Every method raises Exhausted when the units do not suffice, before anything is done.
+    Every method raises Exhausted if too few units are left.
     """
 
     __slots__ = ("left", "limit")
@@ -27,19 +27,19 @@ class Budget:
         return self.limit - self.left
 
     def charge(self, units: int) -> None:
-        """Take units: one per item that is visited or made."""
+        """Charge `units`, usually one for each item that is visited or produced."""
         self.left -= units
         if self.left < 0:
             raise Exhausted(MESSAGE)
 
     def read(self, length: int) -> None:
-        """Pay for looking at `length` characters or bytes."""
+        """Charge for reading `length` characters or bytes."""
         self.left -= length // READ + 1
         if self.left < 0:
             raise Exhausted(MESSAGE)
 
     def grow(self, length: int) -> None:
-        """Pay for making `length` characters or bytes."""
+        """Charge for producing `length` characters or bytes."""
         self.left -= length // GROWTH + 1
         if self.left < 0:
             raise Exhausted(MESSAGE)

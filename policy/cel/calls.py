@@ -11,17 +11,17 @@ from policy.cel.types import Type
 from policy.cel.values import INT_MAX, INT_MIN, name_of, normal
 
 MISMATCH = "no such overload: the function does not take values of these types"
-OPEN = frozenset({"dyn"})  # types of which any value is
+OPEN = frozenset({"dyn"})  # types that accept any value
 
 
 def fixed(overload: Overload, arguments: Sequence[Closure], source: SourceText, at: int) -> Closure:
-    """A call whose overload is known."""
+    """Build the closure for a call whose overload is known at compile time."""
     call = overload.call
 
     def failed(error: Exception) -> CelError:
         if isinstance(error, CelError):
             return source.located(error, at)
-        # A list or map may hold values of other types than the function expects; its text could quote one.
+        # A list or map may contain values of unexpected types. Hide Python's message, which could quote one.
         return source.error(MISMATCH, at)
 
     if overload.budget and len(arguments) == 1:
@@ -68,12 +68,12 @@ def fixed(overload: Overload, arguments: Sequence[Closure], source: SourceText, 
 
 
 def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure], source: SourceText, at: int) -> Closure:
-    """A call whose overload depends on the values. Values of a binding are brought to the types of CEL first."""
+    """Build the closure for a call whose overload depends on the values. Bound values are converted to CEL types first."""
     known: dict[Any, Overload] = {}
 
     def choose(kinds: Any, values: list[Any]) -> tuple[Overload, list[Any]]:
         brought = [normal(value) for value in values]
-        overload = _fitting(name, overloads, brought)
+        overload = _select_overload(name, overloads, brought)
         if all(map(is_, brought, values)):
             known[kinds] = overload
         return overload, brought
@@ -103,7 +103,7 @@ def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure
             kinds = type(a), type(b)
             try:
                 overload = known.get(kinds)
-                if overload is None or (int in kinds and _beyond((a, b))):
+                if overload is None or (int in kinds and _has_oversized_int((a, b))):
                     overload, (a, b) = choose(kinds, [a, b])
                 return overload.call(frame[BUDGET], a, b) if overload.budget else overload.call(a, b)
             except CelError as error:
@@ -118,7 +118,7 @@ def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure
         kinds = tuple(map(type, values))
         try:
             overload = known.get(kinds)
-            if overload is None or (int in kinds and _beyond(values)):
+            if overload is None or (int in kinds and _has_oversized_int(values)):
                 overload, values = choose(kinds, values)
             return overload.call(frame[BUDGET], *values) if overload.budget else overload.call(*values)
         except CelError as error:
@@ -129,28 +129,30 @@ def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure
     return run
 
 
-def _beyond(values: Sequence[Any]) -> bool:
-    """Is there an integer that JSON may hold and CEL may not?"""
+def _has_oversized_int(values: Sequence[Any]) -> bool:
+    """Return True if an integer is valid in JSON but does not fit in a CEL int."""
     return any(type(value) is int and not INT_MIN <= value <= INT_MAX for value in values)
 
 
-def _fitting(name: str, overloads: Sequence[Overload], values: Sequence[Any]) -> Overload:
+def _select_overload(name: str, overloads: Sequence[Overload], values: Sequence[Any]) -> Overload:
     names = [name_of(value) for value in values]
     for overload in overloads:
-        if _takes(overload, names):
+        if _accepts(overload, names):
             return overload
     raise CelError(f"no such overload: `{name}` does not take ({', '.join(names)})")
 
 
-def _takes(overload: Overload, names: Sequence[str]) -> bool:
+def _accepts(overload: Overload, names: Sequence[str]) -> bool:
     parameters = overload.taking(len(names))
-    return parameters is not None and all(_open(one) or one.name == name for one, name in zip(parameters, names, strict=True))
+    return parameters is not None and all(
+        _accepts_any_value(one) or one.name == name for one, name in zip(parameters, names, strict=True)
+    )
 
 
-def _open(parameter: Type) -> bool:
+def _accepts_any_value(parameter: Type) -> bool:
     return parameter.variable or parameter.name in OPEN
 
 
 def certain(overload: Overload, kinds: Sequence[Type]) -> bool:
-    """Do the types of the arguments leave no doubt that the values are of the parameters' types?"""
-    return _takes(overload, [kind.name for kind in kinds])
+    """Return True if the static argument types guarantee that the values match the overload."""
+    return _accepts(overload, [kind.name for kind in kinds])

@@ -36,27 +36,27 @@ from policy.cel.syntax import (
 )
 from policy.cel.types import DYN, Type
 
-MISTAKES = 100  # of one text that are told
+MISTAKES = 100  # the maximum number of errors reported for one expression
 
 
 def check(tree: Node, text: str, environment: Environment) -> Checked:
-    """Annotate the tree of the text. Raises CelError with line and column."""
+    """Type-check the syntax tree of `text`. Raises CelError with line and column."""
     checker = Checker(environment, VISITORS)
     try:
         result = checker.visit(tree)
     except RecursionError as error:
         raise CelError("the expression is nested too deeply") from error
-    _refuse(checker.refused, text)
+    _raise_errors(checker.refused, text)
     checked = checker.checked
     checked.result = unify.resolve(checker.bound, result, final=True)
     checked.types = {key: unify.resolve(checker.bound, kind, final=True) for key, kind in checked.types.items()}
     if environment.strict and environment.checked:
-        _refuse(mixed(tree, checked), text)
+        _raise_errors(mixed(tree, checked), text)
     return checked
 
 
-def _refuse(refused: Iterable[ParseError], text: str) -> None:
-    """Raise one error for all mistakes, if there are any."""
+def _raise_errors(refused: Iterable[ParseError], text: str) -> None:
+    """Raise one CelError that contains all errors, if there are any."""
     ordered = sorted(refused, key=lambda each: each.at)[:MISTAKES]
     errors = [CelError(each.message, *place(text, each.at)) for each in ordered]
     if errors:
@@ -82,8 +82,8 @@ def _name(checker: Checker, node: Name) -> Type:
     return checker.refuse(message, node.at)
 
 
-def _qualified(checker: Checker, node: Node) -> str | None:
-    """`a.b.c` as one name, unless `a` is a variable of a comprehension."""
+def _qualified_name(checker: Checker, node: Node) -> str | None:
+    """Return `a.b.c` as one name, or None if `a` is a comprehension variable or not a name."""
     parts: list[str] = []
     while isinstance(node, Select) and not node.optional:
         parts.append(node.field)
@@ -95,23 +95,22 @@ def _qualified(checker: Checker, node: Node) -> str | None:
 
 def _select(checker: Checker, node: Select) -> Type:
     if not node.optional:
-        name = _qualified(checker, node)
+        name = _qualified_name(checker, node)
         found = checker.named(node, name) if name is not None else None
         if found is not None:
             return found
     operand = checker.resolved(checker.visit(node.operand))
-    found = _field(checker, operand, node)
-    # An optional field of an optional value is one optional value.
+    found = _field_type(checker, operand, node)
+    # `.?` on an optional value does not wrap the result a second time.
     return types.optional_of(found) if node.optional and operand.name != "optional_type" else found
 
 
 def _has(checker: Checker, node: Has) -> Type:
-    _field(checker, checker.resolved(checker.visit(node.operand)), node)
+    _field_type(checker, checker.resolved(checker.visit(node.operand)), node)
     return types.BOOL
 
 
-def _field(checker: Checker, operand: Type, node: Select | Has) -> Type:
-    """The type of a field of a value."""
+def _field_type(checker: Checker, operand: Type, node: Select | Has) -> Type:
     if operand.variable:
         checker.matches(operand, DYN)
         return DYN
@@ -121,7 +120,7 @@ def _field(checker: Checker, operand: Type, node: Select | Has) -> Type:
         case Type("map", (_, value)):
             return value
         case Type("optional_type", (inner,)):
-            return types.optional_of(_field(checker, inner, node))
+            return types.optional_of(_field_type(checker, inner, node))
         case types.ObjectType() if node.field in operand.fields:
             return operand.fields[node.field]
         case types.ObjectType():
@@ -141,28 +140,28 @@ def _call(checker: Checker, node: Call) -> Type:
     if node.target is None:
         for name in checker.environment.candidates(node.name):
             if name in functions:
-                return _overloaded(checker, node, functions[name], qualified=False)
-        return _unknown(checker, node, f"there is no function `{node.name.lstrip('.')}`")
-    qualified = _qualified(checker, node.target)
+                return _resolve_overloads(checker, node, functions[name], qualified=False)
+        return _reject_unknown_call(checker, node, f"there is no function `{node.name.lstrip('.')}`")
+    qualified = _qualified_name(checker, node.target)
     for name in checker.environment.candidates(f"{qualified}.{node.name}") if qualified is not None else ():
         if name in functions:
-            return _overloaded(checker, node, functions[name], qualified=True)
+            return _resolve_overloads(checker, node, functions[name], qualified=True)
     if node.name in methods:
-        return _overloaded(checker, node, methods[node.name], qualified=False)
+        return _resolve_overloads(checker, node, methods[node.name], qualified=False)
     if (node.name, True) in checker.environment.vocabulary.macros:
-        return _unknown(checker, node, f"`{node.name}` takes a variable and an expression, or more of them")
-    return _unknown(checker, node, f"there is no method `{node.name}`")
+        return _reject_unknown_call(checker, node, f"`{node.name}` takes a variable and an expression, or more of them")
+    return _reject_unknown_call(checker, node, f"there is no method `{node.name}`")
 
 
-def _unknown(checker: Checker, node: Call, message: str) -> Type:
+def _reject_unknown_call(checker: Checker, node: Call, message: str) -> Type:
     checker.checked.meanings[node.id] = Unknown(message)
     if checker.environment.checked:
-        for child in children(node):  # whose mistakes are told as well
+        for child in children(node):  # report the errors in the arguments too
             checker.visit(child)
     return checker.refuse(message, node.at)
 
 
-def _overloaded(checker: Checker, node: Call, overloads: tuple[Overload, ...], *, qualified: bool) -> Type:
+def _resolve_overloads(checker: Checker, node: Call, overloads: tuple[Overload, ...], *, qualified: bool) -> Type:
     nodes = node.arguments if node.target is None or qualified else (node.target, *node.arguments)
     arguments = [checker.visit(argument) for argument in nodes]
     if not checker.environment.checked:
@@ -204,8 +203,8 @@ def _choice(checker: Checker, node: Choice) -> Type:
     return checker.resolved(result)
 
 
-def _joined(checker: Checker, before: Type | None, kind: Type) -> Type:
-    """The type of elements so far, with one more."""
+def _common_type(checker: Checker, before: Type | None, kind: Type) -> Type:
+    """Return the common type of the earlier elements and the next one."""
     if before is None:
         return kind
     if checker.matches(before, kind):
@@ -227,7 +226,7 @@ def _list(checker: Checker, node: ListOf) -> Type:
     joined: Type | None = None
     for item in node.items:
         kind = _plain_or_optional(checker, item.value, optional=item.optional)
-        joined = _joined(checker, joined, kind)
+        joined = _common_type(checker, joined, kind)
     return types.list_of(checker.variable() if joined is None else joined)
 
 
@@ -241,9 +240,9 @@ def _map(checker: Checker, node: MapOf) -> Type:
         key = checker.visit(entry.key)
         if checker.resolved(key) not in (*KEYS, DYN, types.ERROR) and not checker.resolved(key).variable:
             checker.refuse(f"a key is a bool, int, uint or string, and this is of type {checker.resolved(key)}", entry.key.at)
-        keys = _joined(checker, keys, key)
+        keys = _common_type(checker, keys, key)
         value = _plain_or_optional(checker, entry.value, optional=entry.optional)
-        values = _joined(checker, values, value)
+        values = _common_type(checker, values, value)
     if keys is None or values is None:
         return types.map_of(checker.variable(), checker.variable())
     return types.map_of(keys, values)
@@ -251,7 +250,7 @@ def _map(checker: Checker, node: MapOf) -> Type:
 
 def _loop(checker: Checker, node: Loop) -> Type:
     over = checker.resolved(checker.visit(node.over))
-    key, item = _ranged(checker, over, node)
+    key, item = _iteration_types(checker, over, node)
     variables = (item if over.name == "list" else key,) if len(node.variables) == 1 else (key, item)
     with checker.scope(node, *zip(node.variables, variables, strict=True)):
         if node.test is not None:
@@ -271,8 +270,8 @@ def _loop(checker: Checker, node: Loop) -> Type:
     return checker.resolved(entry)
 
 
-def _ranged(checker: Checker, over: Type, node: Loop) -> tuple[Type, Type]:
-    """The types of key (or position) and item of what is looped over."""
+def _iteration_types(checker: Checker, over: Type, node: Loop) -> tuple[Type, Type]:
+    """Return the types of the key (or index) and the item of the collection in a comprehension."""
     if over.variable:
         checker.matches(over, DYN)
         return DYN, DYN

@@ -11,11 +11,11 @@ from policy.cel.meaning import FIRST_SLOT, Checked, Variable
 from policy.cel.syntax import Node, ParseError
 from policy.cel.types import DYN, Type
 
-SHOWN = 6  # overloads in a message
+SHOWN = 6  # the maximum number of overloads in a message
 
 
 class Checker:
-    """One walk over one tree; `visitors` say for each kind of node of which type it is."""
+    """Checks one tree. `visitors` maps each node class to the function that infers its type."""
 
     def __init__(self, environment: Environment, visitors: "Visitors") -> None:
         self.environment = environment
@@ -28,13 +28,13 @@ class Checker:
         self._calls: dict[Any, tuple[tuple[Any, ...], Type]] = {}
 
     def visit(self, node: Node) -> Type:
-        """The type of a node, noted with those below it."""
+        """Infer and record the type of a node and of its descendants."""
         found = self._visitors[type(node)](self, node)
         self.checked.types[node.id] = found
         return found
 
     def resolved(self, kind: Type) -> Type:
-        """The type with what is known of its variables by now."""
+        """Return the type with its type variables replaced by the types inferred so far."""
         return unify.resolve(self.bound, kind)
 
     def variable(self) -> Type:
@@ -43,14 +43,14 @@ class Checker:
         return Type(f"#{self._fresh}", variable=True)
 
     def refuse(self, message: str, at: int) -> Type:
-        """The text is wrong here, and what stands here may be anything; where it is not checked, the evaluation will tell."""
+        """Record an error and return a type that matches any type. Without type checking, the error occurs at evaluation."""
         if not self.environment.checked:
             return DYN
         self.refused.append(ParseError(message, at))
         return types.ERROR
 
     def matches(self, actual: Type, expected: Type) -> bool:
-        """May the one stand for the other? Type variables are bound where that decides it."""
+        """Return True if `actual` is assignable to `expected`, and bind the type variables that this requires."""
         found = unify.assign(self.bound, (actual,), (expected,))
         if found is None:
             return False
@@ -65,7 +65,7 @@ class Checker:
 
     @contextmanager
     def scope(self, node: Node, *variables: tuple[str, Type]) -> Iterator[None]:
-        """Variables that are known below a node."""
+        """Declare variables that are visible in the descendants of a node."""
         before = len(self._scopes)
         for name, kind in variables:
             self._scopes.append((name, FIRST_SLOT + len(self._scopes), kind))
@@ -82,7 +82,7 @@ class Checker:
         return None
 
     def named(self, node: Node, name: str) -> Type | None:
-        """The type of a variable or constant of the environment, noted as the meaning of the node."""
+        """Look up a variable or constant of the environment, record it as the meaning of the node, and return its type."""
         for candidate in self.environment.candidates(name):
             declared = self.environment.variables.get(candidate)
             if declared is not None:
@@ -120,22 +120,21 @@ class Checker:
                 result = DYN
         if result is None:
             given = ", ".join(str(unify.resolve(self.bound, kind, final=True)) for kind in arguments)
-            wanted = " or ".join(_shown(overload) for overload in overloads[:SHOWN])
+            wanted = " or ".join(_format_parameters(overload) for overload in overloads[:SHOWN])
             more = " or others" if len(overloads) > SHOWN else ""
             return (), self.refuse(f"`{name}` takes {wanted}{more}, not ({given})", at)
         self.bound = bound
         outcome_all = (tuple(fitting), result)
-        if not any(map(_open, (*arguments, result))):
-            self._calls[key] = outcome_all  # a long chain of numbers asks the same again and again
+        if not any(map(_has_type_variable, (*arguments, result))):
+            self._calls[key] = outcome_all  # a long chain of numbers repeats the same lookup
         return outcome_all
 
 
-def _open(kind: Type) -> bool:
-    """Does the type depend on what type variables turn out to be?"""
-    return kind.variable or any(map(_open, kind.parameters))
+def _has_type_variable(kind: Type) -> bool:
+    return kind.variable or any(map(_has_type_variable, kind.parameters))
 
 
-def _shown(overload: Signature) -> str:
+def _format_parameters(overload: Signature) -> str:
     return f"({', '.join(map(str, overload.parameters))})"
 
 

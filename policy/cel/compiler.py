@@ -38,21 +38,21 @@ from policy.cel.syntax import (
 )
 from policy.cel.values import ABSENT, Optional, as_key
 
-STEP = 8  # units of a comprehension's step
-NODE = 5  # and of each node in it
-CALL = 4  # further nodes that a call counts for
-LIST = 1  # and a literal, for what it takes in memory
+STEP = 8  # units for each step of a comprehension
+NODE = 5  # units for each node that a step evaluates
+CALL = 4  # extra nodes counted for a call
+LIST = 1  # extra nodes counted for a literal, because of its memory
 MAP = 5
 FOLDING = 10_000  # units that evaluating a constant call at compile time may cost
 FOLDED = frozenset({"bool", "bytes", "double", "duration", "int", "string", "timestamp", "uint"})
-PATTERNS = frozenset({"find", "findAll", "matches"})  # their last argument is one
+PATTERNS = frozenset({"find", "findAll", "matches"})  # functions whose last argument is a regular expression
 
 _CONVERTED = (types.TIMESTAMP, types.DURATION)
 
 
 @dataclass(frozen=True, slots=True)
 class Compiled:
-    """A closure, what it costs before any comprehension, and whether it reads the budget of its frame."""
+    """A closure, its cost without comprehension steps, and whether it uses the budget of its frame."""
 
     run: Closure
     cost: int
@@ -60,14 +60,14 @@ class Compiled:
 
 
 def compiled(tree: Node, text: str, checked: Checked, *, strict: bool) -> Compiled:
-    """The closure of a checked tree; `strict` as in Environment. Raises CelError for a malformed literal."""
+    """Compile a checked tree. `strict` is described in `Environment`. Raises CelError for a malformed literal."""
     compiler = Compiler(SourceText(text), checked, strict=strict)
     run = compiler.visit(tree)
     return Compiled(run, compiler.nodes, compiler.budgeted)
 
 
 class Compiler:
-    """One walk over one checked tree."""
+    """Compiles one checked tree."""
 
     def __init__(self, source: SourceText, checked: Checked, *, strict: bool) -> None:
         self.strict = strict
@@ -85,7 +85,7 @@ class Compiler:
         return VISITORS[type(node)](self, node)
 
     def constant(self, value: Any) -> Closure:
-        """A closure that always gives the value."""
+        """Return a closure that always returns the value."""
 
         def run(_: Frame) -> Any:
             return value
@@ -94,7 +94,7 @@ class Compiler:
         return run
 
     def is_constant(self, closure: Closure) -> bool:
-        """Does the closure always give the same?"""
+        """Return True if the closure always returns the same value."""
         return closure in self._constants
 
     def value(self, closure: Closure) -> Any:
@@ -106,13 +106,13 @@ class Compiler:
         return self.checked.types[node.id]
 
     def path(self, root: "Closure | str | int", fields: tuple[str, ...], at: int) -> Closure:
-        """Fields of fields: the root is a variable, a slot or any closure."""
+        """Return a closure that reads a chain of fields from a variable, a slot or another closure."""
         run = path(root, fields, self.source, at)
         self._paths[run] = (root, fields)
         return run
 
     def longer(self, operand: Closure, field: str, at: int) -> Closure:
-        """One field more."""
+        """Return a closure that extends the operand's path by one field."""
         root, fields = self._paths.get(operand, (operand, ()))
         return self.path(root, (*fields, field), at)
 
@@ -132,11 +132,11 @@ def _name(compiler: Compiler, node: Name | Select) -> Closure:
             if kind in _CONVERTED:
                 return converted(name, compiler.source, node.at)
             return compiler.path(name, (), node.at)
-    assert isinstance(meaning, Unknown)  # noqa: S101 - what else the checker notes for a name
-    return _failing(compiler, meaning.message, node.at)
+    assert isinstance(meaning, Unknown)  # noqa: S101 - the checker records no other meaning for a name
+    return _error_closure(compiler, meaning.message, node.at)
 
 
-def _failing(compiler: Compiler, message: str, at: int) -> Closure:
+def _error_closure(compiler: Compiler, message: str, at: int) -> Closure:
     source = compiler.source
 
     def run(_: Frame) -> Any:
@@ -201,15 +201,15 @@ def _index(compiler: Compiler, node: Index) -> Closure:
 def _call(compiler: Compiler, node: Call) -> Closure:
     meaning = compiler.checked.meanings[node.id]
     if isinstance(meaning, Unknown):
-        return _failing(compiler, meaning.message, node.at)
-    assert isinstance(meaning, Candidates)  # noqa: S101 - what else the checker notes for a call
+        return _error_closure(compiler, meaning.message, node.at)
+    assert isinstance(meaning, Candidates)  # noqa: S101 - the checker records no other meaning for a call
     nodes = node.arguments if node.target is None or meaning.qualified else (node.target, *node.arguments)
     arguments = [compiler.visit(argument) for argument in nodes]
     compiler.budgeted = compiler.budgeted or len(meaning.overloads) > 1 or meaning.overloads[0].budget
     compiler.nodes += CALL
     kinds = [compiler.type(argument) for argument in nodes]
     if node.name in PATTERNS and compiler.is_constant(arguments[-1]):
-        _pattern(compiler, compiler.value(arguments[-1]), nodes[-1].at)
+        _precompile_pattern(compiler, compiler.value(arguments[-1]), nodes[-1].at)
     exact = [overload for overload in meaning.overloads if certain(overload, kinds)]
     if len(exact) == len(meaning.overloads) == 1:
         run = fixed(exact[0], arguments, compiler.source, node.at)
@@ -217,12 +217,12 @@ def _call(compiler: Compiler, node: Call) -> Closure:
         compiler.budgeted = True
         run = chosen(node.name, meaning.overloads, arguments, compiler.source, node.at)
     if node.name in FOLDED and node.target is None and all(map(compiler.is_constant, arguments)):
-        return _folded(compiler, run, refused=compiler.strict)
+        return _fold_constant(compiler, run, refused=compiler.strict)
     return run
 
 
-def _folded(compiler: Compiler, run: Closure, *, refused: bool) -> Closure:
-    """A conversion of a literal is done once; one that fails is refused, or fails again at each evaluation."""
+def _fold_constant(compiler: Compiler, run: Closure, *, refused: bool) -> Closure:
+    """Evaluate the conversion of a literal at compile time. A failure is raised now if `refused` is set, or else later."""
     try:
         return compiler.constant(run([Budget(FOLDING), {}]))
     except CelError:
@@ -231,8 +231,8 @@ def _folded(compiler: Compiler, run: Closure, *, refused: bool) -> Closure:
         return run
 
 
-def _pattern(compiler: Compiler, text: object, at: int) -> None:
-    """A literal regular expression is compiled with the expression, and refused when it is none."""
+def _precompile_pattern(compiler: Compiler, text: object, at: int) -> None:
+    """Compile a literal regular expression in advance. In strict mode, reject an invalid one."""
     try:
         if isinstance(text, str):
             regex.pattern(text)
@@ -273,7 +273,7 @@ def _logic(compiler: Compiler, node: Logic) -> Closure:
     message = f"no such overload: an operand of `{node.operator}` is not a bool"
 
     def settle(failed: CelError, rest: Iterator[Closure], frame: Frame) -> Any:
-        """Something failed: only a decisive operand makes that good."""
+        """Evaluate the remaining operands after an error. Raise the error unless one of them decides the result."""
         for operand in rest:
             if looping:
                 frame[BUDGET].charge(FAILURE)
@@ -402,7 +402,7 @@ def _map(compiler: Compiler, node: MapOf) -> Closure:
 
 
 def _key(value: Any, source: SourceText, at: int) -> Any:
-    """The key of an entry that is made: no double, unlike where one is looked up."""
+    """Convert a value to the key of a map literal. A double is allowed in a lookup, but not here."""
     try:
         key = as_key(value)
     except CelError as error:
@@ -420,7 +420,7 @@ def _loop(compiler: Compiler, node: Loop) -> Closure:
     test = None if node.test is None else compiler.visit(node.test)
     body = compiler.visit(node.body)
     cost = STEP + NODE * (compiler.nodes - before)
-    compiler.nodes, compiler.looping = before, outer  # each step pays for what it evaluates
+    compiler.nodes, compiler.looping = before, outer  # each step is charged for its own nodes
     source, at = compiler.source, node.at
     parts = Parts(over, compiler.checked.slots[node.id], test, body, cost, lambda message: source.error(message, at))
     return LOOPS[node.kind](parts)

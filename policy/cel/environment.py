@@ -15,7 +15,7 @@ LIMITS = Limits()
 
 @dataclass(frozen=True, slots=True)
 class Vocabulary:
-    """The functions, methods (overloads that are called on a value), constants and macros of some libraries."""
+    """The functions, methods (overloads that are called on a value), constants and macros of a set of libraries."""
 
     functions: Mapping[str, tuple[Overload, ...]]
     methods: Mapping[str, tuple[Overload, ...]]
@@ -25,11 +25,11 @@ class Vocabulary:
 
 @dataclass(frozen=True, slots=True)
 class Environment:
-    """Where a text is compiled.
+    """The declarations and options with which an expression is compiled.
 
-    `container` is the namespace in which names are looked up first. Without `checked`, types are not looked at before the
-    evaluation. `strict` refuses literals as Kubernetes does: lists and maps that mix types, regular expressions that
-    are malformed, and conversions of literals that fail.
+    `container` is the namespace in which names are looked up first. If `checked` is False, types are checked only at evaluation.
+    `strict` rejects the literals that Kubernetes rejects: lists and maps with mixed types, malformed regular expressions, and
+    conversions that fail.
     """
 
     variables: Mapping[str, Type]
@@ -40,7 +40,7 @@ class Environment:
     limits: Limits = LIMITS
 
     def candidates(self, name: str) -> list[str]:
-        """The full names that a name may stand for, in the order in which they are tried."""
+        """Return the qualified names that `name` can refer to, in lookup order."""
         if name.startswith("."):
             return [name[1:]]
         parts = self.container.split(".") if self.container else []
@@ -48,7 +48,7 @@ class Environment:
 
 
 def vocabulary(libraries: Iterable[Library]) -> Vocabulary:
-    """The libraries joined: overloads of the same name are added up, constants and macros must differ."""
+    """Merge libraries. Overloads with the same name are combined; constants and macros must have distinct names."""
     functions: dict[str, tuple[Overload, ...]] = {}
     methods: dict[str, tuple[Overload, ...]] = {}
     constants: dict[str, NamedConstant] = {}
@@ -66,8 +66,8 @@ def vocabulary(libraries: Iterable[Library]) -> Vocabulary:
 
 @cache
 def default() -> Vocabulary:
-    """The vocabulary of every place where Copyhold reads CEL: the standard, optionals, and the libraries of `ext`."""
-    from policy.cel.ext import LIBRARIES  # with the first text: a process that evaluates nothing does not load them
+    """Return the vocabulary for all CEL in Copyhold: the standard library, optionals, and the libraries in `ext`."""
+    from policy.cel.ext import LIBRARIES  # imported late, so that a process without CEL does not load them
     from policy.cel.optionals import OPTIONAL
     from policy.cel.standard import STANDARD
 
@@ -75,7 +75,7 @@ def default() -> Vocabulary:
 
 
 def typed(variables: Mapping[str, Type | str]) -> dict[str, Type]:
-    """Variables with their types, which may be written as text. Raises CelError for a text that is no type."""
+    """Parse the variable types that are given as strings. Raises CelError for an invalid type."""
     return {name: types.parse(kind) if isinstance(kind, str) else kind for name, kind in variables.items()}
 
 

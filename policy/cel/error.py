@@ -2,10 +2,10 @@
 
 
 class CelError(Exception):
-    """A text that is no CEL, or an evaluation without a result. `line` and `column` start at 1; 0 means not known.
+    """An invalid expression or a failed evaluation. `line` and `column` start at 1; 0 means unknown.
 
-    The message of an evaluation holds no value: it could be the content of a Secret. Functions raise it with a message
-    alone; the compiler adds the place of the call. `others` are the further mistakes of a text, in its order.
+    The message of a failed evaluation never contains a value, which could come from a Secret. Functions raise the error with only
+    a message, and the compiler adds the position of the call. `others` are the remaining errors, in source order.
     """
 
     def __init__(self, message: str, line: int = 0, column: int = 0, others: "tuple[CelError, ...]" = ()) -> None:
@@ -20,4 +20,4 @@ class CelError(Exception):
 
 
 class Exhausted(CelError):
-    """The budget is spent. Unlike any other error it is never absorbed by `&&`, `||` or a comprehension."""
+    """The budget is used up. Unlike other errors, this one is never absorbed by `&&`, `||` or a comprehension."""

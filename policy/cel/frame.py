@@ -17,7 +17,7 @@ BINDINGS = 1
 
 
 class SourceText:
-    """A text, for the line and column of an offset."""
+    """The text of an expression. It converts offsets to lines and columns."""
 
     __slots__ = ("_starts", "text")
 
@@ -26,14 +26,14 @@ class SourceText:
         self._starts: list[int] | None = None
 
     def place(self, at: int) -> tuple[int, int]:
-        """The line and column of an offset, both from 1."""
+        """Return the line and column of an offset. Both start at 1."""
         if self._starts is None:
             self._starts = [0, *(position + 1 for position, character in enumerate(self.text) if character == "\n")]
         line = bisect_right(self._starts, at)
         return line, at - self._starts[line - 1] + 1
 
     def located(self, error: CelError, at: int) -> CelError:
-        """The error with its place, unless it has one already."""
+        """Set the position of the error unless it already has one, and return the error."""
         if not error.line:
             error.line, error.column = self.place(at)
         return error

@@ -19,18 +19,18 @@ from policy.cel.syntax import Call, Node
 from policy.cel.types import Type
 
 Fresh = Callable[[], int]
-Expander = Callable[[Call, Fresh], Node | None]  # None: the call is no use of the macro
+Expander = Callable[[Call, Fresh], Node | None]  # None means that the macro does not apply to the call
 
 
 @dataclass(frozen=True, slots=True)
 class Signature:
-    """What the checker knows of a call: the types that go in, and the one that comes out."""
+    """The parameter types and the result type of a call, for the type checker."""
 
     parameters: tuple[Type, ...]
     result: Type
 
     def taking(self, count: int) -> tuple[Type, ...] | None:
-        """The types of so many arguments; None when it does not take so many."""
+        """Return the parameter types for `count` arguments, or None if that number is not accepted."""
         return self.parameters if len(self.parameters) == count else None
 
 
@@ -38,7 +38,7 @@ class Signature:
 class Overload(Signature):
     """One way to call a function.
 
-    `parameters` begin with the receiver when `member` is set. `variadic`: the last parameter may be repeated.
+    If `member` is set, the first parameter is the receiver. If `variadic` is set, the last parameter may be repeated.
     """
 
     call: Callable[..., Any]
@@ -47,7 +47,7 @@ class Overload(Signature):
     variadic: bool = False
 
     def taking(self, count: int) -> tuple[Type, ...] | None:
-        """The types of so many arguments; None when it does not take so many."""
+        """Return the parameter types for `count` arguments, or None if that number is not accepted."""
         more = count - len(self.parameters)
         if more == 0:
             return self.parameters
@@ -68,7 +68,7 @@ class Function:
 
 @dataclass(frozen=True, slots=True)
 class NamedConstant:
-    """A name with a value, such as a type that is denoted by its name."""
+    """A named constant, such as the type name `int`."""
 
     type: Type
     value: Any
@@ -76,7 +76,7 @@ class NamedConstant:
 
 @dataclass(frozen=True, slots=True)
 class Macro:
-    """A call that is rewritten before it is checked. `arguments` are the counts that it takes, without the receiver."""
+    """A call that is rewritten before type checking. `arguments` are the allowed argument counts, without the receiver."""
 
     name: str
     arguments: frozenset[int]
@@ -86,7 +86,7 @@ class Macro:
 
 @dataclass(frozen=True, slots=True)
 class Library:
-    """What one library adds. `types` are its opaque types; each is a constant that denotes itself, too."""
+    """The declarations of one library. The name of each opaque type in `types` is also declared as a constant."""
 
     name: str
     functions: tuple[Function, ...] = ()

@@ -12,7 +12,7 @@ from policy.cel.values import LISTS, Key, as_key, key_of
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """A comprehension, compiled: what it goes over, the slots of its variables, test and body, and the cost of a step."""
+    """A compiled comprehension: its collection, the slots of its variables, its test and body, and the cost of a step."""
 
     over: Closure
     slots: tuple[int, ...]
@@ -27,7 +27,7 @@ NO_BOOL = "no such overload: the test of a comprehension is not a bool"
 
 
 def ranged(parts: Parts) -> Range:
-    """What is looped over, one value per step: items and keys for one variable, pairs for two."""
+    """Build the iteration. It yields list items or map keys for one variable, and pairs for two."""
     over, fail, pairs = parts.over, parts.fail, len(parts.slots) == 2
 
     def run(frame: Frame) -> Iterable[Any]:
@@ -43,14 +43,14 @@ def ranged(parts: Parts) -> Range:
     return run
 
 
-def _assigned(parts: Parts) -> tuple[int, int | None]:
+def _variable_slots(parts: Parts) -> tuple[int, int | None]:
     return (parts.slots[0], parts.slots[1]) if len(parts.slots) == 2 else (parts.slots[0], None)
 
 
-def _quantified(parts: Parts, decisive: bool) -> Closure:
-    """`all` and `exists`: the first decisive answer decides, whatever failed before it."""
+def _quantifier(parts: Parts, decisive: bool) -> Closure:
+    """Build `all` or `exists`. The first decisive result is returned, even if an earlier step failed."""
     items, body, cost, fail = ranged(parts), parts.body, parts.cost, parts.fail
-    slot, second = _assigned(parts)
+    slot, second = _variable_slots(parts)
 
     def run(frame: Frame) -> Any:
         budget: Budget = frame[BUDGET]
@@ -84,18 +84,18 @@ def _quantified(parts: Parts, decisive: bool) -> Closure:
 
 def all_of(parts: Parts) -> Closure:
     """`all`."""
-    return _quantified(parts, decisive=False)
+    return _quantifier(parts, decisive=False)
 
 
 def exists(parts: Parts) -> Closure:
     """`exists`."""
-    return _quantified(parts, decisive=True)
+    return _quantifier(parts, decisive=True)
 
 
 def _steps(parts: Parts) -> Callable[[Frame], Iterable[Any]]:
-    """Each step with its variables set and charged; yields what was set, where the test holds."""
+    """Build an iteration that charges each step, sets the variables, and yields the items that pass the test."""
     items, test, cost, fail = ranged(parts), parts.test, parts.cost, parts.fail
-    slot, second = _assigned(parts)
+    slot, second = _variable_slots(parts)
 
     def run(frame: Frame) -> Iterable[Any]:
         budget: Budget = frame[BUDGET]
@@ -119,7 +119,7 @@ def _steps(parts: Parts) -> Callable[[Frame], Iterable[Any]]:
 
 
 def exists_one(parts: Parts) -> Closure:
-    """`exists_one`: no answer is enough before the last."""
+    """`exists_one`, which always evaluates every item."""
     steps, body, fail = _steps(parts), parts.body, parts.fail
 
     def run(frame: Frame) -> bool:
@@ -165,13 +165,13 @@ def mapped(parts: Parts) -> Closure:
 
 
 def transformed(parts: Parts) -> Closure:
-    """`transformMap`: the keys stay."""
+    """`transformMap`, which keeps the keys."""
     steps, body = _steps(parts), parts.body
     return lambda frame: {as_key(key): body(frame) for key, _ in steps(frame)}
 
 
 def entered(parts: Parts) -> Closure:
-    """`transformMapEntry`: each step makes entries, and no key may come twice."""
+    """`transformMapEntry`. Each step returns map entries, and a duplicate key is an error."""
     steps, body, fail = _steps(parts), parts.body, parts.fail
 
     def run(frame: Frame) -> dict[Any, Any]:

@@ -24,7 +24,7 @@ def _has(call: Call, fresh: Fresh) -> Node:
 
 
 def _loop(kind: LoopKind, variables: int, tested: int = 0) -> Expander:
-    """A comprehension with so many variables; with `tested` arguments, the last but one is a test."""
+    """Build the expander of a comprehension. In a call with `tested` arguments, the second-to-last one is a filter."""
 
     def expand(call: Call, fresh: Fresh) -> Node:
         arguments = call.arguments
@@ -38,7 +38,7 @@ def _loop(kind: LoopKind, variables: int, tested: int = 0) -> Expander:
 
 
 def _either(one: Expander, two: Expander) -> Expander:
-    """A comprehension that may have one variable or two, told apart by the count of arguments."""
+    """Choose the expander for one or for two variables by the number of arguments."""
     return lambda call, fresh: (one if len(call.arguments) == 2 else two)(call, fresh)
 
 

@@ -6,12 +6,12 @@ from policy.cel.library import NamedConstant as Named
 from policy.cel.library import Overload
 from policy.cel.types import DYN, Type
 
-FIRST_SLOT = 2  # of a frame, see `policy.cel.frame`
+FIRST_SLOT = 2  # the index of the first variable in a frame; see `policy.cel.frame`
 
 
 @dataclass(frozen=True, slots=True)
 class Variable:
-    """The name means a variable of the environment."""
+    """A reference to a variable of the environment."""
 
     name: str
     type: Type
@@ -19,14 +19,14 @@ class Variable:
 
 @dataclass(frozen=True, slots=True)
 class Local:
-    """The name means a variable of a comprehension or binding, kept in a slot of the frame."""
+    """A reference to a variable of a comprehension or binding, which is stored in a slot of the frame."""
 
     slot: int
 
 
 @dataclass(frozen=True, slots=True)
 class Candidates:
-    """The call means one of these overloads. `qualified`: the target is part of the name and no argument."""
+    """The overloads that a call can refer to. If `qualified` is set, the target is part of the name, not an argument."""
 
     overloads: tuple[Overload, ...]
     qualified: bool
@@ -34,7 +34,7 @@ class Candidates:
 
 @dataclass(frozen=True, slots=True)
 class Unknown:
-    """Nothing is known by the name: an error when it is evaluated. Only in texts that are not checked."""
+    """An unknown name, which fails at evaluation. It occurs only in expressions without type checking."""
 
     message: str
 
@@ -44,7 +44,7 @@ Meaning = Variable | Local | Named | Candidates | Unknown
 
 @dataclass(slots=True)
 class Checked:
-    """What the checker found. `slots` are those of comprehensions and bindings; `size` is how large a frame must be."""
+    """The result of a type check. `slots` belong to comprehensions and bindings, and `size` is the required frame size."""
 
     result: Type = DYN
     types: dict[int, Type] = field(default_factory=dict)

@@ -6,11 +6,11 @@ from policy.cel.meaning import Checked
 from policy.cel.syntax import Call, Entry, ListItem, ListOf, MapOf, Node, ParseError, children
 from policy.cel.types import Type
 
-MIXED = frozenset({"format"})  # in whose arguments a list may mix types
+MIXED = frozenset({"format"})  # functions whose arguments may be lists with mixed types
 
 
 def mixed(tree: Node, checked: Checked) -> Iterator[ParseError]:
-    """The first element of each list, and key and value of each map, that is of another type than what stands before it."""
+    """Yield an error for the first item, key and value in each literal whose type differs from the earlier ones."""
     nodes = [tree]
     while nodes:
         node = nodes.pop()
@@ -19,14 +19,13 @@ def mixed(tree: Node, checked: Checked) -> Iterator[ParseError]:
         nodes += children(node)
         match node:
             case ListOf(items=items):
-                yield from _odd((item.value, _kind(item, checked)) for item in items)
+                yield from _first_mismatch((item.value, _element_type(item, checked)) for item in items)
             case MapOf(entries=entries):
-                yield from _odd((entry.key, checked.types[entry.key.id]) for entry in entries)
-                yield from _odd((entry.value, _kind(entry, checked)) for entry in entries)
+                yield from _first_mismatch((entry.key, checked.types[entry.key.id]) for entry in entries)
+                yield from _first_mismatch((entry.value, _element_type(entry, checked)) for entry in entries)
 
 
-def _odd(column: Iterable[tuple[Node, Type]]) -> Iterator[ParseError]:
-    """The first one that is of another type than the first of all."""
+def _first_mismatch(column: Iterable[tuple[Node, Type]]) -> Iterator[ParseError]:
     before: Type | None = None
     for node, kind in column:
         before = before or kind
@@ -36,7 +35,7 @@ def _odd(column: Iterable[tuple[Node, Type]]) -> Iterator[ParseError]:
             return
 
 
-def _kind(held: ListItem | Entry, checked: Checked) -> Type:
-    """The type of what is held, taken out of an optional value that is."""
+def _element_type(held: ListItem | Entry, checked: Checked) -> Type:
+    """Return the type of an element's value. For a `?` element, return the type inside the optional."""
     kind = checked.types[held.value.id]
     return kind.parameters[0] if held.optional and kind.parameters else kind

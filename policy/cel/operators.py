@@ -27,19 +27,19 @@ from policy.cel.values import (
 
 
 def mismatch(operator: str) -> CelError:
-    """The error of an operator whose operands have types that it does not take."""
+    """Build the error for an operator that does not accept the types of its operands."""
     return CelError(f"no such overload: `{operator}` does not take values of these types")
 
 
 def signed(value: int) -> int:
-    """The value, if it fits in 64 bits with a sign."""
+    """Return the value. Raises CelError unless it fits in a signed 64-bit integer."""
     if not INT_MIN <= value <= INT_MAX:
         raise CelError("the integer overflows 64 bits")
     return value
 
 
 def unsigned(value: int) -> UInt:
-    """The value, if it fits in 64 bits without a sign."""
+    """Return the value as a UInt. Raises CelError unless it fits in an unsigned 64-bit integer."""
     if not 0 <= value <= UINT_MAX:
         raise CelError("the unsigned integer overflows 64 bits")
     return UInt(value)
@@ -66,13 +66,13 @@ def _append(a: Any, b: Any, budget: Budget) -> list[Any]:
     return [*a, *b]
 
 
-def _later(a: Any, b: Any, _: Budget) -> Timestamp:
+def _add_duration(a: Any, b: Any, _: Budget) -> Timestamp:
     return timestamp(a.nanos + b.nanos)
 
 
-def _plus(a: Any, b: Any, budget: Budget) -> Any:
+def _add_numbers(a: Any, b: Any, budget: Budget) -> Any:
     if type(a) is int and not (INT_MIN <= a <= INT_MAX and INT_MIN <= b <= INT_MAX):
-        return add(normal(a), normal(b), budget)  # JSON may hold an integer that is a double in CEL
+        return add(normal(a), normal(b), budget)  # a JSON integer beyond 64 bits is a double in CEL
     return _number(type(a), a + b)
 
 
@@ -80,12 +80,12 @@ Action = Callable[[Any, Any, Budget], Any]
 _ADD: dict[tuple[type, type], Action] = {
     (str, str): _join,
     (bytes, bytes): _join,
-    (Timestamp, Duration): _later,
-    (Duration, Timestamp): _later,
+    (Timestamp, Duration): _add_duration,
+    (Duration, Timestamp): _add_duration,
     (Duration, Duration): lambda a, b, _: duration(a.nanos + b.nanos),
     **{(one, other): _append for one in LISTS for other in LISTS if one is not KeyedList},
     **{(KeyedList, other): KeyedList.plus for other in LISTS},
-    **{(kind, kind): _plus for kind in (int, UInt, float)},
+    **{(kind, kind): _add_numbers for kind in (int, UInt, float)},
 }
 
 
@@ -99,19 +99,19 @@ def subtract(a: Any, b: Any, _: Budget) -> Any:
             return timestamp(a.nanos - b.nanos)
         case Duration(), Duration():
             return duration(a.nanos - b.nanos)
-    return _number(type(a), a - b) if _alike(a, b) else _no("-")
+    return _number(type(a), a - b) if _same_number_type(a, b) else _raise_mismatch("-")
 
 
 def multiply(a: Any, b: Any, _: Budget) -> Any:
     """`a * b`."""
     a, b = normal(a), normal(b)
-    return _number(type(a), a * b) if _alike(a, b) else _no("*")
+    return _number(type(a), a * b) if _same_number_type(a, b) else _raise_mismatch("*")
 
 
 def divide(a: Any, b: Any, _: Budget) -> Any:
     """`a / b`: toward zero for integers, IEEE 754 for doubles."""
     a, b = normal(a), normal(b)
-    if not _alike(a, b):
+    if not _same_number_type(a, b):
         raise mismatch("/")
     if isinstance(a, float):
         return _quotient(a, b)
@@ -134,7 +134,7 @@ def _quotient(a: float, b: float) -> float:
 def modulo(a: Any, b: Any, _: Budget) -> Any:
     """`a % b`: the remainder has the sign of `a`."""
     a, b = normal(a), normal(b)
-    if not _alike(a, b) or isinstance(a, float):
+    if not _same_number_type(a, b) or isinstance(a, float):
         raise mismatch("%")
     if b == 0:
         raise CelError("modulus by zero")
@@ -152,18 +152,18 @@ def negate(a: Any) -> Any:
     raise mismatch("-")
 
 
-def _alike(a: Any, b: Any) -> bool:
+def _same_number_type(a: Any, b: Any) -> bool:
     return type(a) is type(b) and type(a) in NUMBERS
 
 
 def _number(kind: type, result: Any) -> Any:
-    """The result of arithmetic in the type of its operands, which are alike."""
+    """Convert an arithmetic result to the type of its operands, and check for overflow."""
     if kind is float:
         return result
     return unsigned(result) if kind is UInt else signed(result)
 
 
-def _no(operator: str) -> Any:
+def _raise_mismatch(operator: str) -> Any:
     raise mismatch(operator)
 
 
@@ -200,7 +200,7 @@ def contained(a: Any, b: Any, budget: Budget) -> bool:
             budget.charge(len(b) * (len(a) // 10 + 1))
             return a in b
         budget.charge(2 * len(b))
-        if type(a) is int and a not in b:  # Python finds more alike than CEL, never less
+        if type(a) is int and a not in b:  # values that are equal in CEL are also equal in Python
             return False
         return any(equal(a, item, budget) for item in b)
     if isinstance(b, Mapping):
@@ -209,7 +209,7 @@ def contained(a: Any, b: Any, budget: Budget) -> bool:
         except CelError:
             if isinstance(a, bytes):
                 raise
-            return False  # what no key can be is none of them; Kubernetes fails for bytes
+            return False  # an invalid key is in no map; Kubernetes fails only for bytes
     raise mismatch("in")
 
 
@@ -223,7 +223,7 @@ def index(value: Any, position: Any) -> Any:
     if kind in LISTS:
         return value[_position(value, position)]
     if kind is Optional:
-        return _within(value, lambda inner: optional_index(inner, position))
+        return _flat_map(value, lambda inner: optional_index(inner, position))
     if isinstance(value, Mapping):
         key = as_key(position)
         if key in value:
@@ -243,7 +243,7 @@ def optional_index(value: Any, position: Any) -> Optional:
                 return ABSENT
             raise
     if kind is Optional:
-        return _within(value, lambda inner: optional_index(inner, position))
+        return _flat_map(value, lambda inner: optional_index(inner, position))
     if isinstance(value, Mapping):
         key = as_key(position)
         return Optional(True, value[key]) if key in value else ABSENT
@@ -262,38 +262,38 @@ def _position(value: Any, position: Any) -> int:
 
 
 def select(value: Any, field: str) -> Any:
-    """`value.field`; of an optional value, an optional field."""
+    """`value.field`. If the value is optional, so is the result."""
     if type(value) is Optional:
-        return _within(value, lambda inner: _selected(inner, field))
+        return _flat_map(value, lambda inner: _select_from_map(inner, field))
     if isinstance(value, Mapping):
         if field in value:
             return value[field]
         raise CelError(f"{ABSENT_KEY}: `{field}`")
-    raise _fieldless(field)
+    raise _no_fields_error(field)
 
 
-def _selected(value: Any, field: str) -> Optional:
+def _select_from_map(value: Any, field: str) -> Optional:
     if not isinstance(value, Mapping):
-        raise _fieldless(field)
+        raise _no_fields_error(field)
     return optional_select(value, field)
 
 
-def _fieldless(field: str) -> CelError:
+def _no_fields_error(field: str) -> CelError:
     return CelError(f"no such overload: the value before `.{field}` has no fields")
 
 
-# What asks whether something is there gets a no from null, numbers and texts, as in Kubernetes: `has(object.spec.x)` fails
-# where `spec` is missing, and is false where it is null. A list is asked by number.
+# As in Kubernetes, a presence test on null, a number or a string is false. So `has(object.spec.x)` fails if `spec` is missing,
+# and is false if `spec` is null. A presence test on a list fails, because a list has only indexes.
 
 
 def optional_select(value: Any, field: str) -> Optional:
     """`value.?field`."""
     if type(value) is Optional:
-        return _within(value, lambda inner: optional_select(inner, field))
+        return _flat_map(value, lambda inner: optional_select(inner, field))
     if isinstance(value, Mapping):
         return Optional(True, value[field]) if field in value else ABSENT
     if isinstance(value, list | tuple):
-        raise _fieldless(field)
+        raise _no_fields_error(field)
     return ABSENT
 
 
@@ -302,10 +302,10 @@ def present(value: Any, field: str) -> bool:
     if type(value) is Optional:
         return value.present and present(value.value, field)
     if isinstance(value, list | tuple):
-        raise _fieldless(field)
+        raise _no_fields_error(field)
     return isinstance(value, Mapping) and field in value
 
 
-def _within(value: Optional, action: Callable[[Any], Optional]) -> Optional:
-    """The selection goes on inside of an optional value."""
+def _flat_map(value: Optional, action: Callable[[Any], Optional]) -> Optional:
+    """Apply `action` to the content of an optional value, if it is present."""
     return action(value.value) if value.present else ABSENT

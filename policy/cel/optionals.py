@@ -11,8 +11,7 @@ from policy.cel.types import BOOL, T, list_of, optional_of
 from policy.cel.values import ABSENT, Optional, UInt
 
 
-def _zero(value: Any) -> bool:
-    """Is it the value that its type has by default?"""
+def _is_zero_value(value: Any) -> bool:
     if value is None or value is False:
         return True
     if isinstance(value, str | bytes | list | tuple):
@@ -29,13 +28,13 @@ def _zero(value: Any) -> bool:
         return False
 
 
-def _taken(value: Optional) -> Any:
+def _require_value(value: Optional) -> Any:
     if not value.present:
         raise CelError("an optional value that is absent has no value")
     return value.value
 
 
-def _unwrapped(budget: Budget, items: list[Any]) -> list[Any]:
+def _unwrap_all(budget: Budget, items: list[Any]) -> list[Any]:
     budget.charge(len(items))
     if not all(isinstance(item, Optional) for item in items):
         raise CelError("no such overload: a list that is unwrapped holds optional values")
@@ -50,12 +49,12 @@ OPTIONAL = Library(
         Function("optional.none", globally((), MAYBE, lambda: ABSENT)),
         Function(
             "optional.ofNonZeroValue",
-            globally((T,), MAYBE, lambda value: ABSENT if _zero(value) else Optional(True, value)),
+            globally((T,), MAYBE, lambda value: ABSENT if _is_zero_value(value) else Optional(True, value)),
         ),
-        Function("optional.unwrap", globally((list_of(MAYBE),), list_of(T), _unwrapped, budget=True)),
-        Function("unwrapOpt", member((list_of(MAYBE),), list_of(T), _unwrapped, budget=True)),
+        Function("optional.unwrap", globally((list_of(MAYBE),), list_of(T), _unwrap_all, budget=True)),
+        Function("unwrapOpt", member((list_of(MAYBE),), list_of(T), _unwrap_all, budget=True)),
         Function("hasValue", member((MAYBE,), BOOL, lambda value: value.present)),
-        Function("value", member((MAYBE,), T, _taken)),
+        Function("value", member((MAYBE,), T, _require_value)),
         Function("or", member((MAYBE, MAYBE), MAYBE, lambda value, other: value if value.present else other)),
         Function("orValue", member((MAYBE, T), T, lambda value, other: value.value if value.present else other)),
         Function("first", member((list_of(T),), MAYBE, lambda items: Optional(True, items[0]) if items else ABSENT)),

@@ -34,19 +34,19 @@ class Compilation(Protocol):
     budgeted: bool
 
     def is_constant(self, closure: Closure) -> bool:
-        """Does the closure always return the same value?"""
+        """Return True if the closure always returns the same value."""
 
     def value(self, closure: Closure) -> Any:
         """The value of a constant closure."""
 
 
 def pair(compiler: Compilation, operator: str, left: Closure, right: Closure, at: int) -> Closure:
-    """One operator between two operands."""
+    """Build the closure for a binary operator."""
     if operator in ("==", "!="):
         return _equality(compiler, operator, left, right, at)
     compiler.budgeted = True
     operation, source = BINARY[operator], compiler.source
-    slow = _slow(operation, source, at)
+    slow = _general_operation(operation, source, at)
     match operator:
         case "+":
 
@@ -114,7 +114,7 @@ def pair(compiler: Compilation, operator: str, left: Closure, right: Closure, at
     return run
 
 
-def _slow(operation: Binary, source: SourceText, at: int) -> Binary:
+def _general_operation(operation: Binary, source: SourceText, at: int) -> Binary:
     def run(a: Any, b: Any, budget: Budget) -> Any:
         try:
             return operation(a, b, budget)
@@ -125,16 +125,16 @@ def _slow(operation: Binary, source: SourceText, at: int) -> Binary:
 
 
 def _equality(compiler: Compilation, operator: str, left: Closure, right: Closure, at: int) -> Closure:
-    """`==` and `!=`, without a budget where one side is a constant that is compared at once."""
+    """Build `==` or `!=`. A comparison with a null, string, int or bool constant needs no budget."""
     negated = operator == "!="
     for one, other in ((left, right), (right, left)):
         if not compiler.is_constant(other):
             continue
         value = compiler.value(other)
         if value is None:
-            return _unless(one) if negated else _null(one)
+            return _is_not_null(one) if negated else _is_null(one)
         if type(value) in (str, int, bool):
-            return _against(one, value, negated)
+            return _compare_with_constant(one, value, negated)
     compiler.budgeted = True
     source = compiler.source
 
@@ -148,16 +148,16 @@ def _equality(compiler: Compilation, operator: str, left: Closure, right: Closur
     return run
 
 
-def _null(operand: Closure) -> Closure:
+def _is_null(operand: Closure) -> Closure:
     return lambda frame: operand(frame) is None
 
 
-def _unless(operand: Closure) -> Closure:
+def _is_not_null(operand: Closure) -> Closure:
     return lambda frame: operand(frame) is not None
 
 
-def _against(left: Closure, value: Any, negated: bool) -> Closure:
-    kind, free = type(value), Budget()  # comparing with a literal costs no more than the literal is long
+def _compare_with_constant(left: Closure, value: Any, negated: bool) -> Closure:
+    kind, free = type(value), Budget()  # the length of the literal limits the cost of the comparison
 
     def run(frame: Frame) -> bool:
         found = left(frame)

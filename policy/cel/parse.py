@@ -36,7 +36,7 @@ from policy.cel.tokens import END, Token, number, string, tokens
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """How large a text may be: characters, levels of nesting, words and signs."""
+    """The size limits of an expression: characters, levels of nesting, and tokens (`words`)."""
 
     length: int = 65_536
     depth: int = 100
@@ -64,12 +64,12 @@ Macros = Mapping[tuple[str, bool], Macro]
 
 
 def parse(text: str, macros: Macros, limits: Limits) -> Node:
-    """The tree of a text, macros expanded. Raises CelError with the place and what was expected there."""
+    """Parse an expression and expand its macros. Raises CelError with the position and the expected token."""
     if len(text) > limits.length:
         raise CelError(f"the expression has more than {limits.length} characters")
     try:
         tree = Parser(tokens(text, limits.words), macros, limits.depth).whole()
-        _bound(tree, limits.depth)
+        _check_depth(tree, limits.depth)
     except ParseError as refused:
         raise CelError(refused.message, *place(text, refused.at)) from None
     except RecursionError as error:
@@ -77,8 +77,8 @@ def parse(text: str, macros: Macros, limits: Limits) -> Node:
     return tree
 
 
-def _bound(tree: Node, deepest: int) -> None:
-    """Refuse a tree that is higher than its text is nested, as `a.b().b().b()`: whoever walks it recurses."""
+def _check_depth(tree: Node, deepest: int) -> None:
+    """Reject a tree that is too deep for recursive visitors. `a.b().b().b()` is deep although its text is not nested."""
     level = [tree]
     for _ in range(deepest):
         level = [child for node in level for child in children(node)]
@@ -88,7 +88,7 @@ def _bound(tree: Node, deepest: int) -> None:
 
 
 class Parser:
-    """One pass over the tokens. Macros use `fresh` to make nodes."""
+    """Parses the tokens in one pass. Macros call `fresh` for the ids of new nodes."""
 
     __slots__ = ("_ahead", "_deepest", "_depth", "_macros", "_made", "_next", "_tokens")
 
@@ -107,7 +107,7 @@ class Parser:
         return self._made
 
     def whole(self) -> Node:
-        """The tree of all tokens."""
+        """Parse all tokens as one expression."""
         tree = self._expression()
         if self._ahead.kind != END:
             raise self._unexpected("an operator or the end")
@@ -136,7 +136,7 @@ class Parser:
         return ParseError(f"the syntax is wrong here: expected {wanted}, found {found}", token.at)
 
     def _expression(self) -> Node:
-        """A conditional, or what stands between its signs."""
+        """Parse a conditional expression, or a binary expression if no `?` follows."""
         self._depth += 1
         if self._depth > self._deepest:
             raise ParseError("the expression is nested too deeply", self._ahead.at)
@@ -145,7 +145,7 @@ class Parser:
         branches: list[Branch] = []
         while self._ahead.kind == "?":
             sign = self._take()
-            chosen = self._binary()  # the grammar wants parentheses around a conditional in the middle
+            chosen = self._binary()  # the grammar requires parentheses around a conditional in the middle
             self._expect(":", "`:`, and the value for the other case")
             branches.append(Branch(sign.at, value, chosen))
             value = self._binary()
@@ -153,7 +153,7 @@ class Parser:
         return Choice(self.fresh(), start, tuple(branches), value) if branches else value
 
     def _binary(self) -> Node:
-        """Operators by precedence: one open chain per level, closed when a weaker operator comes."""
+        """Parse binary operators. Each precedence level has one open chain, which an operator of lower precedence closes."""
         operands: list[list[Node]] = [[] for _ in LEVELS]
         operators: list[list[Token]] = [[] for _ in LEVELS]
         value = self._operand()
@@ -177,18 +177,18 @@ class Parser:
         return Chain(self.fresh(), operators[-1].at, operands[0], steps)
 
     def _operand(self) -> Node:
-        """Signs, a primary, and all that is selected from it."""
+        """Parse unary operators, a primary expression, and the selections and indexes after it."""
         operators: list[Token] = []
         while self._ahead.kind in ("!", "-"):
             if self._ahead.kind == "-" and self._tokens[self._next + 1].kind in NUMBER_TYPES:
-                break  # the minus belongs to the literal: the smallest integer has no positive twin
+                break  # the minus is part of the literal, because the smallest int has no positive counterpart
             operators.append(self._take())
             if operators[-1].kind != operators[0].kind:
                 raise ParseError("the syntax is wrong here: `!` and `-` need parentheses between them", operators[-1].at)
         value = self._members(self._primary())
         if len(operators) % 2:
             return Unary(self.fresh(), operators[0].at, operators[0].kind, value)
-        if operators:  # an even number of signs: still an operation on a bool or a number
+        if operators:  # an even number of operators cancels out, but the operand's type must still be checked
             inner = Unary(self.fresh(), operators[1].at, operators[1].kind, value)
             return Unary(self.fresh(), operators[0].at, operators[0].kind, inner)
         return value
@@ -204,7 +204,7 @@ class Parser:
                 index = self._expression()
                 self._expect("]")
                 value = Index(self.fresh(), token.at, value, index, optional)
-            elif token.kind == "{" and _names(value):
+            elif token.kind == "{" and _is_name(value):
                 raise ParseError("message literals are not available: write a map, `{'field': value}`", token.at)
             else:
                 return value
@@ -304,8 +304,8 @@ class Parser:
         return MapOf(self.fresh(), brace.at, tuple(entries))
 
 
-def _names(value: Node) -> bool:
-    """Is it a name, perhaps qualified, as stands before a message literal?"""
+def _is_name(value: Node) -> bool:
+    """Return True for a simple or qualified name, which could start a message literal."""
     while isinstance(value, Select) and not value.optional:
         value = value.operand
     return isinstance(value, Name)

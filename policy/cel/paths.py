@@ -9,11 +9,11 @@ from policy.cel.frame import BINDINGS, Closure, Frame, SourceText
 from policy.cel.times import from_datetime
 from policy.cel.values import normal
 
-_FAILURES = (KeyError, TypeError, IndexError)  # of a subscription that the slow way has to look at
+_FAILURES = (KeyError, TypeError, IndexError)  # after these errors of a lookup, the slow path decides
 
 
 def converted(name: str, source: SourceText, at: int) -> Closure:
-    """A variable of a type that a binding may hold in Python's own: a datetime, a timedelta."""
+    """Build the closure that reads a timestamp or duration variable, which may be bound to a datetime or timedelta."""
 
     def run(frame: Frame) -> Any:
         try:
@@ -26,10 +26,10 @@ def converted(name: str, source: SourceText, at: int) -> Closure:
 
 
 def path(root: "Closure | str | int", fields: tuple[str, ...], source: SourceText, at: int) -> Closure:
-    """The subscriptions of a path, unrolled for the lengths that are met."""
+    """Build the closure that reads a chain of fields. The lookups are unrolled for common path lengths."""
 
     def slow(frame: Frame) -> Any:
-        value = _rooted(root, frame, source, at)
+        value = _read_root(root, frame, source, at)
         try:
             for field in fields:
                 value = operators.select(value, field)
@@ -44,7 +44,7 @@ def path(root: "Closure | str | int", fields: tuple[str, ...], source: SourceTex
     return _path_of_value(root, fields, source, at)
 
 
-def _rooted(root: "Closure | str | int", frame: Frame, source: SourceText, at: int) -> Any:
+def _read_root(root: "Closure | str | int", frame: Frame, source: SourceText, at: int) -> Any:
     if isinstance(root, int):
         return frame[root]
     if isinstance(root, str):

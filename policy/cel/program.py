@@ -18,15 +18,15 @@ from policy.cel.types import Type
 from policy.cel.values import plain
 
 CACHED = 256
-UNSPENT = Budget(0)  # for programs that never look at it
+UNSPENT = Budget(0)  # for programs that never use their budget
 _ATOMS = frozenset({bool, str, type(None)})
 
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """A compiled text. `names` are the variables that it reads, `result_type` is what the checker found.
+    """A compiled expression. `names` are the variables that it reads, and `result_type` is its inferred type.
 
-    Evaluations share nothing, so that threads may evaluate the same program at once, and an evaluation another one.
+    Evaluations share no state, so they can run in parallel threads or be nested.
     """
 
     text: str
@@ -37,15 +37,15 @@ class Program:
 
     @property
     def boolean(self) -> bool:
-        """False when the result is surely no bool."""
+        """False if the result can never be a bool."""
         return self.result_type in (types.BOOL, types.DYN)
 
     def evaluate(self, bindings: Mapping[str, Any], budget: Budget | None = None) -> Any:
-        """The result as plain Python (bool, int, float, str, bytes, list, dict, None, datetime, timedelta).
+        """Return the result as plain Python (bool, int, float, str, bytes, list, dict, None, datetime, timedelta).
 
-        `bindings` maps each variable to JSON or to a datetime with a time zone; what is a Mapping is only asked with `in`
-        and `[]`, so that it may compute its values. `budget` is what it may cost, and tells afterwards what it did.
-        Raises CelError; a field that is not there is an error too, never false.
+        `bindings` maps each variable to JSON data or to a datetime with a time zone. A Mapping is accessed only with `in` and
+        `[]`, so it may compute its values on demand. `budget` limits the cost and records it. Raises CelError, also for a missing
+        field.
         """
         if budget is None and not self._compiled.budgeted:
             value = self._run([UNSPENT, bindings, *self._slots])
@@ -54,7 +54,7 @@ class Program:
         return _plain(self.value(bindings, spent), spent)
 
     def value(self, bindings: Mapping[str, Any], budget: Budget) -> Any:
-        """The result as CEL has it: a uint is a UInt, a timestamp a Timestamp (see `policy.cel.values`)."""
+        """Return the result as a CEL value, such as a UInt or a Timestamp (see `policy.cel.values`)."""
         budget.charge(self._compiled.cost)
         return self._run([budget, bindings, *self._slots])
 
@@ -75,7 +75,7 @@ def _plain(value: Any, budget: Budget) -> Any:
 
 
 def program(text: str, environment: Environment) -> Program:
-    """Parse, check and compile a text. Raises CelError with line and column."""
+    """Parse, check and compile an expression. Raises CelError with line and column."""
     tree = parse(text, environment.vocabulary.macros, environment.limits)
     checked = check(tree, text, environment)
     try:
@@ -87,7 +87,7 @@ def program(text: str, environment: Environment) -> Program:
 
 
 def compile(text: str, variables: Mapping[str, Type | str], limits: Limits = LIMITS) -> Program:
-    """Check the text against the variables (name -> CEL type) and prepare it. Raises CelError with line and column."""
+    """Compile an expression with the variables (name -> CEL type), using the cache. Raises CelError with line and column."""
     key = (text, limits, *sorted(variables.items()))
     with _lock:
         if key in _programs:

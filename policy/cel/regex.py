@@ -7,29 +7,29 @@ from policy.cel.budget import Budget
 from policy.cel.error import CelError
 
 MEMORY = 1 << 20  # bytes that one compiled pattern may take
-LONGEST = 4096  # characters of a pattern
+LONGEST = 4096  # the maximum length of a pattern
 CACHED = 512
-CLASSES = 64  # classes of Unicode (`\pL`) in a pattern: reading one takes RE2 0.1 ms
-COMPILING = 500  # units for a new pattern, besides its length
-STATE: Final = 20  # and for each of its states
-TOO_LARGE: Final = 500_000  # units for finding out that a pattern takes more than MEMORY
-STEPS: Final = 7  # states of a pattern times characters that take as long as a unit, at worst
-SMALL: Final = 10  # states of which RE2 keeps every combination: it takes one step for a character whatever the pattern
+CLASSES = 64  # the maximum number of Unicode classes (`\pL`); RE2 needs 0.1 ms to parse each
+COMPILING = 500  # units for compiling a pattern, in addition to its length
+STATE: Final = 20  # units for each state of a compiled pattern
+TOO_LARGE: Final = 500_000  # units for a failed attempt to compile a pattern that needs more than MEMORY
+STEPS: Final = 7  # pattern states times characters per unit, in the worst case
+SMALL: Final = 10  # up to this many states, RE2 caches every combination and needs one step per character
 
-_ANY_BYTE = re.compile(r"(?<!\\)(?:\\\\)*\\C")  # and not a C behind an escaped backslash
+_ANY_BYTE = re.compile(r"(?<!\\)(?:\\\\)*\\C")  # `\C`, but not a C after an escaped backslash
 
 
 def pattern(text: str, *, groups: bool = False) -> Any:
-    """The compiled pattern (an object of `re2`), with its groups only where they are asked for: they cost time.
+    """Return the compiled `re2` pattern. Groups cost time, so they capture only if `groups` is set.
 
-    Raises CelError when the text is none.
+    Raises CelError for an invalid pattern.
     """
     found = _compiled.get((text, groups))
     if found is None:
         if len(text) > LONGEST:
             raise CelError(f"a regular expression has at most {LONGEST} characters")
         if len(_compiled) >= CACHED:
-            _compiled.clear()  # an expression that makes ever new patterns; others compile theirs once more
+            _compiled.clear()  # an expression keeps generating new patterns; other patterns are compiled again
         found = _compiled[text, groups] = _compile(text, groups)
     return found
 
@@ -38,11 +38,11 @@ _compiled: dict[tuple[str, bool], Any] = {}
 
 
 class _TooLarge(CelError):
-    """A pattern that RE2 worked on for long before it gave up."""
+    """RE2 rejected the pattern as too large, which takes a long time."""
 
 
 def _compile(text: str, groups: bool) -> Any:
-    import re2  # type: ignore[import-untyped]  # with the first pattern: most expressions have none
+    import re2  # type: ignore[import-untyped]  # imported late, because most expressions have no pattern
 
     if _ANY_BYTE.search(text):
         raise CelError(r"a regular expression has no \C: half a character is no text")
@@ -60,21 +60,21 @@ def _compile(text: str, groups: bool) -> Any:
 
 
 def ready(budget: Budget, text: str, source: str, *, groups: bool = False) -> Any:
-    """The pattern `source`, with all paid for that it takes to run over `text` once.
+    """Return the compiled pattern `source`, and charge for running it once over `text`.
 
-    To what Kubernetes weighs (a tenth times a quarter of the lengths) comes the size of a program that is not small: linear
-    time is the length of the text times that, and `a{900}` has 900 states. A pattern that is not known yet is paid for,
-    too; those that stand in an expression are known from its compilation on.
+    Kubernetes charges a tenth of the text length times a quarter of the pattern length. A large pattern costs more here, because
+    matching takes the text length times the number of states, and `a{900}` has 900 states. Compiling an uncached pattern is
+    charged too. Literal patterns are cached when their expression is compiled.
     """
     budget.charge((len(text) // 10 + 1) * (len(source) // 4 + 1))
-    found = _compiled.get((source, groups)) or _new(budget, source, groups)
+    found = _compiled.get((source, groups)) or _compile_and_charge(budget, source, groups)
     if groups or found.programsize > SMALL:
         budget.charge(len(text) * int(found.programsize) // STEPS)
     return found
 
 
-def _new(budget: Budget, source: str, groups: bool) -> Any:
-    """A pattern that is not known yet, paid for by its length before and by its states afterwards: they are known only then."""
+def _compile_and_charge(budget: Budget, source: str, groups: bool) -> Any:
+    """Compile a new pattern. Charge for its length first, and for its states when their number is known."""
     budget.charge(COMPILING + 20 * len(source))
     try:
         found = pattern(source, groups=groups)
@@ -86,5 +86,5 @@ def _new(budget: Budget, source: str, groups: bool) -> Any:
 
 
 def matches(budget: Budget, text: str, source: str) -> bool:
-    """Does the pattern match somewhere in the text?"""
+    """Return True if the pattern matches anywhere in the text."""
     return ready(budget, text, source).search(text) is not None

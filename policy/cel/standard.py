@@ -31,8 +31,8 @@ from policy.cel.types import (
 )
 from policy.cel.values import TypeValue, UInt, name_of
 
-UNKNOWN = 3000  # units for a time zone that is looked for on disk and not found
-CONVERSION = 30  # units for reading a moment or a span, besides the length of its text
+UNKNOWN = 3000  # units for a failed search for a time zone on disk
+CONVERSION = 30  # units for parsing a timestamp or duration, in addition to its length
 
 
 def _to_int(value: float) -> int:
@@ -51,7 +51,7 @@ _SIGNED = re.compile(r"[+-]?[0-9]{1,30}")
 _UNSIGNED = re.compile(r"[0-9]{1,30}")
 _DOUBLE = re.compile(r"[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:e[+-]?[0-9]+)?|[+-]?inf(?:inity)?|nan", re.IGNORECASE)
 _HEXADECIMAL = re.compile(r"[+-]?0x(?:[0-9a-f]+\.?[0-9a-f]*|\.[0-9a-f]+)p[+-]?[0-9]+", re.IGNORECASE)
-_UNDERSCORE = re.compile(r"(?<=[0-9a-fA-FxX])_(?=[0-9a-fA-F])")  # Go lets them stand between digits
+_UNDERSCORE = re.compile(r"(?<=[0-9a-fA-FxX])_(?=[0-9a-fA-F])")  # Go allows underscores between digits
 
 
 def _read_int(text: str) -> int:
@@ -106,7 +106,7 @@ def _read_duration(budget: Budget, text: str) -> Duration:
 
 
 def write_double(value: float) -> str:
-    """A double as Go's `%g` writes it: its shortest digits, with an exponent below 1e-4 and from 1e6 on."""
+    """Format a double as Go's `%g` does: with the fewest digits, and with an exponent below 1e-4 and from 1e6."""
     if isnan(value):
         return "NaN"
     if isinf(value):
@@ -123,7 +123,7 @@ PLAIN = 6  # the power of ten from which a double is written with an exponent
 
 
 def _shortest(value: float) -> tuple[str, int]:
-    """The fewest digits that tell the value, and the power of ten of the first."""
+    """Return the fewest digits that identify the value, and the decimal exponent of the first digit."""
     mantissa, _, exponent = repr(abs(value)).partition("e")
     whole, _, fraction = mantissa.partition(".")
     digits = (whole + fraction).lstrip("0")
@@ -144,29 +144,29 @@ def _encode(budget: Budget, value: str) -> bytes:
     return value.encode("utf-8", "surrogatepass")
 
 
-def _same(value: Any) -> Any:
+def _identity(value: Any) -> Any:
     return value
 
 
 CONVERSIONS = (
-    Function("bool", globally((BOOL,), BOOL, _same), globally((STRING,), BOOL, _read_bool)),
-    Function("bytes", globally((BYTES,), BYTES, _same), globally((STRING,), BYTES, _encode, budget=True)),
+    Function("bool", globally((BOOL,), BOOL, _identity), globally((STRING,), BOOL, _read_bool)),
+    Function("bytes", globally((BYTES,), BYTES, _identity), globally((STRING,), BYTES, _encode, budget=True)),
     Function(
         "double",
-        globally((DOUBLE,), DOUBLE, _same),
+        globally((DOUBLE,), DOUBLE, _identity),
         globally((INT,), DOUBLE, float),
         globally((UINT,), DOUBLE, float),
         globally((STRING,), DOUBLE, _read_double, budget=True),
     ),
     Function(
         "duration",
-        globally((DURATION,), DURATION, _same),
+        globally((DURATION,), DURATION, _identity),
         globally((STRING,), DURATION, _read_duration, budget=True),
     ),
-    Function("dyn", globally((T,), DYN, _same)),
+    Function("dyn", globally((T,), DYN, _identity)),
     Function(
         "int",
-        globally((INT,), INT, _same),
+        globally((INT,), INT, _identity),
         globally((DOUBLE,), INT, _to_int),
         globally((UINT,), INT, lambda value: operators.signed(int(value))),
         globally((STRING,), INT, _read_int),
@@ -175,7 +175,7 @@ CONVERSIONS = (
     ),
     Function(
         "string",
-        globally((STRING,), STRING, _same),
+        globally((STRING,), STRING, _identity),
         globally((BOOL,), STRING, lambda value: "true" if value else "false"),
         globally((INT,), STRING, str),
         globally((UINT,), STRING, str),
@@ -186,14 +186,14 @@ CONVERSIONS = (
     ),
     Function(
         "timestamp",
-        globally((TIMESTAMP,), TIMESTAMP, _same),
+        globally((TIMESTAMP,), TIMESTAMP, _identity),
         globally((STRING,), TIMESTAMP, _read_timestamp, budget=True),
         globally((INT,), TIMESTAMP, lambda seconds: times.timestamp(seconds * SECOND)),
     ),
     Function("type", globally((T,), type_of(T), lambda value: TypeValue(name_of(value)))),
     Function(
         "uint",
-        globally((UINT,), UINT, _same),
+        globally((UINT,), UINT, _identity),
         globally((DOUBLE,), UINT, _to_uint),
         globally((INT,), UINT, operators.unsigned),
         globally((STRING,), UINT, _read_uint),
@@ -201,7 +201,7 @@ CONVERSIONS = (
 )
 
 
-def _searched(test: Callable[[str, str], bool]) -> Callable[[Budget, str, str], bool]:
+def _charged_search(test: Callable[[str, str], bool]) -> Callable[[Budget, str, str], bool]:
     def run(budget: Budget, text: str, part: str) -> bool:
         budget.read(len(text))
         return test(text, part)
@@ -228,7 +228,7 @@ TEXTS = (
         *(globally((kind,), INT, len) for kind in SIZED),
         *(member((kind,), INT, len) for kind in SIZED),
     ),
-    Function("contains", member((STRING, STRING), BOOL, _searched(lambda text, part: part in text), budget=True)),
+    Function("contains", member((STRING, STRING), BOOL, _charged_search(lambda text, part: part in text), budget=True)),
     Function("startsWith", member((STRING, STRING), BOOL, _starts, budget=True)),
     Function("endsWith", member((STRING, STRING), BOOL, _ends, budget=True)),
     Function(
@@ -253,7 +253,7 @@ PARTS: Mapping[str, Callable[[Any], int]] = {
 WHOLE = {"getHours": 3600 * SECOND, "getMinutes": 60 * SECOND, "getSeconds": SECOND, "getMilliseconds": 1_000_000}
 
 
-def _zoned(budget: Budget, moment: Timestamp, zone: str) -> datetime:
+def _in_zone(budget: Budget, moment: Timestamp, zone: str) -> datetime:
     budget.charge(CONVERSION)
     try:
         return times.zoned(moment, zone)
@@ -262,11 +262,11 @@ def _zoned(budget: Budget, moment: Timestamp, zone: str) -> datetime:
         raise
 
 
-def _part(name: str, part: Callable[[Any], int]) -> Function:
-    """A part of a date, in UTC or in a zone; of a duration, the whole number of hours, minutes and so on."""
+def _time_getter(name: str, part: Callable[[Any], int]) -> Function:
+    """Declare a getter such as `getHours`. It returns a field of a timestamp, or a duration in whole units."""
     overloads: list[Overload] = [
         member((TIMESTAMP,), INT, lambda moment: part(moment.datetime)),
-        member((TIMESTAMP, STRING), INT, lambda budget, moment, zone: part(_zoned(budget, moment, zone)), budget=True),
+        member((TIMESTAMP, STRING), INT, lambda budget, moment, zone: part(_in_zone(budget, moment, zone)), budget=True),
     ]
     if name in WHOLE:
         unit = WHOLE[name]
@@ -276,7 +276,7 @@ def _part(name: str, part: Callable[[Any], int]) -> Function:
 
 STANDARD = Library(
     "standard",
-    functions=(*CONVERSIONS, *TEXTS, *(_part(name, part) for name, part in PARTS.items())),
+    functions=(*CONVERSIONS, *TEXTS, *(_time_getter(name, part) for name, part in PARTS.items())),
     macros=(*macros.STANDARD, *macros.TWO_VARIABLES, *macros.BINDINGS),
     types=(
         BOOL, BYTES, DOUBLE, DURATION, INT, NULL, STRING, TIMESTAMP, UINT, list_of(), map_of(), type_of(),

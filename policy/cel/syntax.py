@@ -12,7 +12,7 @@ LoopKind = Literal["all", "exists", "exists_one", "map", "filter", "transformMap
 
 
 class ParseError(Exception):
-    """A text that is not accepted, and the offset at which; the parser and the checker turn it into a CelError."""
+    """An error at an offset of the expression. The parser and the checker convert it to a CelError."""
 
     def __init__(self, message: str, at: int) -> None:
         super().__init__(message)
@@ -22,7 +22,7 @@ class ParseError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """Any node: `id` is unique in its tree, `at` the offset in the text that an error points to."""
+    """A syntax node. `id` is unique in its tree, and `at` is the offset that errors point to."""
 
     id: int
     at: int
@@ -80,7 +80,7 @@ class Call(Node):
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One further operand of a chain, with its operator and where that stands."""
+    """An operand after the first in a chain, with its operator and the operator's offset."""
 
     id: int
     at: int
@@ -90,7 +90,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Chain(Node):
-    """Operands joined by left-associative operators of the same precedence, at least two."""
+    """Two or more operands, joined by left-associative operators of the same precedence."""
 
     first: Node
     rest: tuple[Step, ...]
@@ -114,7 +114,7 @@ class Unary(Node):
 
 @dataclass(frozen=True, slots=True)
 class Branch:
-    """`test ? value`, with where the sign stands."""
+    """`test ? value`, with the offset of the `?`."""
 
     at: int
     test: Node
@@ -131,7 +131,7 @@ class Choice(Node):
 
 @dataclass(frozen=True, slots=True)
 class ListItem:
-    """An element of a list; one that is optional and absent is left out."""
+    """An element of a list literal. An optional element is omitted if it is absent."""
 
     value: Node
     optional: bool = False
@@ -146,7 +146,7 @@ class ListOf(Node):
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A key and a value of a map; a value that is optional and absent leaves the entry out."""
+    """An entry of a map literal. An optional entry is omitted if its value is absent."""
 
     key: Node
     value: Node
@@ -191,12 +191,12 @@ class OptionalMap(Node):
 
 
 def place(text: str, at: int) -> tuple[int, int]:
-    """The line and column of an offset, both from 1."""
+    """Return the line and column of an offset. Both start at 1."""
     return text.count("\n", 0, at) + 1, at - text.rfind("\n", 0, at)
 
 
 def children(node: Node) -> tuple[Node, ...]:
-    """The nodes right below."""
+    """Return the direct children of a node."""
     match node:
         case Select(operand=operand) | Has(operand=operand) | Unary(operand=operand):
             return (operand,)

@@ -23,7 +23,7 @@ MICROSECOND = timedelta(microseconds=1)
 
 @total_ordering
 class Nanoseconds:
-    """A frozen count of nanoseconds; not a dataclass, because conditions make them all the time and these take half as long."""
+    """An immutable number of nanoseconds. Conditions create many, and a dataclass would take twice as long to create."""
 
     __slots__ = ("nanos",)
     nanos: int
@@ -51,7 +51,7 @@ _store = cast(Any, Nanoseconds).nanos.__set__
 
 
 class Timestamp(Nanoseconds):
-    """A moment: nanoseconds since 1970-01-01T00:00:00Z."""
+    """A point in time, in nanoseconds since 1970-01-01T00:00:00Z."""
 
     __slots__ = ()
 
@@ -64,7 +64,7 @@ class Timestamp(Nanoseconds):
 
     @property
     def datetime(self) -> datetime:
-        """The moment in UTC; what a microsecond cannot hold is cut off."""
+        """The time in UTC, truncated to microseconds."""
         return EPOCH + timedelta(microseconds=self.nanos // 1000)
 
 
@@ -80,19 +80,19 @@ class Duration(Nanoseconds):
 
     @property
     def timedelta(self) -> timedelta:
-        """The span; what a microsecond cannot hold is cut off."""
+        """The duration, truncated to microseconds."""
         return timedelta(microseconds=abs(self.nanos) // 1000 * (1 if self.nanos >= 0 else -1))
 
 
 def timestamp(nanos: int) -> Timestamp:
-    """The moment, if it lies in the years 1 to 9999; CelError otherwise."""
+    """Return a Timestamp. Raises CelError outside the years 1 to 9999."""
     if not EARLIEST <= nanos <= LATEST:
         raise CelError("the timestamp is out of range")
     return Timestamp(nanos)
 
 
 def duration(nanos: int) -> Duration:
-    """The span, if its nanoseconds fit in 64 bits; CelError otherwise."""
+    """Return a Duration. Raises CelError unless the nanoseconds fit in 64 bits."""
     if not SHORTEST <= nanos <= LONGEST:
         raise CelError("the duration is out of range")
     return Duration(nanos)
@@ -107,7 +107,7 @@ def from_datetime(moment: datetime) -> Timestamp:
     return Timestamp(_nanos(moment))
 
 
-@lru_cache(maxsize=16)  # all conditions of one look have the same `now`
+@lru_cache(maxsize=16)  # all conditions of one reconcile have the same `now`
 def _from_utc(moment: datetime) -> Timestamp:
     return Timestamp(_nanos(moment))
 
@@ -122,7 +122,8 @@ def from_timedelta(span: timedelta) -> Duration:
     return duration(span // MICROSECOND * 1000)
 
 
-# Go's reading of RFC 3339: no lower case, no leap second, but an hour of one digit, a comma, and zones to 24:60.
+# RFC 3339 as Go parses it. Go rejects lower case and leap seconds. It accepts a one-digit hour, a decimal comma, and zone offsets
+# up to 24:60.
 _RFC3339 = re.compile(
     r"([0-9]{4}-[01][0-9]-[0-3][0-9]T(?:[01]?[0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9])"
     r"(?:[.,]([0-9]+))?(?:Z|([+-](?:[01][0-9]|2[0-4]):(?:[0-5][0-9]|60)))"
@@ -131,28 +132,28 @@ CLOCK = len("2006-01-02T15:04:05")
 USUAL = len("2006-01-02T15:04:05Z")
 
 
-def _usual(text: str) -> bool:
-    """Is it in the form that Kubernetes writes, as far as Python's own reader does not look at it?"""
+def _has_usual_format(text: str) -> bool:
+    """Check the parts of the usual Kubernetes format that `datetime.fromisoformat` does not check."""
     return (
         text[10] == "T" and text[19] == "Z" and text[4] == "-" == text[7] and text[13] == ":" == text[16]
-        and (text[11] < "2" or text[12] < "4")  # Python takes the hour 24
+        and (text[11] < "2" or text[12] < "4")  # Python accepts the hour 24
     )  # fmt: skip
 
 
 def parse_timestamp(text: str) -> Timestamp:
-    """Read RFC 3339. Raises CelError for what is malformed or out of range."""
-    if len(text) == USUAL and _usual(text):
+    """Parse RFC 3339. Raises CelError if the text is malformed or out of range."""
+    if len(text) == USUAL and _has_usual_format(text):
         try:
             return Timestamp(_nanos(datetime.fromisoformat(text)))
         except ValueError:
-            pass  # it says below what is wrong
+            pass  # the general parser below reports the error
     found = _RFC3339.fullmatch(text)
     if found is None:
         raise CelError("the text is not a valid timestamp as in 2006-01-02T15:04:05Z")
     clock, fraction, zone = found.groups()
     try:
         whole = f"{clock}Z" if len(clock) == CLOCK else f"{clock.replace('T', 'T0')}Z"
-        seconds = int(datetime.fromisoformat(whole).timestamp())  # exact: a double holds the seconds of all years
+        seconds = int(datetime.fromisoformat(whole).timestamp())  # a double represents these seconds exactly
     except ValueError:
         raise CelError("the timestamp is out of range") from None
     if fraction is None and zone is None:
@@ -178,7 +179,7 @@ _DIGITS = 40  # more digits than any duration in range has
 
 
 def parse_duration(text: str) -> Duration:
-    """Read a duration as Go does: `1h30m`, `-1.5s`, `0`. Raises CelError for what is malformed or out of range."""
+    """Parse a duration as Go does: `1h30m`, `-1.5s`, `0`. Raises CelError if it is malformed or out of range."""
     body = text[1:] if text[:1] in ("-", "+") else text
     if body == "0":
         return Duration(0)
@@ -199,7 +200,7 @@ _OFFSET = re.compile(r"([+-]?)([0-9]{1,4}):([0-9]{1,4})")
 
 
 def _offset(text: str) -> timedelta:
-    """`+01:30`; like cel-go, without a look at whether a clock has so many hours."""
+    """Parse an offset such as `+01:30`. Like cel-go, do not check the range of the hours."""
     found = _OFFSET.fullmatch(text)
     if found is None:
         raise CelError("there is no such time zone")
@@ -208,7 +209,7 @@ def _offset(text: str) -> timedelta:
 
 
 def zoned(moment: Timestamp, zone: str) -> datetime:
-    """What a clock shows at the moment in a zone: a name of the IANA database or an offset such as `-02:30`. Raises CelError."""
+    """Return the local time in a zone, which is an IANA name or an offset such as `-02:30`. Raises CelError."""
     try:
         if ":" in zone:
             return moment.datetime + _offset(zone)
@@ -223,5 +224,5 @@ def _zone(name: str) -> tzinfo:
         return UTC
     try:
         return ZoneInfo(name)
-    except (ZoneInfoNotFoundError, ValueError, OSError):  # OSError: the name of a directory of the database
+    except (ZoneInfoNotFoundError, ValueError, OSError):  # OSError: the name is a directory in the zone database
         raise CelError("there is no such time zone") from None

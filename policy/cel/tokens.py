@@ -26,7 +26,7 @@ _PATTERN = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class Token:
-    """A piece of the text. `kind` is a group of the pattern; for operators and the word `in` it is the text itself."""
+    """A token. `kind` is the name of a group in `_PATTERN`, or the text itself for operators and `in`."""
 
     kind: str
     text: str
@@ -37,14 +37,14 @@ END = "the end"
 
 
 def tokens(text: str, most: int) -> list[Token]:
-    """The tokens, ended by one of kind END. Raises Refused for a character that begins none, or more than `most`."""
+    """Return the tokens, followed by an END token. Raises ParseError for an invalid character or more than `most` tokens."""
     found: list[Token] = []
     at = 0
     match = _PATTERN.match
     while at < len(text):
         piece = match(text, at)
         if piece is None:
-            raise ParseError(_unreadable(text, at), at)
+            raise ParseError(_invalid_token_message(text, at), at)
         kind = piece.lastgroup or ""
         if kind != "blank":
             word = piece.group()
@@ -56,7 +56,7 @@ def tokens(text: str, most: int) -> list[Token]:
     return found
 
 
-def _unreadable(text: str, at: int) -> str:
+def _invalid_token_message(text: str, at: int) -> str:
     if text[at] in "\"'" or text[at : at + 2].lower() in ('r"', "r'", 'b"', "b'"):
         return "a string that begins here does not end, on this line or at all"
     if text[at] == "`":
@@ -65,12 +65,12 @@ def _unreadable(text: str, at: int) -> str:
 
 
 def number(token: Token, *, negative: bool = False) -> int | UInt | float:
-    """The value of a number literal, with the minus that stands before it. Raises Refused when it is out of range."""
+    """Return the value of a number literal, negated if `negative` is set. Raises ParseError if it is out of range."""
     sign = -1 if negative else 1
     if token.kind == "double":
         return sign * float(token.text)
     digits = token.text.rstrip("uU")
-    if len(digits) > 30:  # no 64 bits have more digits, and Python takes its time for thousands
+    if len(digits) > 30:  # too long for 64 bits, and Python is slow to convert thousands of digits
         raise ParseError("the number does not fit in 64 bits", token.at)
     value = int(digits, 16 if digits.startswith("0x") else 10)
     if token.kind == "uint":
@@ -90,7 +90,7 @@ _ESCAPE = re.compile(r"\\(?:([0-3][0-7]{2})|[xX]([0-9a-fA-F]{2})|u([0-9a-fA-F]{4
 
 
 def string(token: Token) -> str | bytes:
-    """The value of a string or bytes literal. Raises Refused for an escape that there is not."""
+    """Return the value of a string or bytes literal. Raises ParseError for an invalid escape."""
     text = token.text
     start = 0
     while text[start] not in "\"'":

@@ -9,7 +9,7 @@ from policy.cel.error import CelError
 
 @dataclass(frozen=True, slots=True)
 class Type:
-    """A type: `name` as CEL denotes it (`int`, `list`, `net.IP`) and its parameters. `variable` marks a type variable."""
+    """A type with its CEL name (`int`, `list`, `net.IP`) and its parameters. `variable` marks a type variable."""
 
     name: str
     parameters: "tuple[Type, ...]" = ()
@@ -42,7 +42,7 @@ BYTES = Type("bytes")
 DOUBLE = Type("double")
 DURATION = Type("google.protobuf.Duration")
 DYN = Type("dyn")
-ERROR = Type("!error!")  # of what was refused: it stands for any type, so that one mistake is told once
+ERROR = Type("!error!")  # the type of an invalid node; it matches any type, so that each error is reported once
 INT = Type("int")
 NULL = Type("null_type")
 STRING = Type("string")
@@ -75,7 +75,7 @@ def type_of(denoted: Type = DYN) -> Type:
 
 
 def opaque(name: str, *parameters: Type) -> Type:
-    """A type with values of its own, such as `net.IP`."""
+    """Declare a library's own type, such as `net.IP`."""
     return Type(name, parameters)
 
 
@@ -93,9 +93,9 @@ _TOKEN = re.compile(r"\s*([A-Za-z_][\w.]*|[(),])")
 
 
 def parse(text: str) -> Type:
-    """Read a type as it is written: `map(string, list(int))`; `timestamp`, `duration` and `null` for short.
+    """Parse a type such as `map(string, list(int))`. `timestamp`, `duration` and `null` are accepted as short names.
 
-    Raises CelError for what is no type.
+    Raises CelError for an invalid type.
     """
     found, end = _parse(text, 0)
     if text[end:].strip():

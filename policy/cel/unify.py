@@ -12,17 +12,17 @@ Bindings = Mapping[str, Type]
 
 PRIMITIVES = frozenset({"bool", "bytes", "double", "int", "string", "uint"})
 _ANY = frozenset({types.DYN, types.ERROR})
-_PLAIN = frozenset({*PRIMITIVES, "list", "map", "type"})  # null is no value of theirs
+_PLAIN = frozenset({*PRIMITIVES, "list", "map", "type"})  # types that cannot be null
 
 
 def assign(bound: Bindings, actual: Sequence[Type], expected: Sequence[Type]) -> Bindings | None:
-    """The bindings with which each actual type may stand for the expected one; None when there are none."""
+    """Return the bindings that make each actual type assignable to its expected type, or None if there are none."""
     found: dict[str, Type] = dict(bound)
     return found if all(_assign(found, one, other) for one, other in zip(actual, expected, strict=True)) else None
 
 
 def resolve(bound: Bindings, kind: Type, *, final: bool = False) -> Type:
-    """The type with its variables replaced; `final`: those that stayed free are `dyn`."""
+    """Replace the bound type variables. With `final`, unbound variables become `dyn`."""
     if kind.variable:
         found = bound.get(kind.name)
         if found is None:
@@ -34,18 +34,18 @@ def resolve(bound: Bindings, kind: Type, *, final: bool = False) -> Type:
 
 
 def renamed(kind: Type, suffix: str) -> Type:
-    """The type with fresh variables: those of one use of an overload."""
+    """Add a suffix to each type variable, so that each use of an overload has its own variables."""
     if kind.variable:
         return Type(kind.name + suffix, variable=True)
     return Type(kind.name, tuple(renamed(parameter, suffix) for parameter in kind.parameters)) if kind.parameters else kind
 
 
 def general(a: Type, b: Type) -> Type:
-    """The one that says less."""
-    return a if _says_less(a, b) else b
+    """Return the more general of the two types."""
+    return a if _is_as_general(a, b) else b
 
 
-def _says_less(a: Type, b: Type) -> bool:
+def _is_as_general(a: Type, b: Type) -> bool:
     if a in _ANY or a.variable:
         return True
     if b in _ANY or b.variable:
@@ -56,7 +56,7 @@ def _says_less(a: Type, b: Type) -> bool:
         return a == b
     if a.name != b.name or len(a.parameters) != len(b.parameters):
         return False
-    return all(_says_less(x, y) for x, y in zip(a.parameters, b.parameters, strict=True))
+    return all(_is_as_general(x, y) for x, y in zip(a.parameters, b.parameters, strict=True))
 
 
 def _assign(bound: dict[str, Type], actual: Type, expected: Type) -> bool:
@@ -82,7 +82,7 @@ def _assign(bound: dict[str, Type], actual: Type, expected: Type) -> bool:
 
 
 def _bind(bound: dict[str, Type], kind: Type, variable: Type) -> bool | None:
-    """May the variable be this type? None: only if the variable in turn can be bound by the other side."""
+    """Bind the variable to the type, and return whether that is possible. None means: try to bind in the other direction."""
     if kind == variable:
         return True
     before = bound.get(variable.name)

@@ -30,18 +30,18 @@ from policy.cel.times import Duration, Timestamp, from_datetime, from_timedelta
 INT_MIN = -(2**63)
 INT_MAX = 2**63 - 1
 UINT_MAX = 2**64 - 1
-CONTAINER = 50  # units for entering a list or a map, besides its length
+CONTAINER = 50  # units for entering a list or a map, in addition to its length
 
 
 class UInt(int):
-    """An unsigned integer. A subclass of int, so that equal numbers are equal keys; `type()` tells them apart."""
+    """An unsigned integer. It subclasses int, so that equal numbers are equal map keys."""
 
     __slots__ = ()
 
 
 @dataclass(frozen=True, slots=True)
 class TypeValue:
-    """A type as a value: what `type(1)` and the name `int` give."""
+    """A type as a value, such as the result of `type(1)` or the name `int`."""
 
     name: str
 
@@ -65,10 +65,10 @@ class Opaque:
 
 
 class KeyedList(list[Any]):
-    """A list whose items have keys: a set, where an item is its own, or the entries of a map, as Kubernetes declares lists.
+    """A Kubernetes list of type `set` or `map`. In a set, each item is its own key.
 
-    It equals a list with the same items in any order. `+` keeps the places of its items: one of the other list replaces
-    that with the same key, or is appended. Guarantee: only the list on the left decides, as in Kubernetes.
+    It equals a list with the same items in any order. In `+`, an item of the right list replaces the item with the same key in
+    place, or is appended. As in Kubernetes, these rules apply only if the KeyedList is the left operand.
     """
 
     __slots__ = ("key",)
@@ -78,7 +78,7 @@ class KeyedList(list[Any]):
         self.key = key
 
     def equals(self, other: Sequence[Any], budget: Budget) -> bool:
-        """Are the items of the two the same?"""
+        """Return True if both lists have the same items, in any order."""
         if len(self) != len(other):
             return False
         budget.charge(CONTAINER + 2 * len(other))
@@ -86,7 +86,7 @@ class KeyedList(list[Any]):
         return all((key := self.key(item)) in mine and equal(mine[key], item, budget) for item in other)
 
     def plus(self, other: Sequence[Any], budget: Budget) -> "KeyedList":
-        """The items of both."""
+        """Merge the items of both lists by key."""
         budget.charge(CONTAINER + 2 * (len(self) + len(other)))
         merged = {self.key(item): item for item in self}
         merged |= {self.key(item): item for item in other}
@@ -128,7 +128,7 @@ _PLAIN = frozenset({NoneType, bool, float, str, bytes})
 
 
 def normal(value: Any) -> Any:
-    """A value of one of the Python types above, for what a binding may also hold. Raises CelError for anything else."""
+    """Convert a bound value to one of the Python types in the table above. Raises CelError for an unsupported type."""
     kind = type(value)
     if kind is int:
         return value if INT_MIN <= value <= INT_MAX else float(value) if abs(value) < 2**1023 else _infinite(value)
@@ -152,7 +152,7 @@ def _infinite(value: int) -> float:
 
 
 def name_of(value: Any) -> str:
-    """The name of the value's type, as `type(value)` denotes it."""
+    """Return the name of the value's CEL type."""
     name = NAMES.get(type(value))
     if name is None or name == "int":
         value = normal(value)
@@ -163,7 +163,7 @@ def name_of(value: Any) -> str:
 
 
 def equal(a: Any, b: Any, budget: Budget) -> bool:
-    """Are they the same value? Numbers by value, lists and maps by content; different types are different."""
+    """Compare numbers by value, and lists and maps by content. Other values of different types are unequal."""
     kind, other = type(a), type(b)
     if kind is other:
         if kind in _ATOMS:
@@ -200,7 +200,7 @@ def _equal_lists(a: Sequence[Any], b: Sequence[Any], budget: Budget) -> bool:
     if len(a) != len(b):
         return False
     budget.charge(CONTAINER + len(a))
-    for x, y in zip(a, b, strict=True):  # noqa: SIM110 - a generator would take twice the frames, and nesting has few
+    for x, y in zip(a, b, strict=True):  # noqa: SIM110 - a generator would double the stack depth for nested values
         if not equal(x, y, budget):
             return False
     return True
@@ -217,9 +217,9 @@ def _equal_maps(a: Mapping[Any, Any], b: Mapping[Any, Any], budget: Budget) -> b
 
 
 def compare(a: Any, b: Any, budget: Budget) -> int:
-    """Below, at or above zero as `a` is less than, equal to or greater than `b`.
+    """Return a negative number, zero or a positive number if `a` is less than, equal to or greater than `b`.
 
-    Raises CelError when the two types have no order, and for NaN, which has none.
+    Raises CelError for NaN and for types that cannot be ordered.
     """
     if type(a) is Timestamp and type(b) is Timestamp:
         return a.nanos - b.nanos
@@ -238,18 +238,18 @@ def compare(a: Any, b: Any, budget: Budget) -> int:
 
 
 def entries(value: Mapping[Any, Any]) -> Iterator[tuple[Any, Any]]:
-    """The keys and values of a map, keys as CEL sees them."""
+    """Yield the entries of a map, with the keys converted to CEL values."""
     for key in value:
         yield key_of(key), value[key]
 
 
 def key_of(key: Any) -> Any:
-    """A key as Python holds it -> as CEL sees it."""
+    """Convert a key of a Python dict to its CEL value."""
     return key.value if type(key) is Key else key
 
 
 def as_key(value: Any) -> Any:
-    """A value of CEL -> the key that Python holds. Raises CelError for what cannot be one."""
+    """Convert a CEL value to a key of a Python dict. Raises CelError if the type cannot be a key."""
     kind = type(value)
     if kind is bool:
         return KEYS[value]
@@ -262,9 +262,9 @@ def as_key(value: Any) -> Any:
 
 
 def plain(value: Any, budget: Budget) -> Any:
-    """The value as ordinary Python: what JSON has, bytes, datetime and timedelta.
+    """Convert the value to plain Python: JSON types, bytes, datetime and timedelta.
 
-    A type and a value of a library's own type become their text, an optional its value or None.
+    A type or an opaque value becomes a string. An optional becomes its value or None.
     """
     kind = type(value)
     if kind in _PLAIN or (kind is int and INT_MIN <= value <= INT_MAX):

@@ -34,4 +34,4 @@ LIBRARIES: tuple[Library, ...] = (
     strings.LIBRARY,
     url.LIBRARY,
 )
-"""All of them, in the order of their names."""
+"""All extension libraries, sorted by name."""

@@ -22,14 +22,14 @@ RESOURCE_CHECK = opaque("kubernetes.authorization.ResourceCheck")
 DECISION = opaque("kubernetes.authorization.Decision")
 
 COST: Final = 350_000
-"""Units for one question, as in Kubernetes: it may go to a webhook."""
+"""The cost of one check. As in Kubernetes it is high, because a check may call a webhook."""
 
 
 @dataclass(frozen=True, slots=True)
 class Attributes:
-    """What is asked: a verb on a path, or on a resource when there is no path.
+    """An authorization request: a verb on a path, or on a resource if there is no path.
 
-    `account` is the namespace and name of a service account; None is who sent the request. Selectors are as written.
+    `account` is the namespace and name of a ServiceAccount, or None for the requesting user. Selectors are not parsed.
     """
 
     verb: str
@@ -45,16 +45,16 @@ class Attributes:
 
 
 class NoDecision(Exception):
-    """Raised by a check that failed: the expression sees `errored()`, and the message as `error()`."""
+    """Raised by a check that failed. In the expression, `errored()` is true and `error()` returns the message."""
 
 
 Check = Callable[[Attributes], tuple[bool, str]]
-"""Allowed or not, and the reason. Raises NoDecision."""
+"""Returns whether the request is allowed, and the reason. Raises NoDecision."""
 
 
 @dataclass(frozen=True, slots=True)
 class Authorizer(Opaque):
-    """Whom questions are about, and who answers them."""
+    """The function that makes decisions, and the ServiceAccount to check (None for the requesting user)."""
 
     cel: ClassVar[Type] = AUTHORIZER
 
@@ -64,7 +64,7 @@ class Authorizer(Opaque):
 
 @dataclass(frozen=True, slots=True)
 class PathCheck(Opaque):
-    """A path to be asked about."""
+    """A check of a non-resource path."""
 
     cel: ClassVar[Type] = PATH_CHECK
 
@@ -74,7 +74,7 @@ class PathCheck(Opaque):
 
 @dataclass(frozen=True, slots=True)
 class GroupCheck(Opaque):
-    """The group of a resource that is still to be named."""
+    """A check of an API group, before the resource is named."""
 
     cel: ClassVar[Type] = GROUP_CHECK
 
@@ -84,7 +84,7 @@ class GroupCheck(Opaque):
 
 @dataclass(frozen=True, slots=True)
 class ResourceCheck(Opaque):
-    """A resource to be asked about; the verb is still to be named."""
+    """A check of a resource, before the verb is named."""
 
     cel: ClassVar[Type] = RESOURCE_CHECK
 
@@ -94,7 +94,7 @@ class ResourceCheck(Opaque):
 
 @dataclass(frozen=True, slots=True)
 class CheckResult(Opaque):
-    """An answer; `error` is None unless there was none."""
+    """The result of a check. `error` is set only if no decision could be made."""
 
     cel: ClassVar[Type] = DECISION
 
@@ -106,27 +106,27 @@ class CheckResult(Opaque):
 def request_resource(
     check: Check, *, group: str, resource: str, subresource: str = "", namespace: str = "", name: str = ""
 ) -> ResourceCheck:
-    """The value of `authorizer.requestResource`: what the request itself is about."""
+    """Build the value of `authorizer.requestResource`: a check of the resource in the admission request."""
     asked = Attributes("", None, "", group, resource, subresource, namespace, name)
     return ResourceCheck(Authorizer(check), asked)
 
 
 def path(authorizer: Authorizer, where: str) -> PathCheck:
-    """Ask about a path that is no resource. Raises CelError for an empty one."""
+    """Start a check of a non-resource path. Raises CelError if the path is empty."""
     if not where.strip():
         raise CelError("the path to be checked is empty")
     return PathCheck(authorizer, where)
 
 
 def resource(check: GroupCheck, plural: str) -> ResourceCheck:
-    """Ask about a resource by its plural name. Raises CelError for an empty one."""
+    """Start a check of a resource by its plural name. Raises CelError if the name is empty."""
     if not plural.strip():
         raise CelError("the resource to be checked is empty")
     return ResourceCheck(check.authorizer, Attributes("", check.authorizer.account, group=check.group, resource=plural))
 
 
 def service_account(authorizer: Authorizer, namespace: str, name: str) -> Authorizer:
-    """Ask about a service account instead. Raises CelError for names that no account can have."""
+    """Return an authorizer for a ServiceAccount. Raises CelError for an invalid name or namespace."""
     if CHECKS["dns1123Subdomain"](name):
         raise CelError("this is not a valid name of a service account")
     if CHECKS["dns1123Label"](namespace):
@@ -135,12 +135,12 @@ def service_account(authorizer: Authorizer, namespace: str, name: str) -> Author
 
 
 def check_path(budget: Budget, check: PathCheck, verb: str) -> CheckResult:
-    """Ask whether the verb (of HTTP) is allowed on the path."""
+    """Check whether the HTTP verb is allowed on the path."""
     return _decide(budget, check.authorizer, Attributes(verb, check.authorizer.account, path=check.path))
 
 
 def check_resource(budget: Budget, check: ResourceCheck, verb: str) -> CheckResult:
-    """Ask whether the verb (of the API) is allowed on the resource."""
+    """Check whether the API verb is allowed on the resource."""
     return _decide(budget, check.authorizer, replace(check.asked, verb=verb))
 
 
@@ -152,7 +152,7 @@ def _decide(budget: Budget, authorizer: Authorizer, asked: Attributes) -> CheckR
         return CheckResult(False, error=str(error))
 
 
-def _narrower(say: Callable[[Attributes, str], Attributes]) -> Callable[[ResourceCheck, str], ResourceCheck]:
+def _narrowing_method(say: Callable[[Attributes, str], Attributes]) -> Callable[[ResourceCheck, str], ResourceCheck]:
     return lambda check, value: ResourceCheck(check.authorizer, say(check.asked, value))
 
 
@@ -163,7 +163,7 @@ NARROWER: Final[dict[str, Callable[[Attributes, str], Attributes]]] = {
     "fieldSelector": lambda asked, value: replace(asked, field_selector=value),
     "labelSelector": lambda asked, value: replace(asked, label_selector=value),
 }
-"""The functions that say more about the resource, and what each says."""
+"""The CEL methods that narrow a resource check, each with the attribute that it sets."""
 
 LIBRARY = Library(
     "authorizer",
@@ -172,7 +172,10 @@ LIBRARY = Library(
         Function("group", member((AUTHORIZER, STRING), GROUP_CHECK, GroupCheck)),
         Function("serviceAccount", member((AUTHORIZER, STRING, STRING), AUTHORIZER, service_account)),
         Function("resource", member((GROUP_CHECK, STRING), RESOURCE_CHECK, resource)),
-        *(Function(name, member((RESOURCE_CHECK, STRING), RESOURCE_CHECK, _narrower(field))) for name, field in NARROWER.items()),
+        *(
+            Function(name, member((RESOURCE_CHECK, STRING), RESOURCE_CHECK, _narrowing_method(field)))
+            for name, field in NARROWER.items()
+        ),
         Function(
             "check",
             member((PATH_CHECK, STRING), DECISION, check_path, budget=True),

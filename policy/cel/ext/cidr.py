@@ -16,7 +16,7 @@ TYPE = opaque("net.CIDR")
 
 @dataclass(frozen=True, slots=True)
 class CIDR(Opaque):
-    """An address and how many of its bits tell the network."""
+    """An IP address and a prefix length."""
 
     cel: ClassVar[Type] = TYPE
 
@@ -29,18 +29,18 @@ class CIDR(Opaque):
     @property
     def network(self) -> int:
         """The first `length` bits of the address."""
-        return _first(self.address, self.length)
+        return _prefix_bits(self.address, self.length)
 
 
-def _first(address: Address, bits: int) -> int:
+def _prefix_bits(address: Address, bits: int) -> int:
     return int(address) >> (address.max_prefixlen - bits)
 
 
 def network(text: str) -> CIDR | None:
-    """The network that `text` is, or None."""
+    """Parse a CIDR, or return None if it is invalid."""
     before, slash, bits = text.rpartition("/")
     address = addresses.address(before) if slash else None
-    # Go reads neither a sign nor leading zeros here.
+    # Go accepts neither a sign nor leading zeros here.
     plain = len(bits) <= 3 and bits.isascii() and bits.isdigit() and (bits == "0" or not bits.startswith("0"))
     if address is None or not plain or int(bits) > address.max_prefixlen:
         return None
@@ -48,7 +48,7 @@ def network(text: str) -> CIDR | None:
 
 
 def parse(text: str) -> CIDR:
-    """Read a network. Raises CelError."""
+    """Parse a CIDR. Raises CelError."""
     found = network(text)
     if found is None:
         raise CelError("the text is not a valid network like 10.0.0.0/8 (zones and IPv4 within IPv6 are not allowed)")
@@ -56,22 +56,22 @@ def parse(text: str) -> CIDR:
 
 
 def is_cidr(text: str) -> bool:
-    """Is this text a network?"""
+    """Return True if the text is a valid CIDR."""
     return network(text) is not None
 
 
 def contains_ip(cidr: CIDR, ip: IP) -> bool:
-    """Does the address lie in the network? One of the other family does not."""
-    return cidr.address.version == ip.address.version and _first(ip.address, cidr.length) == cidr.network
+    """Return True if the network contains the address. An address of the other IP family is never contained."""
+    return cidr.address.version == ip.address.version and _prefix_bits(ip.address, cidr.length) == cidr.network
 
 
 def contains_cidr(cidr: CIDR, other: CIDR) -> bool:
-    """Do all addresses of the other network lie in this one?"""
+    """Return True if `cidr` contains all addresses of `other`."""
     return cidr.length <= other.length and contains_ip(cidr, IP(other.address))
 
 
 def masked(cidr: CIDR) -> CIDR:
-    """The network with zeros behind the prefix."""
+    """Return the CIDR with its host bits set to zero."""
     rest = cidr.address.max_prefixlen - cidr.length
     family = ipaddress.IPv4Address if cidr.address.version == 4 else ipaddress.IPv6Address
     return CIDR(family(cidr.network << rest), cidr.length)

@@ -12,7 +12,7 @@ _ALPHABET = re.compile(r"[A-Za-z0-9+/]*(={0,2})")
 
 
 def decode(budget: Budget, text: str) -> bytes:
-    """The bytes that base64 stands for. Line ends are skipped. Raises CelError for what is no base64."""
+    """Decode base64, ignoring line breaks. Raises CelError for invalid input."""
     budget.grow(len(text))
     joined = text.replace("\n", "").replace("\r", "")
     found = _ALPHABET.fullmatch(joined)

@@ -19,7 +19,7 @@ LABEL: Final = 63  # bytes
 SUBDOMAIN: Final = 253
 
 _LABEL = re.compile(r"[a-z0-9](?:[-a-z0-9]*[a-z0-9])?")
-_LETTERED = re.compile(r"[a-z](?:[-a-z0-9]*[a-z0-9])?")
+_DNS1035_LABEL = re.compile(r"[a-z](?:[-a-z0-9]*[a-z0-9])?")
 _SUBDOMAIN = re.compile(r"[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*")
 _NAME = re.compile(r"(?:[A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]")
 _UUID = re.compile(r"[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}", re.IGNORECASE | re.ASCII)
@@ -30,8 +30,8 @@ _TIME = re.compile(r"(\d\d):(\d\d):(\d\d)(?:.\d+)?(?:z|[+-]\d\d:\d\d)", re.ASCII
 Check = Callable[[str], tuple[str, ...]]
 
 
-def _bounded(pattern: re.Pattern[str], longest: int, sentence: str) -> Check:
-    """At most so many bytes, and matched as a whole. What is too long is not matched at all."""
+def _pattern_check(pattern: re.Pattern[str], longest: int, sentence: str) -> Check:
+    """Build a check for a maximum length in bytes and a pattern. The pattern is not run on a string that is too long."""
 
     def check(text: str) -> tuple[str, ...]:
         if len(text) > longest or len(text.encode(errors="replace")) > longest:
@@ -41,28 +41,30 @@ def _bounded(pattern: re.Pattern[str], longest: int, sentence: str) -> Check:
     return check
 
 
-def _prefix(check: Check) -> Check:
-    """A name that something is appended to: the hyphen at its end counts as a letter."""
+def _prefix_check(check: Check) -> Check:
+    """Adapt a check to a name prefix, which may end with a hyphen."""
 
     def masked(text: str) -> tuple[str, ...]:
         raw = text.encode(errors="replace")
-        # One byte goes with the hyphen, as in the API server: `a-` passes like `a`, and so does `--`.
+        # Like the API server, replace the hyphen and the byte before it with `a`. So `a-` and `--` are both valid.
         return check((raw[:-2] + b"a").decode(errors="replace") if len(raw) > 1 and raw.endswith(b"-") else text)
 
     return masked
 
 
-def _simple(test: Callable[[str], bool], sentence: str) -> Check:
+def _predicate_check(test: Callable[[str], bool], sentence: str) -> Check:
     return lambda text: () if test(text) else (sentence,)
 
 
-_label = _bounded(_LABEL, LABEL, "is not made of a-z, 0-9 and hyphens, with a letter or digit at both ends")
-_lettered = _bounded(_LETTERED, LABEL, "is not made of a-z, 0-9 and hyphens, with a letter first and no hyphen last")
-_subdomain = _bounded(_SUBDOMAIN, SUBDOMAIN, "is not made of labels of a-z, 0-9 and hyphens between dots")
-_name = _bounded(_NAME, LABEL, "is not made of letters, digits, `-`, `_` and `.`, with a letter or digit at both ends")
+_label = _pattern_check(_LABEL, LABEL, "is not made of a-z, 0-9 and hyphens, with a letter or digit at both ends")
+_dns1035_label = _pattern_check(
+    _DNS1035_LABEL, LABEL, "is not made of a-z, 0-9 and hyphens, with a letter first and no hyphen last"
+)
+_subdomain = _pattern_check(_SUBDOMAIN, SUBDOMAIN, "is not made of labels of a-z, 0-9 and hyphens between dots")
+_name = _pattern_check(_NAME, LABEL, "is not made of letters, digits, `-`, `_` and `.`, with a letter or digit at both ends")
 
 
-def _qualified(text: str) -> tuple[str, ...]:
+def _qualified_name(text: str) -> tuple[str, ...]:
     parts = text.split("/", 2)
     if len(parts) > 2:
         return ("has more than one slash",)
@@ -80,22 +82,22 @@ def _uri(text: str) -> tuple[str, ...]:
 
 
 def is_base64(text: str) -> bool:
-    """Base64 with its padding, and not empty."""
+    """Return True for non-empty base64 with correct padding."""
     return len(text) % 4 == 0 and _BASE64.fullmatch(text) is not None
 
 
 def is_date(text: str) -> bool:
-    """A day of the calendar as 2006-01-02."""
+    """Return True for a valid date such as 2006-01-02."""
     found = _DATE.fullmatch(text)
     if found is None:
         return False
     year, month, day = map(int, found.groups())
-    # The year 0, which Python does not have, is like 2000.
+    # Python has no year 0. Like 2000, it is a leap year.
     return 1 <= month <= 12 and 1 <= day <= monthrange(year or 2000, month)[1]
 
 
 def is_datetime(text: str) -> bool:
-    """A day, a `T` and a time with its zone. As in the API server, what follows a second `T` is not looked at."""
+    """Return True for a date, a `T` and a time with a zone. Like the API server, ignore the text after a second `T`."""
     parts = text.lower().split("t", 2)
     if len(parts) < 2 or not is_date(parts[0]):
         return False
@@ -105,27 +107,27 @@ def is_datetime(text: str) -> bool:
 
 CHECKS: Final[Mapping[str, Check]] = MappingProxyType(
     {
-        "byte": _simple(is_base64, "is no base64"),
-        "date": _simple(is_date, "is no date"),
-        "datetime": _simple(is_datetime, "is no date with a time"),
-        "dns1035Label": _lettered,
-        "dns1035LabelPrefix": _prefix(_lettered),
+        "byte": _predicate_check(is_base64, "is no base64"),
+        "date": _predicate_check(is_date, "is no date"),
+        "datetime": _predicate_check(is_datetime, "is no date with a time"),
+        "dns1035Label": _dns1035_label,
+        "dns1035LabelPrefix": _prefix_check(_dns1035_label),
         "dns1123Label": _label,
-        "dns1123LabelPrefix": _prefix(_label),
+        "dns1123LabelPrefix": _prefix_check(_label),
         "dns1123Subdomain": _subdomain,
-        "dns1123SubdomainPrefix": _prefix(_subdomain),
+        "dns1123SubdomainPrefix": _prefix_check(_subdomain),
         "labelValue": _label_value,
-        "qualifiedName": _qualified,
+        "qualifiedName": _qualified_name,
         "uri": _uri,
-        "uuid": _simple(lambda text: _UUID.fullmatch(text) is not None, "is no UUID"),
+        "uuid": _predicate_check(lambda text: _UUID.fullmatch(text) is not None, "is no UUID"),
     }
 )
-"""The formats by name, and how each finds what is wrong."""
+"""The check of each format, by name. A check returns the problems that it finds."""
 
 
 @dataclass(frozen=True, slots=True)
 class Format(Opaque):
-    """A format by its name."""
+    """A named format as a CEL value."""
 
     cel: ClassVar[Type] = TYPE
 
@@ -145,7 +147,7 @@ def named(name: str) -> Optional:
 
 
 def validate(budget: Budget, kind: Format, text: str) -> Optional:
-    """What is wrong with the text: a list of sentences, or nothing."""
+    """Return an optional list of the problems with the text, which is absent if the text is valid."""
     budget.grow(2 * len(text))
     problems = CHECKS[kind.name](text)
     return Optional(True, list(problems)) if problems else ABSENT

@@ -14,10 +14,10 @@ from policy.cel.error import CelError
 from policy.cel.times import Duration, Timestamp
 from policy.cel.values import TypeValue, UInt, entries, name_of, normal
 
-PRECISION: Final = 6  # digits behind the point, unless the clause says how many
-DEEPEST: Final = 64  # lists within lists
-SHOWN: Final = 40  # units for a value, its characters apart
-_DIGITS = 6  # of a precision: more would be longer than any budget
+PRECISION: Final = 6  # the default number of digits after the decimal point
+DEEPEST: Final = 64  # the maximum nesting of lists and maps
+SHOWN: Final = 40  # units for each value, in addition to its characters
+_DIGITS = 6  # the maximum digits of a precision; more would exceed any budget
 
 Clause = Callable[[Budget, Any, int], str]
 
@@ -33,7 +33,7 @@ def formatted(budget: Budget, template: str, values: Sequence[Any]) -> str:
             parts.append("%")
             place = found + 2
             continue
-        clause, precision, place = _clause(template, found + 1)
+        clause, precision, place = _parse_clause(template, found + 1)
         if used >= len(values):
             raise CelError("the format has more clauses than there are values")
         parts.append(clause(budget, normal(values[used]), precision))
@@ -42,8 +42,8 @@ def formatted(budget: Budget, template: str, values: Sequence[Any]) -> str:
     return "".join(parts)
 
 
-def _clause(template: str, start: int) -> tuple[Clause, int, int]:
-    """What the clause behind a percent sign does, its precision, and where the text goes on."""
+def _parse_clause(template: str, start: int) -> tuple[Clause, int, int]:
+    """Parse the clause after a percent sign. Return its formatter, its precision and the offset after it."""
     place, precision = start, PRECISION
     if template.startswith(".", start):
         place = start + 1
@@ -60,10 +60,10 @@ def _clause(template: str, start: int) -> tuple[Clause, int, int]:
 
 
 def _string(budget: Budget, value: Any, _: int) -> str:
-    return _shown(budget, value, 0)
+    return _format_value(budget, value, 0)
 
 
-def _shown(budget: Budget, value: Any, depth: int) -> str:
+def _format_value(budget: Budget, value: Any, depth: int) -> str:
     if depth > DEEPEST:
         raise CelError("lists and maps are nested too deeply for %s")
     budget.charge(SHOWN)
@@ -83,9 +83,12 @@ def _shown(budget: Budget, value: Any, depth: int) -> str:
         case TypeValue():
             text = value.name
         case list() | tuple():
-            text = f"[{', '.join([_shown(budget, normal(item), depth + 1) for item in value])}]"
+            text = f"[{', '.join([_format_value(budget, normal(item), depth + 1) for item in value])}]"
         case Mapping():
-            shown = [(_shown(budget, key, depth + 1), _shown(budget, normal(item), depth + 1)) for key, item in entries(value)]
+            shown = [
+                (_format_value(budget, key, depth + 1), _format_value(budget, normal(item), depth + 1))
+                for key, item in entries(value)
+            ]
             text = f"{{{', '.join(f'{key}: {item}' for key, item in sorted(shown, key=lambda pair: pair[0]))}}}"
         case _:
             raise CelError(f"%s takes no {name_of(value)}")
@@ -94,15 +97,15 @@ def _shown(budget: Budget, value: Any, depth: int) -> str:
 
 
 def _double(value: float) -> str:
-    """The shortest digits that mean this double, never with an exponent."""
-    special = _special(value)
+    """Format a double with the fewest digits that identify it, and without an exponent."""
+    special = _format_non_finite(value)
     if special is not None:
         return special
     text = format(Decimal(repr(value)), "f")
     return text.removesuffix(".0")
 
 
-def _special(value: float) -> str | None:
+def _format_non_finite(value: float) -> str | None:
     if math.isnan(value):
         return "NaN"
     if math.isinf(value):
@@ -127,7 +130,7 @@ def _scientific(budget: Budget, value: Any, precision: int) -> str:
 def _float(budget: Budget, verb: str, value: Any, precision: int) -> str:
     number = value if type(value) is float else float(_integer(f"%{verb}", value))
     budget.grow(precision + 310)  # a double has at most 309 digits before the point
-    return _special(number) or format(number, f".{precision}{verb}")
+    return _format_non_finite(number) or format(number, f".{precision}{verb}")
 
 
 def _binary(budget: Budget, value: Any, _: int) -> str:
@@ -169,4 +172,4 @@ CLAUSES: Final[Mapping[str, Clause]] = {
     "x": _hexadecimal,
     "X": _upper,
 }
-"""What the letter of a clause does; all take the budget, the value and the precision."""
+"""The formatter for each verb. It takes the budget, the value and the precision."""

@@ -10,7 +10,7 @@ from policy.cel.types import BOOL, INT, STRING, Type, opaque
 from policy.cel.values import Opaque
 
 TYPE = opaque("net.IP")
-LONGEST = 64  # characters: no address has as many
+LONGEST = 64  # characters; every valid address is shorter
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address
 
@@ -21,7 +21,7 @@ _LOCAL_UNICAST = ipaddress.IPv6Network("fe80::/10")
 
 @dataclass(frozen=True, slots=True)
 class IP(Opaque):
-    """An address."""
+    """An IP address as a CEL value."""
 
     cel: ClassVar[Type] = TYPE
 
@@ -32,7 +32,7 @@ class IP(Opaque):
 
 
 def address(text: str) -> Address | None:
-    """The address that `text` is, or None."""
+    """Parse an IP address, or return None if it is invalid."""
     if len(text) > LONGEST or "%" in text:
         return None
     try:
@@ -43,7 +43,7 @@ def address(text: str) -> Address | None:
 
 
 def parse(text: str) -> IP:
-    """Read an address. Raises CelError."""
+    """Parse an IP address. Raises CelError."""
     found = address(text)
     if found is None:
         raise CelError("the text is not a valid IP address (zones and IPv4 within IPv6 are not allowed)")
@@ -51,12 +51,12 @@ def parse(text: str) -> IP:
 
 
 def is_ip(text: str) -> bool:
-    """Is this text an address?"""
+    """Return True if the text is a valid IP address."""
     return address(text) is not None
 
 
 def is_canonical(text: str) -> bool:
-    """Is the address written in the one form that `string(ip(...))` gives? Raises CelError for what is no address."""
+    """Return True if the text equals `string(ip(text))`. Raises CelError for an invalid address."""
     return str(parse(text)) == text
 
 
@@ -85,7 +85,7 @@ def is_link_local_unicast(ip: IP) -> bool:
 
 
 def is_global_unicast(ip: IP) -> bool:
-    """All but unspecified, loopback, multicast, link-local and broadcast ones; private ones too."""
+    """Return True unless the address is unspecified, loopback, multicast, link-local or broadcast. Private ones count."""
     here = ip.address
     special = here.is_unspecified or here.is_loopback or here.is_multicast or here == _BROADCAST
     return not special and not is_link_local_unicast(ip)

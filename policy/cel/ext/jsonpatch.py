@@ -6,7 +6,7 @@ from policy.cel.types import STRING
 
 
 def escape_key(budget: Budget, key: str) -> str:
-    """`~` and `/` as RFC 6901 writes them."""
+    """Escape `~` and `/` as RFC 6901 requires."""
     budget.grow(2 * len(key))
     return key.replace("~", "~0").replace("/", "~1")
 

@@ -20,14 +20,14 @@ SORTABLE: Final = (INT, UINT, DOUBLE, BOOL, DURATION, TIMESTAMP, STRING, BYTES)
 """The types of values that have an order."""
 
 _SORTABLE_NAMES = frozenset(kind.name for kind in SORTABLE)
-_ITEMS = "@items"  # no name that a text can say
+_ITEMS = "@items"  # an expression cannot contain this name
 _KEYED = "@sortByAssociatedKeys"
 
-# Units, of about 50 ns each.
-ITEM: Final = 1  # a value that is only passed on, or compared by Python itself
-NUMBER: Final = 3  # a number that is made: for its memory
-FOUND: Final = 5  # a value that is looked at
-COMPARED: Final = 16  # two values that are compared as CEL does
+# Costs in units. One unit is about 50 ns.
+ITEM: Final = 1  # copying a value, or comparing it natively in Python
+NUMBER: Final = 3  # creating a number, which takes memory
+FOUND: Final = 5  # inspecting a value
+COMPARED: Final = 16  # comparing two values by CEL's rules
 
 ALIKE: Final = ({int}, {UInt}, {bool}, {Timestamp}, {Duration})
 """Types whose values Python orders as CEL does."""
@@ -36,23 +36,23 @@ Items = Sequence[Any]
 
 
 def is_sorted(budget: Budget, items: Items) -> bool:
-    """Is no value greater than the next one?"""
-    if _alike(budget, items):
+    """Return True if no value is greater than the next one."""
+    if _has_native_order(budget, items):
         return all(map(le, items, islice(items, 1, None)))
-    _begins_sortable(items)
+    _require_sortable(items)
     return not any(_order(budget, a, b) > 0 for a, b in pairwise(items))
 
 
 def greatest(budget: Budget, items: Items) -> Any:
-    """The greatest value, the first of equal ones. Raises CelError for an empty list."""
-    if items and _alike(budget, items):
+    """Return the greatest value, or the first of several equal ones. Raises CelError for an empty list."""
+    if items and _has_native_order(budget, items):
         return max(items)
     return _extreme(budget, items, -1)
 
 
 def least(budget: Budget, items: Items) -> Any:
-    """The least value, the first of equal ones. Raises CelError for an empty list."""
-    if items and _alike(budget, items):
+    """Return the least value, or the first of several equal ones. Raises CelError for an empty list."""
+    if items and _has_native_order(budget, items):
         return min(items)
     return _extreme(budget, items, 1)
 
@@ -60,7 +60,7 @@ def least(budget: Budget, items: Items) -> Any:
 def _extreme(budget: Budget, items: Items, beaten: int) -> Any:
     if not items:
         raise CelError("an empty list has no greatest or least value")
-    _begins_sortable(items)
+    _require_sortable(items)
     chosen = items[0]
     for item in items:
         if _order(budget, chosen, item) * beaten > 0:
@@ -68,14 +68,14 @@ def _extreme(budget: Budget, items: Items, beaten: int) -> Any:
     return chosen
 
 
-def _begins_sortable(items: Items) -> None:
-    """By its first value the API server tells whether it orders a list at all."""
+def _require_sortable(items: Items) -> None:
+    """Like the API server, decide by the first item alone whether the list can be ordered."""
     if items and name_of(items[0]) not in _SORTABLE_NAMES:
         raise CelError("values of this type have no order")
 
 
-def _alike(budget: Budget, items: Items) -> bool:
-    """Are all values of one type whose order is Python's? Pays for one comparison of each."""
+def _has_native_order(budget: Budget, items: Items) -> bool:
+    """Return True if all items have one type that Python orders as CEL does. Charges one comparison per item."""
     budget.charge(ITEM * len(items))
     kinds = set(map(type, items))
     if kinds <= {str} or kinds <= {bytes}:
@@ -85,7 +85,7 @@ def _alike(budget: Budget, items: Items) -> bool:
 
 
 def _order(budget: Budget, a: Any, b: Any) -> int:
-    """As `compare`; what has no order (NaN, values of two types) is in order anywhere, as in the API server."""
+    """Compare two values. As in the API server, values without an order (NaN, different types) count as equal."""
     budget.charge(COMPARED)
     try:
         return compare(a, b, budget)
@@ -96,7 +96,7 @@ def _order(budget: Budget, a: Any, b: Any) -> int:
 
 
 def _sum(kind: Type) -> Callable[[Budget, Items], Any]:
-    """The sum over values of one kind: zero of that kind for an empty list, an error where it overflows."""
+    """Build `sum` for one type. It returns that type's zero for an empty list, and fails on overflow."""
 
     def add(budget: Budget, items: Items) -> Any:
         budget.charge(COMPARED * len(items))
@@ -109,7 +109,7 @@ def _sum(kind: Type) -> Callable[[Budget, Items], Any]:
     return add
 
 
-def _integers(values: list[int]) -> int:
+def _sum_ints(values: list[int]) -> int:
     total = 0
     for value in values:
         total += value
@@ -118,21 +118,21 @@ def _integers(values: list[int]) -> int:
     return total
 
 
-def _unsigned(values: list[int]) -> UInt:
+def _sum_uints(values: list[int]) -> UInt:
     total = sum(int(value) for value in values)
     if total > UINT_MAX:
         raise CelError("unsigned integer overflow")
     return UInt(total)
 
 
-def _doubles(values: list[float]) -> float:
+def _sum_doubles(values: list[float]) -> float:
     total = 0.0
-    for value in values:  # one after the other, as the API server: `sum` would be more exact
+    for value in values:  # add in order, like the API server; Python's `sum` would round differently
         total += value
     return total
 
 
-def _durations(values: list[Duration]) -> Duration:
+def _sum_durations(values: list[Duration]) -> Duration:
     total = Duration(0)
     for value in values:
         total = duration(total.nanos + value.nanos)
@@ -140,28 +140,28 @@ def _durations(values: list[Duration]) -> Duration:
 
 
 SUMS: Final[dict[str, Callable[[list[Any]], Any]]] = {
-    INT.name: _integers,
-    UINT.name: _unsigned,
-    DOUBLE.name: _doubles,
-    DURATION.name: _durations,
+    INT.name: _sum_ints,
+    UINT.name: _sum_uints,
+    DOUBLE.name: _sum_doubles,
+    DURATION.name: _sum_durations,
 }
-"""How values of one type are added."""
+"""The sum function for each type."""
 
 
 def index_of(budget: Budget, items: Items, wanted: Any) -> int:
-    """The place of the first value that equals `wanted`, or -1."""
+    """Return the index of the first value that equals `wanted`, or -1."""
     budget.charge(FOUND * len(items))
     return next((place for place, item in enumerate(items) if equal(item, wanted, budget)), -1)
 
 
 def last_index_of(budget: Budget, items: Items, wanted: Any) -> int:
-    """The place of the last value that equals `wanted`, or -1."""
+    """Return the index of the last value that equals `wanted`, or -1."""
     budget.charge(FOUND * len(items))
     return next((place for place in range(len(items) - 1, -1, -1) if equal(items[place], wanted, budget)), -1)
 
 
 def cut(budget: Budget, items: Items, start: int, end: int) -> Items:
-    """The values from `start` up to and without `end`."""
+    """Return the values from `start` (inclusive) to `end` (exclusive)."""
     if not 0 <= start <= end <= len(items):
         raise CelError("a slice must be within the list, and must not end before it starts")
     budget.charge(end - start)
@@ -169,7 +169,7 @@ def cut(budget: Budget, items: Items, start: int, end: int) -> Items:
 
 
 def flatten(budget: Budget, items: Items, depth: int = 1) -> list[Any]:
-    """The values, and those of lists in the list down to `depth`, in one list."""
+    """Flatten nested lists, up to `depth` levels."""
     if depth < 0:
         raise CelError("a list cannot be flattened to a negative depth")
     flat = list(items)
@@ -183,30 +183,30 @@ def flatten(budget: Budget, items: Items, depth: int = 1) -> list[Any]:
 
 
 def numbers(budget: Budget, count: int) -> list[int]:
-    """0, 1, 2 ... `count` of them; none when that is negative."""
+    """Return the integers from 0 to `count - 1`. The list is empty if `count` is negative."""
     budget.charge(NUMBER * max(count, 0))
     return list(range(count))
 
 
 def reverse(budget: Budget, items: Items) -> Items:
-    """The values in the other order."""
+    """Return the values in reverse order."""
     budget.charge(len(items))
     return items[::-1]
 
 
 def distinct(budget: Budget, items: Items) -> list[Any]:
-    """Each value once, where it was first."""
+    """Remove duplicates, keeping the first occurrence of each value."""
     seen = Seen(budget)
     return [item for item in items if seen.add(item)]
 
 
 def sort(budget: Budget, items: Items) -> list[Any]:
-    """The values in order. Raises CelError unless all are of one type that has an order."""
+    """Sort the values. Raises CelError unless all have the same sortable type."""
     return sort_by_keys(budget, items, items)
 
 
 def sort_by_keys(budget: Budget, items: Items, keys: Items) -> list[Any]:
-    """The values in the order of the keys beside them; equal keys keep their order."""
+    """Sort the values by the key at the same index. The sort is stable."""
     if len(items) != len(keys):
         raise CelError("there are not as many keys as values")
     rounds = len(keys).bit_length()
@@ -216,7 +216,7 @@ def sort_by_keys(budget: Budget, items: Items, keys: Items) -> list[Any]:
         raise CelError("only values of one type that has an order can be sorted")
     if kinds <= {STRING.name, BYTES.name}:
         budget.charge(sum(map(len, keys)) * rounds // READ)
-    if _alike(budget, keys):
+    if _has_native_order(budget, keys):
         places = sorted(range(len(keys)), key=keys.__getitem__)
     else:
         order = cmp_to_key(lambda a, b: _order(budget, a, b))
@@ -225,7 +225,7 @@ def sort_by_keys(budget: Budget, items: Items, keys: Items) -> list[Any]:
 
 
 def _sort_by(call: Call, fresh: Fresh) -> Node:
-    """`list.sortBy(x, key)`: the list is bound, so that it is computed once, and sorted by a map over it."""
+    """Expand `list.sortBy(x, key)`. The list is bound to a variable, so that it is evaluated only once."""
     name, key = call.arguments
     if call.target is None or not isinstance(name, Name) or name.name.startswith("."):
         raise ParseError("`sortBy` is called on a list with a variable and a key", call.at)

@@ -11,8 +11,8 @@ from policy.cel.syntax import Call, Constant, ListItem, ListOf, MapOf, Name, Nod
 from policy.cel.types import BOOL, DOUBLE, DYN, INT, UINT, Type, list_of
 from policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare
 
-MOST = 256  # arguments of `math.greatest`
-COMPARED = 40  # units for a number of a list
+MOST = 256  # the maximum number of arguments of `math.greatest` and `math.least`
+COMPARED = 40  # units for each number in a list
 _NUMBERS = (INT, UINT, DOUBLE)
 _WIDTH = 64
 
@@ -49,22 +49,22 @@ def _of_list(pick: Pick) -> Callable[[Budget, Sequence[Any]], Any]:
 
 
 def _extreme(name: str, pick: Pick) -> Function:
-    """One, two or a list of numbers; of two kinds of numbers the result is either."""
+    """Declare a function that takes one number, two numbers or a list. For two different types, the result is `dyn`."""
     choose = _of_list(pick)
     pairs = [
         globally((a, b), a if a == b else DYN, pick, budget=True) for a in _NUMBERS for b in _NUMBERS
     ]  # fmt: skip
-    singles = [globally((kind,), kind, _same) for kind in _NUMBERS]
+    singles = [globally((kind,), kind, _identity) for kind in _NUMBERS]
     lists = [globally((list_of(kind),), kind, choose, budget=True) for kind in _NUMBERS]
     return Function(name, *singles, *pairs, *lists)
 
 
-def _same(number: Any) -> Any:
+def _identity(number: Any) -> Any:
     return number
 
 
 def _expand(function: str) -> Expander:
-    """`math.greatest(a, b, c)` -> a call with one list; what can be no number is refused at once."""
+    """Build the macro that rewrites `math.greatest(a, b, c)` to a call with one list, and rejects non-numeric literals."""
 
     def expand(call: Call, fresh: Fresh) -> Node | None:
         if not (isinstance(call.target, Name) and call.target.name == "math"):
@@ -91,28 +91,28 @@ def _maybe_number(node: Node) -> bool:
 
 
 def rounded(number: float) -> float:
-    """To the nearest whole number; a half goes away from zero."""
+    """Round to the nearest whole number, and round halves away from zero."""
     whole = truncated(number)
     return whole + math.copysign(1.0, number) if abs(number - whole) >= 0.5 else whole
 
 
 def truncated(number: float) -> float:
-    """Without its fraction; NaN and infinities stay."""
+    """Round toward zero. NaN and infinities are unchanged."""
     return math.copysign(math.floor(abs(number)), number) if math.isfinite(number) else number
 
 
 def ceiling(number: float) -> float:
-    """The least whole number that is not less; NaN and infinities stay."""
+    """Round up. NaN and infinities are unchanged."""
     return math.copysign(math.ceil(number), number) if math.isfinite(number) else number
 
 
 def floor(number: float) -> float:
-    """The greatest whole number that is not greater; NaN and infinities stay."""
+    """Round down. NaN and infinities are unchanged."""
     return math.copysign(math.floor(number), number) if math.isfinite(number) else number
 
 
 def absolute(number: int) -> int:
-    """Without its sign. Raises CelError for the one int that has no positive counterpart."""
+    """Return the absolute value. Raises CelError for the smallest int, which would overflow."""
     if number == INT_MIN:
         raise CelError("integer overflow")
     return abs(number)
@@ -124,28 +124,28 @@ def sign(number: int) -> int:
 
 
 def sign_of_double(number: float) -> float:
-    """-1.0, 0.0 or 1.0; NaN stays."""
+    """Return -1.0, 0.0 or 1.0, or NaN for NaN."""
     return number if math.isnan(number) else float((number > 0) - (number < 0))
 
 
 def root(number: float) -> float:
-    """The square root; NaN for what is negative."""
+    """Return the square root, or NaN for a negative number."""
     return math.sqrt(number) if number >= 0 else math.nan
 
 
 def _signed(bits: int) -> int:
-    """The int that these 64 bits are."""
+    """Interpret the low 64 bits as a signed integer."""
     bits &= UINT_MAX
     return bits - UINT_MAX - 1 if bits > INT_MAX else bits
 
 
 def shift_left(number: int, by: int) -> int:
-    """Bits moved up; what leaves the 64 bits is lost."""
+    """Shift left, and discard the bits beyond 64."""
     return _signed(0 if _distance(by) >= _WIDTH else number << by)
 
 
 def shift_right(number: int, by: int) -> int:
-    """Bits moved down; zeros come in from above, for negative numbers too."""
+    """Shift right and fill with zeros, even for a negative number."""
     return _signed(0 if _distance(by) >= _WIDTH else (number & UINT_MAX) >> by)
 
 
@@ -182,7 +182,7 @@ LIBRARY = Library(
             "math.abs",
             _of_double(DOUBLE, abs),
             globally((INT,), INT, absolute),
-            globally((UINT,), UINT, _same),
+            globally((UINT,), UINT, _identity),
         ),
         _bits("math.bitAnd", int.__and__),
         _bits("math.bitOr", int.__or__),

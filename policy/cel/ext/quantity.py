@@ -15,7 +15,7 @@ TYPE = opaque("kubernetes.Quantity")
 
 @dataclass(frozen=True, slots=True)
 class QuantityValue(Opaque):
-    """A quantity as a value of CEL; equal when the numbers are."""
+    """A quantity as a CEL value. Quantities are compared by their numeric value."""
 
     cel: ClassVar[Type] = TYPE
 
@@ -26,7 +26,7 @@ class QuantityValue(Opaque):
 
 
 def parse(budget: Budget, text: str) -> QuantityValue:
-    """Read a quantity. Raises CelError."""
+    """Parse a quantity. Raises CelError."""
     budget.read(len(text))
     try:
         return QuantityValue(exact.parse(text))
@@ -35,7 +35,7 @@ def parse(budget: Budget, text: str) -> QuantityValue:
 
 
 def is_quantity(budget: Budget, text: str) -> bool:
-    """Is this text a quantity?"""
+    """Return True if the text is a valid quantity."""
     try:
         parse(budget, text)
     except CelError as error:
@@ -46,7 +46,7 @@ def is_quantity(budget: Budget, text: str) -> bool:
 
 
 def as_integer(quantity: QuantityValue) -> int:
-    """The number as an int. Raises CelError where `isInteger` is false."""
+    """Return the number as an int. Raises CelError if `isInteger` is false."""
     number = quantity.number.integer()
     if number is None:
         raise CelError("the quantity is not an integer of 64 bits")
@@ -76,7 +76,7 @@ def _combine(budget: Budget, quantity: QuantityValue, other: exact.Quantity) -> 
 
 
 def compare(a: QuantityValue, b: QuantityValue) -> int:
-    """-1, 0 or 1 as the first is less, equal or greater."""
+    """Return -1, 0 or 1 if `a` is less than, equal to or greater than `b`."""
     return a.number.compare(b.number)
 
 
@@ -87,7 +87,7 @@ LIBRARY = Library(
     functions=(
         Function("quantity", globally((STRING,), TYPE, parse, budget=True)),
         Function("isQuantity", globally((STRING,), BOOL, is_quantity, budget=True)),
-        # The API server takes it as a function only, although its documentation calls it on the quantity.
+        # The API server accepts `sign` only as a global function, although its documentation shows a method.
         Function("sign", globally((TYPE,), INT, lambda quantity: quantity.number.sign)),
         Function("isInteger", member((TYPE,), BOOL, lambda quantity: quantity.number.integer() is not None)),
         Function("asInteger", member((TYPE,), INT, as_integer)),

@@ -14,19 +14,19 @@ MATCH: Final = 60  # units for one match
 
 
 def find(budget: Budget, text: str, source: str) -> str:
-    """What the pattern matches first, or an empty text."""
+    """Return the first match, or an empty string."""
     return next(iter(find_all(budget, text, source, 1)), "")
 
 
 def find_all(budget: Budget, text: str, source: str, limit: int = -1) -> list[str]:
-    """All that the pattern matches, at most `limit` unless that is negative."""
+    """Return the matches, at most `limit` unless it is negative."""
     found = _matches(budget, ready(budget, text, source), text, limit)
     return [match[0].decode() for match in found]
 
 
 def extract(budget: Budget, text: str, source: str) -> Optional:
-    """What the pattern matches first (its group, if it has one); absent without a match or with an empty group."""
-    compiled = _one_group(budget, text, source)
+    """Return the first match, or its group if the pattern has one. The result is absent for no match or an empty group."""
+    compiled = _compile_with_one_group(budget, text, source)
     found = next(_matches(budget, compiled, text, 1), None)
     if found is None or (compiled.groups and not found[1]):
         return ABSENT
@@ -34,8 +34,8 @@ def extract(budget: Budget, text: str, source: str) -> Optional:
 
 
 def extract_all(budget: Budget, text: str, source: str) -> list[str]:
-    """All that the pattern matches (its group, if it has one), without empty groups."""
-    compiled = _one_group(budget, text, source)
+    """Return all matches, or their groups if the pattern has one. Empty groups are omitted."""
+    compiled = _compile_with_one_group(budget, text, source)
     parts = [found[compiled.groups] or b"" for found in _matches(budget, compiled, text, -1)]
     return [part.decode() for part in parts if part or not compiled.groups]
 
@@ -45,7 +45,7 @@ def replace(budget: Budget, text: str, source: str, replacement: str, limit: int
     if limit > 2**31 - 1:
         raise CelError("integer overflow")
     compiled = ready(budget, text, source, groups=True)
-    pieces = _pieces(replacement, compiled.groups) if limit else []
+    pieces = _parse_replacement(replacement, compiled.groups) if limit else []
     raw = text.encode()
     parts: list[bytes] = []
     end = 0
@@ -61,14 +61,14 @@ def replace(budget: Budget, text: str, source: str, replacement: str, limit: int
 
 
 def _matches(budget: Budget, compiled: Any, text: str, limit: int) -> Iterator[Any]:
-    """The matches that Go would find, in the bytes of the text: an empty one right behind another is none."""
+    """Yield the matches in the UTF-8 bytes of the text. Like Go, skip an empty match directly after another match."""
     end, count, raw = -1, 0, text.encode()
     if limit == 0:
         return
     for found in compiled.finditer(raw):
         budget.charge(MATCH)
         start = found.start()
-        # Behind an empty match it goes on with the next byte, which may lie within a character.
+        # After an empty match, RE2 continues at the next byte, which may be inside a character.
         if found.end() == start and (start == end or (start < len(raw) and raw[start] & 0xC0 == 0x80)):
             continue
         end = found.end()
@@ -79,20 +79,20 @@ def _matches(budget: Budget, compiled: Any, text: str, limit: int) -> Iterator[A
             return
 
 
-def _one_group(budget: Budget, text: str, source: str) -> Any:
+def _compile_with_one_group(budget: Budget, text: str, source: str) -> Any:
     compiled = ready(budget, text, source, groups=True)
     if compiled.groups > 1:
         raise CelError("the regular expression has more than one group")
     return compiled
 
 
-def _pieces(replacement: str, groups: int) -> list[str | int]:
-    """A replacement as texts and numbers of groups."""
+def _parse_replacement(replacement: str, groups: int) -> list[str | int]:
+    """Split a replacement into literal strings and group numbers."""
     head, *rest = replacement.split("\\")
     pieces: list[str | int] = [head]
     escaped = False
     for part in rest:
-        if escaped:  # the part behind an escaped backslash
+        if escaped:  # the part after an escaped backslash
             escaped = False
             pieces.append(part)
         elif part == "":

@@ -5,13 +5,13 @@ from typing import Any
 from policy.cel.budget import Budget
 from policy.cel.values import UInt, equal, normal
 
-EXACT = 2**53 - 1  # up to here, int, uint and double of the same number are one key, and of no other number
-LOOKUP = 24  # units for a look at the table
-COMPARISON = 4  # units for comparing two values; lists and maps pay for their content besides
+EXACT = 2**53 - 1  # up to this value, an int, a uint and a double are the same key exactly if they are the same number
+LOOKUP = 24  # units for one hash lookup
+COMPARISON = 4  # units for comparing two values; the content of lists and maps costs extra
 
 
 class Seen:
-    """The values so far. `add` and `has` charge what they do."""
+    """A set of CEL values. `add` and `has` charge the budget."""
 
     __slots__ = ("_budget", "_others", "_table")
 
@@ -21,7 +21,7 @@ class Seen:
         self._others: list[Any] = []
 
     def add(self, value: Any) -> bool:
-        """Take the value; True when no equal one was there."""
+        """Add the value. Return True if the set did not contain an equal value."""
         if self.has(value):
             return False
         key = _key(value)
@@ -32,7 +32,7 @@ class Seen:
         return True
 
     def has(self, value: Any) -> bool:
-        """Was an equal value taken before?"""
+        """Return True if the set contains an equal value."""
         self._budget.charge(LOOKUP)
         if type(value) is str:
             self._budget.read(len(value))
@@ -44,7 +44,7 @@ class Seen:
 
 
 def _key(value: Any) -> Any:
-    """What stands for the value in a table, or None where only a comparison can tell."""
+    """Return the hash key of the value, or None if it must be compared with each element."""
     kind = type(value)
     if kind is str:
         return value

@@ -11,18 +11,18 @@ from policy.cel.types import BOOL, INT, STRING, Type, opaque
 from policy.cel.values import INT_MAX, UINT_MAX, Opaque
 
 TYPE = opaque("kubernetes.Semver")
-CHARACTER = 8  # units: every second one may be a part of its own
+CHARACTER = 8  # units per character, because every second character can start a new part
 
 _DIGITS = frozenset("0123456789")
 _LETTERS = frozenset("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-") | _DIGITS
 
-Part = tuple[int, int, str]  # numbers before texts
+Part = tuple[int, int, str]  # numeric parts sort before alphanumeric parts
 
 
 @total_ordering
 @dataclass(frozen=True, slots=True, eq=False)
 class Semver(Opaque):
-    """A version; `build` is kept for its text alone."""
+    """A semantic version. `before` is the pre-release, and `build` is used only for printing."""
 
     cel: ClassVar[Type] = TYPE
 
@@ -38,7 +38,7 @@ class Semver(Opaque):
 
     @property
     def order(self) -> tuple[tuple[int, int, int], bool, tuple[Part, ...]]:
-        """What comparisons look at: a version comes after its pre-releases."""
+        """The sort key. A version sorts after its pre-releases."""
         return self.numbers, not self.before, self.before
 
     def __eq__(self, other: object) -> bool:
@@ -51,21 +51,21 @@ class Semver(Opaque):
         return hash(self.order)
 
 
-class _NoVersion(CelError):
+class _InvalidVersion(CelError):
     pass
 
 
 def parse(budget: Budget, text: str, normalize: bool = False) -> Semver:
-    """Read a version. Normalized, `v1.02` is `1.2.0`. Raises CelError."""
+    """Parse a version. With `normalize`, `v1.02` becomes `1.2.0`. Raises CelError."""
     budget.charge(CHARACTER * len(text))
-    return _read(_normalized(text) if normalize else text)
+    return _read(_normalize(text) if normalize else text)
 
 
 def is_semver(budget: Budget, text: str, normalize: bool = False) -> bool:
-    """Is this text a version?"""
+    """Return True if the text is a valid version."""
     try:
         parse(budget, text, normalize)
-    except _NoVersion:
+    except _InvalidVersion:
         return False
     return True
 
@@ -73,13 +73,13 @@ def is_semver(budget: Budget, text: str, normalize: bool = False) -> bool:
 def _read(text: str) -> Semver:
     parts = text.split(".", 2)
     if len(parts) != 3:
-        raise _NoVersion("a version has three numbers: major.minor.patch")
+        raise _InvalidVersion("a version has three numbers: major.minor.patch")
     rest, plus, build = parts[2].partition("+")
     patch, minus, before = rest.partition("-")
     major, minor, last = (_number(part) for part in (*parts[:2], patch))
     tags = build.split(".") if plus else []
     if not all(_is_name(tag) for tag in tags):
-        raise _NoVersion("what follows the plus sign of a version is letters, digits and hyphens between dots")
+        raise _InvalidVersion("what follows the plus sign of a version is letters, digits and hyphens between dots")
     return Semver((major, minor, last), tuple(map(_part, before.split("."))) if minus else (), tuple(tags))
 
 
@@ -88,7 +88,7 @@ def _number(text: str) -> int:
         number = int(text)
         if number <= UINT_MAX:
             return number
-    raise _NoVersion("a number of a version has digits only, without leading zeros, and 64 bits")
+    raise _InvalidVersion("a number of a version has digits only, without leading zeros, and 64 bits")
 
 
 def _part(text: str) -> Part:
@@ -96,17 +96,17 @@ def _part(text: str) -> Part:
         return 0, _number(text), ""
     if _is_name(text):
         return 1, 0, text
-    raise _NoVersion("a pre-release of a version is letters, digits and hyphens between dots")
+    raise _InvalidVersion("a pre-release of a version is letters, digits and hyphens between dots")
 
 
 def _is_name(text: str) -> bool:
     return bool(text) and _LETTERS.issuperset(text)
 
 
-def _normalized(text: str) -> str:
+def _normalize(text: str) -> str:
     parts = [_without_zeros(part) for part in text.removeprefix("v").split(".", 2)]
     if len(parts) < 3 and any(sign in parts[-1] for sign in "+-"):
-        raise _NoVersion("a shortened version has no pre-release and no build")
+        raise _InvalidVersion("a shortened version has no pre-release and no build")
     return ".".join([*parts, "0", "0"][:3])
 
 
@@ -118,12 +118,12 @@ def _without_zeros(part: str) -> str:
 
 
 def compare(a: Semver, b: Semver) -> int:
-    """-1, 0 or 1 as the first is less, equal or greater."""
+    """Return -1, 0 or 1 if `a` is less than, equal to or greater than `b`."""
     return (a > b) - (a < b)
 
 
 def _signed(number: int) -> int:
-    """The int of the same 64 bits: the API server hands out large numbers of a version as negative ones."""
+    """Interpret 64 bits as a signed integer. The API server also returns very large version numbers as negative."""
     return number if number <= INT_MAX else number - UINT_MAX - 1
 
 

@@ -10,23 +10,23 @@ from policy.cel.types import BOOL, T, list_of
 
 
 def contains(budget: Budget, items: Sequence[Any], wanted: Sequence[Any]) -> bool:
-    """Is each of `wanted` one of `items`?"""
-    there = _seen(budget, items)
+    """Return True if `items` contains every value of `wanted`."""
+    there = _to_set(budget, items)
     return all(there.has(each) for each in wanted)
 
 
 def equivalent(budget: Budget, a: Sequence[Any], b: Sequence[Any]) -> bool:
-    """Do both contain each other?"""
+    """Return True if each list contains all values of the other."""
     return contains(budget, a, b) and contains(budget, b, a)
 
 
 def intersects(budget: Budget, a: Sequence[Any], b: Sequence[Any]) -> bool:
-    """Have both one value in common?"""
-    there = _seen(budget, b)
+    """Return True if the lists have a value in common."""
+    there = _to_set(budget, b)
     return any(there.has(each) for each in a)
 
 
-def _seen(budget: Budget, items: Sequence[Any]) -> Seen:
+def _to_set(budget: Budget, items: Sequence[Any]) -> Seen:
     seen = Seen(budget)
     for item in items:
         seen.add(item)

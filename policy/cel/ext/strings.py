@@ -12,28 +12,28 @@ from policy.cel.types import DYN, INT, STRING, list_of
 SPACES: Final = (
     "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000"
 )
-"""What `trim` takes away: Unicode's White_Space. Python's own `strip` takes four control characters more."""
+"""The characters that `trim` removes: Unicode's White_Space. Python's `strip` also removes four control characters."""
 
 _KEEP = "surrogatepass"
 _ESCAPES = str.maketrans(
     {"\a": "\\a", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t", "\v": "\\v", "\\": "\\\\", '"': '\\"'}
     | {chr(code): "\ufffd" for code in range(0xD800, 0xE000)}
 )
-PART = 4  # units for a part of a text, which takes more memory than its characters
-_SHORT = 256  # below it a search backwards is quick whatever it looks for
+PART = 4  # units for each part of a split string, which takes more memory than its characters
+_SHORT = 256  # a backward search for a shorter string is always fast
 
 
 def char_at(text: str, index: int) -> str:
-    """The character at `index`; the place behind the last one holds an empty text."""
+    """Return the character at `index`, or an empty string if `index` equals the length."""
     if not 0 <= index <= len(text):
         raise CelError("the index is out of range")
     return text[index : index + 1]
 
 
 def index_of(budget: Budget, text: str, wanted: str, start: int = 0) -> int:
-    """Where `wanted` begins, at `start` or later; -1 when it does not occur, `start` when it is empty.
+    """Return the first index of `wanted` at or after `start`: -1 if it is not found, and `start` if it is empty.
 
-    Behind the end the specification has an error, where the API server says -1.
+    A `start` beyond the end is an error, as in the specification. The API server returns -1.
     """
     if not wanted:
         return start
@@ -44,12 +44,12 @@ def index_of(budget: Budget, text: str, wanted: str, start: int = 0) -> int:
 
 
 def last_index_of(budget: Budget, text: str, wanted: str) -> int:
-    """Where `wanted` begins for the last time; -1 when it does not occur."""
+    """Return the last index of `wanted`, or -1."""
     return last_index_of_until(budget, text, wanted, max(len(text) - 1, 0)) if wanted else len(text)
 
 
 def last_index_of_until(budget: Budget, text: str, wanted: str, start: int) -> int:
-    """Where `wanted` begins for the last time at `start` or before; `start` itself when it is empty."""
+    """Return the last index of `wanted` at or before `start`, or `start` if `wanted` is empty."""
     if not wanted:
         return start
     if not 0 <= start <= len(text):
@@ -66,19 +66,19 @@ def last_index_of_until(budget: Budget, text: str, wanted: str, start: int) -> i
 
 
 def lower_ascii(budget: Budget, text: str) -> str:
-    """The letters A to Z made small."""
+    """Convert the letters A to Z to lower case."""
     budget.grow(2 * len(text))
-    return text.encode(errors=_KEEP).lower().decode(errors=_KEEP)  # of bytes, Python takes the letters of ASCII alone
+    return text.encode(errors=_KEEP).lower().decode(errors=_KEEP)  # `bytes.lower` changes only ASCII letters
 
 
 def upper_ascii(budget: Budget, text: str) -> str:
-    """The letters a to z made large."""
+    """Convert the letters a to z to upper case."""
     budget.grow(2 * len(text))
     return text.encode(errors=_KEEP).upper().decode(errors=_KEEP)
 
 
 def replace(budget: Budget, text: str, old: str, new: str, limit: int = -1) -> str:
-    """`new` for each `old`, at most `limit` times unless it is negative. An empty `old` is between all characters."""
+    """Replace `old` with `new`, at most `limit` times unless it is negative. An empty `old` matches at every position."""
     budget.read(len(text))
     found = text.count(old)
     times = found if limit < 0 else min(found, limit)
@@ -87,7 +87,7 @@ def replace(budget: Budget, text: str, old: str, new: str, limit: int = -1) -> s
 
 
 def split(budget: Budget, text: str, separator: str, limit: int = -1) -> list[str]:
-    """The parts between separators, at most `limit` unless it is negative. Without a separator: the characters."""
+    """Split into at most `limit` parts, unless it is negative. An empty separator splits into characters."""
     if limit == 0:
         return []
     budget.read(len(text))
@@ -101,12 +101,12 @@ def split(budget: Budget, text: str, separator: str, limit: int = -1) -> list[st
 
 
 def substring(budget: Budget, text: str, start: int) -> str:
-    """The characters from `start` on."""
+    """Return the characters from `start` to the end."""
     return substring_between(budget, text, start, len(text))
 
 
 def substring_between(budget: Budget, text: str, start: int, end: int) -> str:
-    """The characters from `start` up to and without `end`."""
+    """Return the characters from `start` (inclusive) to `end` (exclusive)."""
     if start > end:
         raise CelError("a substring cannot end before it starts")
     if start < 0 or end > len(text):
@@ -116,19 +116,19 @@ def substring_between(budget: Budget, text: str, start: int, end: int) -> str:
 
 
 def trim(budget: Budget, text: str) -> str:
-    """Without white space at both ends."""
+    """Remove white space at both ends."""
     budget.grow(len(text))
     return text.strip(SPACES)
 
 
 def reverse(budget: Budget, text: str) -> str:
-    """The characters in the other order."""
+    """Return the characters in reverse order."""
     budget.grow(len(text))
     return text[::-1]
 
 
 def join(budget: Budget, parts: Sequence[Any], separator: str = "") -> str:
-    """The strings of a list as one."""
+    """Join a list of strings with the separator."""
     budget.charge(len(parts))
     if not all(isinstance(part, str) for part in parts):
         raise CelError("only strings can be joined")
@@ -137,7 +137,7 @@ def join(budget: Budget, parts: Sequence[Any], separator: str = "") -> str:
 
 
 def quote(budget: Budget, text: str) -> str:
-    """In double quotes, with the escapes that CEL reads back."""
+    """Return the text as a CEL string literal in double quotes."""
     budget.grow(2 * len(text) + 2)
     return f'"{text.translate(_ESCAPES)}"'
 

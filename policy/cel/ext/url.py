@@ -13,14 +13,14 @@ from policy.cel.values import Opaque
 from policy.kube import go_url
 
 TYPE = opaque("kubernetes.URL")
-PARAMETERS: Final = 10_000  # of a query: with more, Go reads none
-PARAMETER: Final = 40  # units for one
-ESCAPE: Final = 8  # units for one
+PARAMETERS: Final = 10_000  # Go ignores a query with more parameters
+PARAMETER: Final = 40  # units for each query parameter
+ESCAPE: Final = 8  # units for each percent escape
 
 
 @dataclass(frozen=True, slots=True)
 class URL(Opaque):
-    """An URL in its parts. Two are equal when their texts are, written out again."""
+    """A parsed URL. Two URLs are equal if their normalized texts are equal."""
 
     cel: ClassVar[Type] = TYPE
 
@@ -46,13 +46,13 @@ class URL(Opaque):
 
     @property
     def port(self) -> str:
-        """The port, or an empty text."""
+        """The port, or an empty string."""
         return go_url.split_host(self.host)[1]
 
 
 def parse(budget: Budget, text: str) -> URL:
-    """Read an URL. Raises CelError for what is neither an absolute URL nor an absolute path."""
-    _pay(budget, text)
+    """Parse a URL. Raises CelError unless the text is an absolute URL or an absolute path."""
+    _charge(budget, text)
     raw = text.encode(errors="replace")
     try:
         go_url.parse_request_uri(raw)
@@ -62,20 +62,20 @@ def parse(budget: Budget, text: str) -> URL:
     return URL(url.text(), url.scheme, _text(_bytes(url.host)), url.escaped_path, _bytes(url.query))
 
 
-def _pay(budget: Budget, text: str) -> None:
-    """What does not have to be escaped costs little."""
+def _charge(budget: Budget, text: str) -> None:
+    """Charge for parsing. Escapes and non-ASCII text cost extra."""
     budget.grow(4 * len(text))
     budget.charge(ESCAPE * (text.count("%") if text.isascii() else len(text)))
 
 
 def is_url(budget: Budget, text: str) -> bool:
-    """Is this text an absolute URL or an absolute path? A fragment may not follow the host."""
-    _pay(budget, text)
+    """Return True for an absolute URL or an absolute path. A fragment must not directly follow the host."""
+    _charge(budget, text)
     return problem(text) is None
 
 
 def problem(text: str) -> str | None:
-    """Why this text is no URL, or None when it is one."""
+    """Return the reason why the text is not a valid URL, or None if it is valid."""
     try:
         go_url.parse_request_uri(text.encode(errors="replace"))
     except go_url.UrlError as error:
@@ -92,7 +92,7 @@ def _bytes(text: str) -> bytes:
 
 
 def query(budget: Budget, url: URL) -> dict[str, list[str]]:
-    """The parameters of the query, each with all its values. What is malformed is left out."""
+    """Return the values of each query parameter. Malformed parameters are omitted."""
     budget.grow(4 * len(url.query))
     found: dict[str, list[str]] = {}
     parameters = url.query.split(b"&")
