@@ -11,11 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 import orjson
-from jinja2.exceptions import UndefinedError
-from jinja2.filters import FILTERS as JINJA
-from jinja2.filters import do_indent
-from jinja2.runtime import Undefined
-from jinja2.utils import Cycler, Joiner, Namespace
+from jinja2 import Environment, Undefined, UndefinedError
 
 from manager.render import text
 from manager.render.age import age_key
@@ -29,6 +25,9 @@ ITEMS = 10_000  # of a range
 _LEFT_OUT = frozenset(
     {"attr", "e", "escape", "forceescape", "pprint", "random", "safe", "striptags", "tojson", "urlize", "xmlattr"}
 )
+
+_JINJA = Environment()  # noqa: S701 - renders nothing; it provides the built-in filters and globals
+_indent: Callable[..., str] = _JINJA.filters["indent"]
 
 _UUIDS = uuid.UUID("6f3b2c1e-6d0f-5f0e-9d55-3c0b6f2f7a11")  # fixed for ever: the same parts give the same UUID
 # Line breaks and characters to YAML that JSON leaves as they are.
@@ -78,7 +77,7 @@ def indent(s: str, *args: Any, **kwargs: Any) -> str:
     """Jinja2's filter for strings only. Given a list, it would append to the list that other renders read too."""
     if isinstance(s, list | dict):
         raise BadArguments("indent: the value is a map or a list: write `toyaml | indent`")
-    return do_indent(s, *args, **kwargs)
+    return _indent(s, *args, **kwargs)
 
 
 def b64encode(value: str) -> str:
@@ -135,7 +134,7 @@ def _listed(value: Any) -> Any:
 
 
 FILTERS: dict[str, Callable[..., Any]] = {
-    **{name: filter for name, filter in JINJA.items() if name not in _LEFT_OUT},
+    **{name: filter for name, filter in _JINJA.filters.items() if name not in _LEFT_OUT},
     "indent": indent,
     "tojson": tojson,
     "fromjson": fromjson,
@@ -153,9 +152,9 @@ DECODERS = frozenset({"fromjson", "fromyaml", "b64decode"})
 GLOBALS: dict[str, Any] = {
     "range": bounded_range,
     "dict": dict,
-    "cycler": Cycler,
-    "joiner": Joiner,
-    "state": Namespace,
+    "cycler": _JINJA.globals["cycler"],
+    "joiner": _JINJA.globals["joiner"],
+    "state": _JINJA.globals["namespace"],
     "deterministic_uuid": deterministic_uuid,
 }
 

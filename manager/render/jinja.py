@@ -342,7 +342,7 @@ def _compile(source: str, environment: ValueEnvironment, known: Names, *, typed:
         if expression is not None:
             tree = nodes.Template([nodes.Assign(nodes.Name("result", "store"), expression, lineno=1)], lineno=1)
             tree.set_environment(environment)
-        template = Template.from_code(environment, environment.compile(tree), {})
+        template = environment.from_string(tree)
     except TemplateSyntaxError as error:
         message = error.message or "the syntax is wrong"
         if advice := _no_function(message, source):

@@ -8,8 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from jinja2.filters import do_indent
-
+from manager.render.functions import indent
 from manager.render.taint import CheckedText, Part, Slot, Tainted, is_tainted, parts_of
 
 _WORD = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.+-]*|-[0-9.]+")
@@ -23,7 +22,7 @@ def _indent(s: str, width: int | str = 4, first: bool = False, blank: bool = Fal
         if isinstance(part, str):
             # The dots stand for the values on both sides, whose lines are not blank.
             after = "." if index + 1 < len(parts) else ""
-            made.append(do_indent(f".{part}{after}", margin, blank=blank)[1:].removesuffix(after))
+            made.append(indent(f".{part}{after}", margin, blank=blank)[1:].removesuffix(after))
         else:
             made.append(replace(part, margin=margin + part.margin))
     return made

@@ -5,8 +5,9 @@ from collections.abc import Callable
 from typing import Any
 
 from jinja2 import pass_context
-from jinja2.filters import do_float, do_int
 from jinja2.runtime import Context
+
+from manager.render import functions
 
 VARIABLE = "~warnings"  # no template can write this name
 MOST = 20  # warnings of one job
@@ -35,13 +36,13 @@ class Warnings:
 # `pass_context` also stops Jinja2 from evaluating a constant when it compiles, which would lose the warning.
 @pass_context
 def _int(context: Context, value: Any, default: Any = _UNSET, base: int = 10) -> Any:
-    number = do_int(value, default, base)
+    number = functions.FILTERS["int"](value, default, base)
     return _zero(context, "int", 0) if number is _UNSET else number
 
 
 @pass_context
 def _float(context: Context, value: Any, default: Any = _UNSET) -> Any:
-    number = do_float(value, default)
+    number = functions.FILTERS["float"](value, default)
     return _zero(context, "float", 0.0) if number is _UNSET else number
 
 
