@@ -24,14 +24,14 @@ from manager.render import wire
 from manager.render.gosyntax import CONVERTER
 from manager.render.nullable import is_nullable, null_paths, nullable_tree
 
-if TYPE_CHECKING:  # the models behind them are nothing that the child process needs
+if TYPE_CHECKING:  # the child process does not need these models
     from apis.meta import Manifest, Ref
     from manager.render.documents import Path
 
-INDEX_AGE = 60.0  # seconds until the index is read again, when somebody asks
-RECHECK = 1.0  # the same, for a kind that is not in it
+INDEX_AGE = 60.0  # seconds after which the next use reads the index again
+RECHECK = 1.0  # seconds after which the index is read again for a kind that it lacks
 PUBLISHING = 10.0  # seconds in which a new kind may be served without its schema
-BOILING = 60.0  # seconds for a child process
+BOILING = 60.0  # the timeout of the child process, in seconds
 CACHED = 64  # group versions
 
 Tree = dict[str, Any]
@@ -39,22 +39,24 @@ Fetch = Callable[[str], Awaitable[bytes]]
 
 
 class Schemas:
-    """The schemas of one server, read when needed. `fetch` is a GET by path; `clock` gives seconds that never go back."""
+    """Loads the schemas of one API server on demand. `fetch` sends a GET for a path, and `clock` returns monotonic seconds."""
 
     def __init__(self, fetch: Fetch, clock: Callable[[], float] = time.monotonic) -> None:
         self._fetch = fetch
         self._clock = clock
-        self._index: dict[str, str] = {}  # "apis/apps/v1" -> its URL, which holds its hash
+        self._index: dict[str, str] = {}  # "apis/apps/v1" -> its URL, which contains its hash
         self._read_at = float("-inf")
         self._trees: OrderedDict[str, tuple[str, Tree]] = OrderedDict()
-        self._asked: OrderedDict[tuple[str, str], float] = OrderedDict()  # kinds without a schema, since when
+        self._first_requested: OrderedDict[tuple[str, str], float] = (
+            OrderedDict()
+        )  # when each kind without a schema was first requested
         self._reading = asyncio.Lock()
 
     async def coerce(self, ref: "Ref", manifest: "Manifest", scalars: "Sequence[Path]", source: str = "") -> "Manifest":
-        """The manifest with those of its scalars as strings for which the schema says string.
+        """Return the manifest with the values at `scalars` converted to strings where the schema requires a string.
 
-        Raises Invalid for an object in such a place, Unavailable while a new kind has no schema yet, and what `fetch` raises.
-        `source` is the place of the manifest in the spec.
+        Raises Invalid for an object in such a field, Unavailable while a new kind has no schema, and the errors of `fetch`.
+        `source` is the field path of the manifest in the spec.
         """
         if not scalars:
             return manifest
@@ -75,26 +77,26 @@ class Schemas:
 
     async def _tree(self, api_version: str, kind: str) -> Tree:
         place = f"apis/{api_version}" if "/" in api_version else f"api/{api_version}"
-        tree = self._known(place)
+        tree = self._cached_tree(place)
         if tree is None or kind not in tree["kinds"]:
             async with self._reading:
-                tree = self._known(place) or await self._load(place)
+                tree = self._cached_tree(place) or await self._load(place)
                 if kind not in tree["kinds"] and self._clock() - self._read_at > RECHECK:
                     self._read_at = float("-inf")  # the kind may be newer than the index
                     tree = await self._load(place)
         if kind not in tree["kinds"]:
-            self._not_published(api_version, kind)
+            self._wait_for_schema(api_version, kind)
         return tree
 
-    def _known(self, place: str) -> Tree | None:
-        """The tree in the cache, while the index is fresh."""
+    def _cached_tree(self, place: str) -> Tree | None:
+        """Return the cached tree, or None if there is none or the index has expired."""
         if place not in self._trees or self._clock() - self._read_at > INDEX_AGE:
             return None
         self._trees.move_to_end(place)
         return self._trees[place][1]
 
     async def _load(self, place: str) -> Tree:
-        """The tree by the newest index; read again only when its hash is another."""
+        """Return the tree for the current index. The document is fetched again only if its hash has changed."""
         if self._clock() - self._read_at > INDEX_AGE:
             self._index = await self._read_index()
             self._read_at = self._clock()
@@ -117,14 +119,14 @@ class Schemas:
         try:
             index = orjson.loads(await self._fetch("/openapi/v3"))
         except Gone:
-            return {}  # a server without schemas: nothing is known to be a string
+            return {}  # the server publishes no schemas, so nothing is converted
         return {place: entry["serverRelativeURL"] for place, entry in index["paths"].items()}
 
-    def _not_published(self, api_version: str, kind: str) -> None:
-        """A CRD is served a moment before its schema: wait that long, then do without."""
-        since = self._asked.setdefault((api_version, kind), self._clock())
-        if len(self._asked) > CACHED:
-            self._asked.popitem(last=False)
+    def _wait_for_schema(self, api_version: str, kind: str) -> None:
+        """A new CRD is served shortly before its schema. Raise Unavailable for PUBLISHING seconds, then continue without it."""
+        since = self._first_requested.setdefault((api_version, kind), self._clock())
+        if len(self._first_requested) > CACHED:
+            self._first_requested.popitem(last=False)
         if self._index and self._clock() - since < PUBLISHING:
             raise Unavailable(f"the server has no schema of {kind} in {api_version} yet", retry_after=1.0)
 
@@ -133,7 +135,7 @@ _NOTHING: Tree = {"kinds": {}, "definitions": {}}
 
 
 async def reduce_in_child(document: bytes, place: str) -> Tree:
-    """What `boil` makes of it, made in a child process. Raises Unavailable when that fails."""
+    """Run `boil` on the document in a child process. Raises Unavailable if that fails."""
     process = await processes.start(
         *(sys.executable, "-s", "-P", "-m", "manager.render.coercion", place),
         environment=wire.environment(("orjson",)),
@@ -157,29 +159,29 @@ def boil(document: Tree, place: str) -> Tree:
     """The part of an OpenAPI v3 document that leads to strings, for the kinds of one group version (`apis/apps/v1`, `api/v1`)."""
     schemas: Tree = document.get("components", {}).get("schemas", {})
     nodes = {name: _node(schema) for name, schema in schemas.items() if not name.endswith(".Quantity")}
-    useful = _useful(nodes)
+    useful = _definitions_with_strings(nodes)
     kinds = {
         entry["kind"]: name
         for name, schema in schemas.items()
         for entry in schema.get("x-kubernetes-group-version-kind", ())
-        if _place(entry) == place
+        if _group_version_path(entry) == place
     }
-    reached = _reached(kinds.values(), nodes, useful)
-    tree = {"kinds": kinds, "definitions": {name: _pruned(nodes[name], useful) for name in reached}}
+    reached = _reachable_definitions(kinds.values(), nodes, useful)
+    tree = {"kinds": kinds, "definitions": {name: _prune(nodes[name], useful) for name in reached}}
     nullable = {kind: node for kind, name in kinds.items() if (node := nullable_tree(schemas[name]))}
     return tree | {"nullable": nullable} if nullable else tree
 
 
 def is_string(tree: Tree, kind: str, path: "Path") -> bool:
-    """Does the schema of this kind say string, and nothing else, at this path?"""
+    """Return True if the kind's schema allows only a string at this path."""
     definitions = tree["definitions"]
     node: Any = {"r": tree["kinds"].get(kind, "")}
     for part in path:
-        node = _resolved(node, definitions)
+        node = _resolve(node, definitions)
         if not isinstance(node, dict):
             return False
         node = node.get("i") if isinstance(part, int) else node.get("p", {}).get(part, node.get("a"))
-    return bool(_resolved(node, definitions) == "")
+    return bool(_resolve(node, definitions) == "")
 
 
 def _refuse_object(manifest: "Manifest", path: "Path", source: str) -> None:
@@ -196,10 +198,10 @@ def _refuse_object(manifest: "Manifest", path: "Path", source: str) -> None:
 
 
 def with_text(manifest: "Manifest", path: "Path") -> "Manifest":
-    """The manifest with the number or boolean at this path as text, in the words of JSON; unchanged where there is none."""
+    """Return the manifest with the number or boolean at this path as its JSON text. Other values are unchanged."""
     first, rest = path[0], path[1:]
     try:
-        value: Any = manifest[first]  # type: ignore[index]  # lists on the way
+        value: Any = manifest[first]  # type: ignore[index]  # the path can pass through lists
     except (LookupError, TypeError):
         return manifest
     made: Any = with_text(value, rest) if rest else _text(value)
@@ -216,34 +218,34 @@ def _text(value: Any) -> Any:
     return repr(value) if isinstance(value, int | float) else value
 
 
-def _resolved(node: Any, definitions: Tree) -> Any:
-    """The node behind references; a definition that leads to no string is not there."""
+def _resolve(node: Any, definitions: Tree) -> Any:
+    """Follow references. Returns None for a definition that was dropped because it contains no string."""
     while isinstance(node, dict) and "r" in node:
         node = definitions.get(node["r"])
     return node
 
 
-def _place(entry: Tree) -> str:
+def _group_version_path(entry: Tree) -> str:
     group, version = entry.get("group", ""), entry.get("version", "")
     return f"apis/{group}/{version}" if group else f"api/{version}"
 
 
 def _node(schema: Any) -> Any:
-    """A schema without all that has nothing to do with strings; None for what may be something else, too."""
+    """Reduce a schema to the parts that lead to strings. Returns None for a field that also allows other types."""
     if not isinstance(schema, dict) or schema.get("x-kubernetes-int-or-string") or schema.get("format") == "int-or-string":
         return None
     if "$ref" in schema:
         return {"r": schema["$ref"].rpartition("/")[2]}
     parts = [_node(part) for part in schema.get("allOf", ())]
-    own = _own(schema)
+    own = _direct_node(schema)
     nodes = [node for node in (*parts, own) if node is not None]
     if len(nodes) < 2 or any(not isinstance(node, dict) or "r" in node for node in nodes):
-        return nodes[0] if nodes else None  # the API server writes one reference into an allOf, with a default beside it
+        return nodes[0] if nodes else None  # the API server wraps a reference in allOf to add a default
     merged = {key: value for node in nodes for key, value in node.items()}
     return {**merged, "p": {name: part for node in nodes for name, part in node.get("p", {}).items()}}
 
 
-def _own(schema: Tree) -> Any:
+def _direct_node(schema: Tree) -> Any:
     if schema.get("type") == "string":
         return None if "oneOf" in schema or "anyOf" in schema else ""
     fields = {name: _node(part) for name, part in schema.get("properties", {}).items()}
@@ -256,37 +258,37 @@ def _own(schema: Tree) -> Any:
     return kept or None
 
 
-def _useful(nodes: Tree) -> set[str]:
-    """The definitions that lead to a string, through references and around circles."""
+def _definitions_with_strings(nodes: Tree) -> set[str]:
+    """Return the definitions that lead to a string, also through references and cycles."""
     useful: set[str] = set()
     while True:
-        more = {name for name, node in nodes.items() if name not in useful and _leads(node, useful)}
+        more = {name for name, node in nodes.items() if name not in useful and _leads_to_string(node, useful)}
         if not more:
             return useful
         useful |= more
 
 
-def _leads(node: Any, useful: set[str]) -> bool:
+def _leads_to_string(node: Any, useful: set[str]) -> bool:
     if not isinstance(node, dict):
         return bool(node == "")
     if "r" in node:
         return node["r"] in useful
-    return any(_leads(part, useful) for part in _parts(node))
+    return any(_leads_to_string(part, useful) for part in _parts(node))
 
 
 def _parts(node: Tree) -> list[Any]:
     return [*node.get("p", {}).values(), *(node[key] for key in ("a", "i") if key in node)]
 
 
-def _pruned(node: Any, useful: set[str]) -> Any:
+def _prune(node: Any, useful: set[str]) -> Any:
     if not isinstance(node, dict) or "r" in node:
         return node
-    made = {key: _pruned(node[key], useful) for key in ("a", "i") if key in node and _leads(node[key], useful)}
-    fields = {name: _pruned(part, useful) for name, part in node.get("p", {}).items() if _leads(part, useful)}
+    made = {key: _prune(node[key], useful) for key in ("a", "i") if key in node and _leads_to_string(node[key], useful)}
+    fields = {name: _prune(part, useful) for name, part in node.get("p", {}).items() if _leads_to_string(part, useful)}
     return {**made, **({"p": fields} if fields else {})}
 
 
-def _reached(roots: Any, nodes: Tree, useful: set[str]) -> set[str]:
+def _reachable_definitions(roots: Any, nodes: Tree, useful: set[str]) -> set[str]:
     """The useful definitions that the kinds refer to."""
     found: set[str] = set()
     waiting = [{"r": name} for name in roots]
@@ -304,7 +306,7 @@ def _reached(roots: Any, nodes: Tree, useful: set[str]) -> set[str]:
 
 
 def main() -> None:
-    """The child process: a document on stdin, its tree on stdout."""
+    """Run the child process: read a document from stdin, and write its tree to stdout."""
     tree = boil(orjson.loads(sys.stdin.buffer.read()), sys.argv[1])
     sys.stdout.buffer.write(orjson.dumps(tree))
 

@@ -43,7 +43,7 @@ class Copier:
             return rendered
         *documents, blank = rendered
         try:
-            copies = [self._document(job, copy) for copy in job.copies if _wanted(job, copy)]
+            copies = [self._document(job, copy) for copy in job.copies if _should_copy(job, copy)]
         except Invalid as problem:
             return problem.reworded(f"{job.place}.{problem}") if job.place else problem
         return documents + [_with_metadata(document, blank.manifest["metadata"]) for document in copies]
@@ -51,18 +51,18 @@ class Copier:
     def _document(self, job: Job, copy: Copy) -> Document:
         key = id(job.group), copy.query, id(copy.manifest), copy.name
         if key not in self._converted:
-            self._converted[key] = _encodable(copy_document(job.group.copies[copy.query], copy))
+            self._converted[key] = _require_encodable(copy_document(job.group.copies[copy.query], copy))
         return self._converted[key]
 
 
-def _wanted(job: Job, copy: Copy) -> bool:
+def _should_copy(job: Job, copy: Copy) -> bool:
     """A query for all objects of a kind skips those that exist in every namespace, unless the group adopts them."""
     query = job.group.copies[copy.query]
     chosen = query.name or (query.selector and query.selector.requirements) or job.group.policy.creation is Creation.MERGE
     return bool(chosen) or not in_every_namespace(copy.manifest)
 
 
-def _encodable(document: Document) -> Document:
+def _require_encodable(document: Document) -> Document:
     try:
         orjson.dumps([[[[document.manifest]]]])  # digests and requests wrap a manifest in a few more levels
     except orjson.JSONEncodeError:

@@ -27,10 +27,10 @@ class Copy:
 
 @dataclass(frozen=True, slots=True)
 class Job:
-    """One group for one unit of its scope.
+    """One group to render for one unit of its scope.
 
-    `variables`: `tenant`, `namespace`, `parent` (objects, see `visible`), `context` (index -> list of objects), and `params` and
-    `request` for permits. Objects that several jobs of a batch share travel once when they are the same Python object.
+    `variables` contains `tenant`, `namespace` and `parent` (objects, see `visible`), `context` (index -> list of objects), and
+    `params` and `request` for permits. A Python object that several jobs of a batch share is sent to the worker once.
     """
 
     group: Group
@@ -49,9 +49,9 @@ class GroupOptions:
 
 @dataclass(frozen=True, slots=True)
 class GoJob:
-    """A Go template and its data (JSON). `name` is how its errors call it.
+    """A Go template and its JSON data. `name` identifies the template in errors.
 
-    `missing_error`: a key that is not there is an error. `secret`: errors quote nothing of the data, which may be a Secret's.
+    With `missing_error`, a missing key is an error. With `secret`, errors quote no data, because it may come from a Secret.
     """
 
     name: str
@@ -64,7 +64,7 @@ class GoJob:
 
 @dataclass(frozen=True, slots=True)
 class SubstitutionJob:
-    """Manifests with references `${X}`, and what those stand for. Jobs that share the sequence send it once."""
+    """Manifests with `${X}` references, and the values of the references. A sequence that jobs share is sent once."""
 
     manifests: Sequence[Manifest]
     values: Values
@@ -72,10 +72,10 @@ class SubstitutionJob:
 
 @dataclass(frozen=True, slots=True)
 class ChartTexts:
-    """The texts of a Helm chart that may hold references, by the names of their fields.
+    """The text fields of a Helm chart that may contain references, by field name.
 
-    In `guarded` ones only what is predefined is replaced: they say which Secret is read. `values` is YAML, `sets` are the pairs
-    of `helm --set`.
+    The `guarded` fields select the Secret to read, so only predefined references are replaced in them. `values` is YAML, and
+    `sets` are the pairs for `helm --set`.
     """
 
     plain: Mapping[str, str]
@@ -86,7 +86,7 @@ class ChartTexts:
 
 @dataclass(frozen=True, slots=True)
 class ChartJob:
-    """The texts of a chart, and what their references stand for."""
+    """The text fields of a chart, and the values of their references."""
 
     texts: ChartTexts
     values: Values
@@ -94,7 +94,7 @@ class ChartJob:
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """The text of a Go template that a document was read from, and which of its documents it is."""
+    """The output of a Go template that contains a document, and the document's index in it."""
 
     text: RenderedText
     position: int
@@ -102,12 +102,11 @@ class Origin:
 
 @value_class
 class Document:
-    """One manifest and where it came from: `targets[0]`, `template, line 14 of the rendered text`, `namespacedItems[0]`,
-    `gotemplate, line 9`.
+    """One manifest and its source.
 
-    `scalars` are the paths at which a whole expression gave a number or a boolean: the only places where a server's schema
-    may ask for a string instead (`manager.render.coercion`). `manner` says how it is written where that is not as everything
-    else.
+    Examples of `source` are `targets[0]`, `template, line 14 of the rendered text`, `namespacedItems[0]` and `gotemplate, line
+    9`. `scalars` are the paths at which an expression returned a number or a boolean. Only these can be converted to strings
+    (`manager.render.coercion`). `write_options` are the options for applying this manifest.
     """
 
     manifest: Manifest
@@ -126,7 +125,10 @@ class Documents(list[Document]):
 
 
 def visible(manifest: Manifest) -> Manifest:
-    """The object as templates see it: without managedFields, resourceVersion and status, whose churn must render nothing anew."""
+    """Return the object as templates see it, without managedFields, resourceVersion and status.
+
+    These fields change often, and must not cause a new render.
+    """
     metadata = manifest.get("metadata")
     seen = {key: value for key, value in manifest.items() if key != "status"}
     if isinstance(metadata, dict):

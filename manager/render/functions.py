@@ -18,10 +18,10 @@ from manager.render.age import age_key
 from manager.render.taint import CheckedText, Slot
 from manager.yaml_writer import template_yaml
 
-LONGEST = 4 << 20  # characters of a value that an operator or a function makes
-ITEMS = 10_000  # of a range
+LONGEST = 4 << 20  # the maximum length of the result of an operator or function
+ITEMS = 10_000  # the maximum length of a range
 
-# Not here: what writes HTML, what draws lots, and `attr`, which only makes a way around the sandbox's rules longer.
+# Excluded are the HTML filters, `random`, and `attr`, which is useful only for attempts to bypass the sandbox.
 _LEFT_OUT = frozenset(
     {"attr", "e", "escape", "forceescape", "pprint", "random", "safe", "striptags", "tojson", "urlize", "xmlattr"}
 )
@@ -29,22 +29,22 @@ _LEFT_OUT = frozenset(
 _JINJA = Environment()  # noqa: S701 - renders nothing; it provides the built-in filters and globals
 _indent: Callable[..., str] = _JINJA.filters["indent"]
 
-_UUIDS = uuid.UUID("6f3b2c1e-6d0f-5f0e-9d55-3c0b6f2f7a11")  # fixed for ever: the same parts give the same UUID
-# Line breaks and characters to YAML that JSON leaves as they are.
+_UUIDS = uuid.UUID("6f3b2c1e-6d0f-5f0e-9d55-3c0b6f2f7a11")  # never change this: it would change every UUID
+# Characters that JSON does not escape, but that YAML rejects or treats as line breaks.
 _NOT_YAML = re.compile("[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]")
 
 
 class BadArguments(Exception):
-    """A function does not take its arguments. The message holds no value of them."""
+    """A function rejects its arguments. The message contains none of their values."""
 
 
 def tojson(value: Any) -> CheckedText:
-    """JSON on one line that YAML reads as the same value; no HTML escapes, maps in their own order."""
+    """Return one line of JSON that YAML parses to the same value. HTML is not escaped, and keys are not sorted."""
     if isinstance(value, Undefined):
-        raise UndefinedError(str(value))  # str() raises already; it names what is missing
+        raise UndefinedError(str(value))  # str() already raises, with the missing name
     try:
-        # Keys that are marked strings count as keys of another type.
-        written = orjson.dumps(value, default=_listed, option=orjson.OPT_NON_STR_KEYS).decode()
+        # orjson treats tainted strings as non-string keys.
+        written = orjson.dumps(value, default=_iterable_to_list, option=orjson.OPT_NON_STR_KEYS).decode()
     except orjson.JSONEncodeError:
         raise BadArguments("tojson: JSON cannot represent this value") from None
     written = _NOT_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", written)
@@ -52,15 +52,15 @@ def tojson(value: Any) -> CheckedText:
 
 
 def fromjson(value: str) -> Any:
-    """The value that a JSON text holds."""
+    """Parse a JSON text."""
     try:
-        return orjson.loads(str.__str__(value))  # it takes no subclass
+        return orjson.loads(str.__str__(value))  # orjson rejects subclasses of str
     except (TypeError, orjson.JSONDecodeError):
         raise BadArguments("fromjson: the value is not valid JSON") from None
 
 
 def toyaml(value: Any) -> str:
-    """Block-style YAML, maps in their own order, without a newline at the end."""
+    """Return block-style YAML without a final newline. Keys are not sorted."""
     plain = orjson.loads(str.__str__(tojson(value)))
     return template_yaml(plain).removesuffix("\n...\n").rstrip("\n")
 
@@ -86,10 +86,10 @@ def b64encode(value: str) -> str:
 
 
 def b64decode(value: str) -> str:
-    """The text, in UTF-8, behind standard Base64."""
+    """Decode standard Base64 to UTF-8 text."""
     try:
         return base64.b64decode(value, validate=True).decode()
-    except ValueError:  # binascii.Error and UnicodeDecodeError are among them
+    except ValueError:  # includes binascii.Error and UnicodeDecodeError
         raise BadArguments("b64decode: the value is not base64-encoded UTF-8 text") from None
 
 
@@ -115,7 +115,7 @@ def bounded_range(*bounds: int) -> range:
 
 
 def random_string(length: int = 32, alphabet: str = string.ascii_letters + string.digits) -> str:
-    """Characters drawn from the alphabet by the kernel's generator."""
+    """Return random characters of the alphabet, using the kernel's random generator."""
     if not 0 <= length <= ITEMS or not alphabet:
         raise BadArguments(f"random_string: takes a length from 0 to {ITEMS} and an alphabet")
     return "".join(secrets.choice(alphabet) for _ in range(length))
@@ -126,8 +126,7 @@ def uuid4() -> str:
     return str(uuid.UUID(bytes=secrets.token_bytes(16), version=4))
 
 
-def _listed(value: Any) -> Any:
-    """Iterators and views, as lists."""
+def _iterable_to_list(value: Any) -> Any:
     if hasattr(value, "__iter__"):
         return list(value)
     raise TypeError
@@ -145,10 +144,11 @@ FILTERS: dict[str, Callable[..., Any]] = {
     "sha256sum": sha256sum,
 }
 
-# Their results are tainted whatever they were given: text that was checked as a whole comes apart here.
+# The results of these filters are always tainted, because decoding splits checked text into unchecked values.
 DECODERS = frozenset({"fromjson", "fromyaml", "b64decode"})
 
-# `state` is Jinja's `namespace`, a name that is taken here: {% set found = state(any=false) %}{% set found.any = true %}.
+# `state` is the `namespace` of Jinja, renamed because a variable has that name. Example:
+# {% set found = state(any=false) %}{% set found.any = true %}
 GLOBALS: dict[str, Any] = {
     "range": bounded_range,
     "dict": dict,

@@ -89,7 +89,7 @@ def located(error: TemplateError, place: str, *, secret: bool) -> str:
     """Go's message, with the position in the form that Jinja2 errors have. With `secret`, it quotes no value and no literal."""
     text = re.sub(rf'^template: {_NAME}[:\d]* (?:executing "{_NAME}" )?', "", error.safe if secret else error.message)
     if unknown := re.fullmatch(r'function "(\w+)" not defined', text):
-        text = f"there is no function `{unknown[1]}`: {_instead_of(unknown[1])}"
+        text = f"there is no function `{unknown[1]}`: {_suggest_replacement(unknown[1])}"
     elif secret:
         # The patterns accept an open end, because a long action is cut off in a message.
         text = re.sub(r'(for key "\w+"$)|"(?:\\.|[^"\\])*"?|`[^`]*`?', lambda found: found[1] or '"..."', text)
@@ -98,7 +98,7 @@ def located(error: TemplateError, place: str, *, secret: bool) -> str:
     return f"{place}, line {error.line}: {text}" if error.line else f"{place}: {text}"
 
 
-def _instead_of(name: str) -> str:
+def _suggest_replacement(name: str) -> str:
     if name in ROOT_NAMES:
         return f"in a Go template, write `.{name}.metadata.name`"
     if reason := sprig.ABSENT.get(name) or sprig.ABSENT.get(name.lower()):

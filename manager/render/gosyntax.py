@@ -64,7 +64,7 @@ OTHERWISE = {
     "nil": "`none`",
     "null": "`none`",
 }
-"""What to use for names that no filter replaces."""
+"""The Jinja2 replacements for names that have no equivalent filter."""
 
 CONVERTER = "If this is a placeholder of Capsule, convert the manifest with `copyhold import capsule`"
 """The remedy for `{{tenant.name}}` and `{{namespace}}`."""
@@ -85,7 +85,7 @@ class _Untranslatable(Exception):
 
 
 def advice(source: str, line: int, names: Names, literal: str) -> str:
-    """What to do about the Go action in this line of a template, or "" if it has none. `literal` is the fallback remedy."""
+    """Return advice on the Go action in this line of a template, or "" if there is none. `literal` is the fallback advice."""
     found = _action_in(source, line)
     if found is None:
         return ""

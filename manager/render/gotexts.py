@@ -24,15 +24,15 @@ from manager.render.supervisor import Supervisor
 from manager.render.tree import Tree
 
 ALL: Functions = {**FUNCTIONS, **sprig.FUNCTIONS}
-"""What a template can call: Go's own functions, and those of sprig that need no environment, network or files."""
+"""The functions of a template: Go's built-ins, and those of sprig that need no environment, network or files."""
 
 KEPT = 256 << 10
-"""Characters of all templates that stay parsed; their trees take some fifty times as much memory."""
+"""The total characters of the cached templates. Their trees need about fifty times as much memory."""
 
 
 @dataclass(slots=True)
 class Parsed:
-    """Templates that were parsed before, the latest used last. The oldest go when all have more than `most` characters."""
+    """A cache of parsed templates. The least recently used are evicted when the total exceeds `most` characters."""
 
     most: int = KEPT
     _known: OrderedDict[tuple[str, str], GoTemplate] = field(default_factory=OrderedDict)
@@ -72,10 +72,10 @@ def supervised(
     pause: Callable[[], None] | None,
     executor: Callable[..., Tree] | None = None,
 ) -> Tree:
-    """The answer for one job: `wire.LONG`, the result of `execute`, or {"failure": message, "exceeded": whether at a limit}.
+    """Execute one job, and return `wire.LONG`, the result of `execute`, or {"failure": message, "exceeded": bool}.
 
-    The last two also have "repeatable": whether the same job can be expected to give the same answer.
-    `executor` replaces `execute`.
+    "exceeded" is true if a limit was reached. The last two results also have "repeatable", which is true if the same job is
+    expected to give the same result. `executor` replaces `execute`.
     """
     supervisor = Supervisor(limits, pause)
     try:
@@ -119,9 +119,9 @@ def problem_of(error: TemplateError, message: str) -> Invalid:
 
 
 def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int] = ()) -> list[Tree]:
-    """The documents of a text as {"manifest": JSON, "source", "scalars", "position"}; nulls stay. Raises Invalid.
+    """Parse a text into documents as {"manifest": JSON, "source", "scalars", "position"}, keeping nulls. Raises Invalid.
 
-    Their sources name the line of the text, or that of `lines` which it comes from.
+    Each source names the template line from `lines`, or else the line of the text.
     """
     answers: list[Tree] = []
     size = 0
@@ -143,7 +143,7 @@ def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int
 
 
 def check_mapping(source: str, title: str, limits: wire.WorkerLimits) -> None:
-    """Is the text one YAML map, or nothing? Raises Invalid."""
+    """Raise Invalid unless the text is one YAML map or empty."""
     try:
         value = text.document(source, limits.document)
     except text.Unreadable as error:

@@ -24,7 +24,7 @@ NEEDS_CONDITION = "is available only in a group with policy.condition, which dec
 
 @dataclass(frozen=True, slots=True)
 class CompiledGroup:
-    """A group, compiled."""
+    """A group with its templates compiled."""
 
     prefix: str
     targets: tuple[Node, ...]
@@ -73,7 +73,7 @@ def _compile_group(group: Tree) -> CompiledGroup:
     )
     if not plan.clocked:
         for place, used in _templates(plan):
-            _unclocked(place, used)
+            _reject_clock_names(place, used)
     return plan
 
 
@@ -85,18 +85,18 @@ def _templates(plan: CompiledGroup) -> Iterator[tuple[str, CompiledTemplate]]:
         yield f"{plan.prefix}template", plan.template
 
 
-def _unclocked(place: str, template: CompiledTemplate) -> None:
+def _reject_clock_names(place: str, template: CompiledTemplate) -> None:
     name = jinja.first_clock_name(template.names)
     if name:
         raise Invalid(Reason.RENDER_FAILED, f"{place}: `{name}` {NEEDS_CONDITION}")
 
 
 class BatchVariables:
-    """The variables of a batch: objects that several jobs share are decoded, and marked, once."""
+    """The variables of a batch. An object that several jobs share is decoded and tainted once."""
 
     def __init__(self, objects: list[Any], now: str) -> None:
         self._objects = objects
-        self._marked: dict[int, Any] = {}
+        self._tainted: dict[int, Any] = {}
         self._sizes: dict[int, int] = {}
         self._now = now
 
@@ -118,9 +118,9 @@ class BatchVariables:
             return {index: self._value(name, inner, marked) for index, inner in reference.items()}
         if not marked or name not in FOREIGN:
             return self._objects[reference]
-        if reference not in self._marked:
-            self._marked[reference] = taint(self._objects[reference])
-        return self._marked[reference]
+        if reference not in self._tainted:
+            self._tainted[reference] = taint(self._objects[reference])
+        return self._tainted[reference]
 
 
 def render_job(
@@ -134,8 +134,8 @@ def render_job(
     answers, size = [], 0
     for manifest, source, scalars in _manifests(plan, job, inputs, variables, limits):
         for document, place, paths in expand(manifest, source, scalars, plan.prefix):
-            written = _written(with_metadata(document, labels, annotations, f"{plan.prefix}{place}"), plan, place, limits)
-            size += len(written) + _weight(paths)
+            written = _encode(with_metadata(document, labels, annotations, f"{plan.prefix}{place}"), plan, place, limits)
+            size += len(written) + _paths_size(paths)
             if size > limits.job + limits.inputs:
                 message = f"the documents of the group have more than {limits.job} bytes beyond their inputs: split the group"
                 raise Invalid(Reason.RENDER_FAILED, message)
@@ -146,7 +146,7 @@ def render_job(
 def _manifests(
     plan: CompiledGroup, job: Tree, inputs: BatchVariables, variables: Tree, limits: wire.WorkerLimits
 ) -> Iterator[tuple[Any, str, list[Path]]]:
-    """(manifest, source, scalars) from all three kinds of sources."""
+    """Yield (manifest, source, scalars) for the targets, the template and the copies."""
     for index, node in enumerate(plan.targets):
         run = Run(variables, limits.document + limits.inputs)
         yield run.render(node), f"targets[{index}]", run.scalars
@@ -200,7 +200,7 @@ def _documents(
 
 
 def _strings(node: Node, variables: Tree, limits: wire.WorkerLimits) -> dict[str, str]:
-    """Rendered labels or annotations. Raises Invalid where a value is no scalar."""
+    """Render labels or annotations. Raises Invalid if a value is not a scalar."""
     rendered = Run(variables, limits.document).render(node, ("metadata",))
     try:
         return {key: str(jinja.to_text(value)) for key, value in rendered.items()}
@@ -212,7 +212,7 @@ def _strings(node: Node, variables: Tree, limits: wire.WorkerLimits) -> dict[str
 def expand(
     manifest: Any, source: str, scalars: list[Path], prefix: str, depth: int = 0
 ) -> Iterator[tuple[Tree, str, list[Path]]]:
-    """A list of objects as its items; anything else as itself. Raises Invalid for what is no object."""
+    """Yield the items of a List, or else the manifest itself. Raises Invalid for a value that is not a Kubernetes object."""
     if not isinstance(manifest, dict):
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}{source}: not a map: a manifest starts with apiVersion and kind")
     kind, version = manifest.get("kind"), manifest.get("apiVersion")
@@ -224,7 +224,7 @@ def expand(
     if depth > 2:
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}{source}: the lists are nested too deeply: use one list")
     for index, item in enumerate(manifest["items"] or ()):
-        whole = {"apiVersion": version, "kind": kind.removesuffix("List"), **item} if _implied(kind, item) else item
+        whole = {"apiVersion": version, "kind": kind.removesuffix("List"), **item} if _inherits_type(kind, item) else item
         inner = [path[2:] for path in scalars if path[:2] == ("items", index)]
         yield from expand(whole, f"{source}{', ' if ' ' in source else '.'}items[{index}]", inner, prefix, depth + 1)
 
@@ -238,13 +238,13 @@ def _is_list(manifest: Tree) -> bool:
     return built_in or not (isinstance(metadata, dict) and metadata.get("name"))
 
 
-def _implied(kind: str, item: Any) -> bool:
-    """Do the items of a typed list (`ConfigMapList`) leave out what the list says?"""
+def _inherits_type(kind: str, item: Any) -> bool:
+    """Return True if the item can inherit its apiVersion and kind from a typed list such as `ConfigMapList`."""
     return kind != "List" and isinstance(item, dict)
 
 
 def with_metadata(manifest: Tree, labels: dict[str, str], annotations: dict[str, str], place: str) -> Tree:
-    """The manifest with the group's additional labels and annotations, which win. Raises Invalid where the place is no map."""
+    """Add the group's labels and annotations, which override the manifest's. Raises Invalid if the metadata is not a map."""
     if not labels and not annotations:
         return manifest
     metadata = manifest.get("metadata") or {}
@@ -260,12 +260,12 @@ def with_metadata(manifest: Tree, labels: dict[str, str], annotations: dict[str,
     return {**manifest, "metadata": {**metadata, **added}}
 
 
-def _weight(paths: list[Path]) -> int:
-    """About the bytes that the paths take in an answer."""
+def _paths_size(paths: list[Path]) -> int:
+    """Estimate the size of the paths in an answer, in bytes."""
     return sum(len(part) + 3 if isinstance(part, str) else 6 for path in paths for part in path)
 
 
-def _written(document: Tree, plan: CompiledGroup, source: str, limits: wire.WorkerLimits) -> bytes:
+def _encode(document: Tree, plan: CompiledGroup, source: str, limits: wire.WorkerLimits) -> bytes:
     try:
         written = orjson.dumps(document)
     except orjson.JSONEncodeError:
@@ -281,11 +281,11 @@ _LABEL = re.compile(r"([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?")
 
 
 def query_text(run: Run, place: str, source: str) -> str:
-    """A name or a label value of a query. What else it could become, a path or a second requirement, is refused."""
+    """Render a name or a label value of a query. Any other result, such as a path or a second requirement, is rejected."""
     if not jinja.is_template(source):
         return source
     leaf: Any = leaf_of(source, place, None)
-    _unclocked(place, leaf.template)
+    _reject_clock_names(place, leaf.template)
     rendered = run.string(leaf)
     label = "selector" in place
     if not (_LABEL if label else _NAME).fullmatch(rendered):
@@ -300,7 +300,7 @@ def query_text(run: Run, place: str, source: str) -> str:
 
 
 def check_group(group: Tree) -> list[Invalid]:
-    """All that can be said about a group before there are variables, with field paths from `spec`."""
+    """Return the problems of a group that can be found without variables. Their field paths start at `spec`."""
     problems = list(_literal_problems(group)) if group.get("literal") else _template_problems(group)
     problems = [_without_literals(problem, group) for problem in problems]
     for name in ("condition", "readyExpr"):
@@ -344,7 +344,7 @@ def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], names: Names, *
     for place, template in used:
         if not clocked:
             try:
-                _unclocked(place, template)
+                _reject_clock_names(place, template)
             except Invalid as problem:
                 yield problem
         for failure in jinja.unknown_variables(template.source, template.names - known, names):

@@ -72,9 +72,9 @@ class Draft:
 
     def events(self, events: Iterator[Any]) -> Iterator[Any]:
         """The events with the values in place of their placeholders. Raises Unreadable."""
-        return self._filled(events) if self._slots else events
+        return self._fill(events) if self._slots else events
 
-    def _filled(self, events: Iterator[Any]) -> Iterator[Any]:
+    def _fill(self, events: Iterator[Any]) -> Iterator[Any]:
         for event in events:
             if getattr(event, "anchor", None):
                 event.anchor = _PLACEHOLDER.sub(lambda found: self._slot(found).text, event.anchor)
@@ -104,7 +104,7 @@ class Draft:
                 return written
             if event.style in _BLOCK:
                 return self._in_block(slot, found, event)
-            return _indented(written, slot.margin.lstrip(" "))
+            return _indent(written, slot.margin.lstrip(" "))
 
         return _PLACEHOLDER.sub(value, event.value)
 
@@ -113,7 +113,7 @@ class Draft:
         block = found.string
         kept = _spaces(block[block.rfind("\n", 0, found.start()) + 1 : found.start()])
         removed = self._places[found[1] or found[2]][1] - kept
-        written = _indented(slot.text, slot.margin[min(removed, _spaces(slot.margin)) :])
+        written = _indent(slot.text, slot.margin[min(removed, _spaces(slot.margin)) :])
         is_last = block.count("\n", found.end()) == len(block) - found.end()
         return written.rstrip("\n") if is_last and not _KEEPING.search(self._lines[event.start_mark.line]) else written
 
@@ -142,7 +142,7 @@ def _line_before(parts: Sequence[Part], index: int) -> str:
 
 def _data(json: str, place: Any, *, entries: bool) -> Iterator[Any]:
     """The events of a JSON value at the place of a scalar. With `entries`, only those inside the outermost brackets."""
-    if json[0] == '"':  # the usual case, for which a parser costs more than the rest
+    if json[0] == '"':  # the common case, which is much faster without a parser
         place.value, place.implicit = orjson.loads(json), (False, True)
         yield place
         return
@@ -169,7 +169,7 @@ def _quotes_look_wrong(found: re.Match[str], style: str) -> bool:
     return not found.string.startswith(("{", "["))
 
 
-def _indented(lines: str, margin: str) -> str:
+def _indent(lines: str, margin: str) -> str:
     return re.sub(r"\n(?=[^\r\n])", lambda _: f"\n{margin}", lines) if margin else lines
 
 

@@ -29,8 +29,8 @@ from manager.render.taint import CheckedText, Slot, composed, concat, is_tainted
 from manager.render.unknown_names import LITERAL
 
 CACHED = 2048
-SOURCE = 1 << 20  # characters of one template
-POWER = 4096  # bits of a number
+SOURCE = 1 << 20  # the maximum length of a template
+POWER = 4096  # the maximum size of a number, in bits
 
 Variables = Mapping[str, Any]
 
@@ -66,7 +66,7 @@ class MissingValue(StrictUndefined):
 
 
 class ValueEnvironment(ImmutableSandboxedEnvironment):
-    """The sandbox with bounds on single operations, and maps whose fields are found without a detour."""
+    """The sandbox, with limits on single operations and a fast path for the fields of maps."""
 
     intercepted_binops = frozenset({"+", "*", "**", "%"})
 
@@ -82,24 +82,24 @@ class ValueEnvironment(ImmutableSandboxedEnvironment):
         return ScriptLexer(self)
 
     def getattr(self, obj: Any, attribute: str) -> Any:
-        """`a.b`: a field of a map at once; the methods of maps as in any Jinja2."""
+        """Evaluate `a.b`. A key of a map is read directly, unless it has the name of a dict method."""
         if isinstance(obj, dict) and attribute not in _METHODS and attribute in obj:
             return obj[attribute]
         return super().getattr(obj, attribute)
 
     def call(self, context: Context, function: Any, /, *args: Any, **kwargs: Any) -> Any:
-        """Calls, of which `{% call %}` may only meet macros: its output is not looked at again."""
+        """Call a function. `{% call %}` is allowed only with a macro, because its output is not checked again."""
         if "caller" in kwargs and not isinstance(function, Macro):
             raise BadArguments("`call` needs a macro")
         return super().call(context, function, *args, **kwargs)
 
     def _parse(self, source: str, name: str | None, filename: str | None) -> nodes.Template:
-        tree: nodes.Template = _Rewrite().visit(_supported(super()._parse(source, name, filename)))
+        tree: nodes.Template = _Rewrite().visit(_reject_unsupported(super()._parse(source, name, filename)))
         return tree
 
 
 class TextEnvironment(ValueEnvironment):
-    """The same, with marks that survive every operator, filter and call."""
+    """A ValueEnvironment that propagates taint through every operator, filter and call."""
 
     intercepted_binops = frozenset({"+", "-", "*", "/", "//", "**", "%"})
 
@@ -108,7 +108,7 @@ class TextEnvironment(ValueEnvironment):
         # With `pass_context`, Jinja2 does not merge the result of a constant expression into the author's text.
         self.finalize = pass_context(lambda _, value: to_text(value))
         self.concat = concat  # type: ignore[method-assign]  # Jinja2 joins the output of macros and blocks with it
-        self.filters = {name: _marking(name, filter) for name, filter in self.filters.items()} | template_warnings.FILTERS
+        self.filters = {name: _propagate_taint(name, filter) for name, filter in self.filters.items()} | template_warnings.FILTERS
 
     def call_binop(self, context: Context, operator: str, left: Any, right: Any) -> Any:
         """`left operator right`."""
@@ -116,25 +116,28 @@ class TextEnvironment(ValueEnvironment):
         return taint(result) if is_tainted(left) or is_tainted(right) else result
 
     def call(self, context: Context, function: Any, /, *args: Any, **kwargs: Any) -> Any:
-        """The output of a macro keeps its parts. Any other result is as tainted as what the call works on."""
+        """Call a function.
+
+        The output of a macro keeps its parts. Any other result is tainted if the receiver or an argument is.
+        """
         result = super().call(context, function, *args, **kwargs)
         if isinstance(function, Macro | LoopContext):
             return result
         return taint(result) if is_tainted((getattr(function, "__self__", None), args, kwargs)) else result
 
 
-_JOINED = "~joined"  # no template can write this name of a filter
+_JOINED = "~joined"  # a template cannot contain this filter name
 _BLOCK = "_block_"  # the text of a block, before its filters
 
 
 class _Rewrite(NodeTransformer):
-    """Leads the constructs that bypass filters and operators through a filter, where they are bounded and marked.
+    """Rewrites the constructs that bypass filters and operators to use a filter, which applies limits and taint.
 
-    `a ~ b` is one; the blocks `{% set x %}` and `{% filter f %}` are taken apart into text and filters, also because Jinja2
-    itself fails on names in the filters of a `set` block.
+    `a ~ b` becomes a filter call. The blocks `{% set x %}` and `{% filter f %}` are split into their text and their filters. This
+    also avoids a failure of Jinja2 on names in the filters of a `set` block.
     """
 
-    def visit_Concat(self, node: nodes.Concat) -> nodes.Node:  # noqa: N802 - the visitor's rule for names
+    def visit_Concat(self, node: nodes.Concat) -> nodes.Node:  # noqa: N802 - the visitor requires this name
         self.generic_visit(node)
         return _filter(nodes.List(node.nodes, lineno=node.lineno, environment=node.environment), _JOINED, node)
 
@@ -142,7 +145,7 @@ class _Rewrite(NodeTransformer):
         self.generic_visit(node)
         if node.filter is None:
             return node
-        chain = _fed(node.filter)
+        chain = _apply_to_block(node.filter)
         return [
             nodes.AssignBlock(_name("store", node), None, node.body, lineno=node.lineno, environment=node.environment),
             nodes.Assign(node.target, chain, lineno=node.lineno, environment=node.environment),
@@ -151,7 +154,7 @@ class _Rewrite(NodeTransformer):
     def visit_FilterBlock(self, node: nodes.FilterBlock) -> nodes.Node:  # noqa: N802 - as above
         self.generic_visit(node)
         made = nodes.AssignBlock(_name("store", node), None, node.body, lineno=node.lineno, environment=node.environment)
-        put = nodes.Output([_fed(node.filter)], lineno=node.lineno, environment=node.environment)
+        put = nodes.Output([_apply_to_block(node.filter)], lineno=node.lineno, environment=node.environment)
         return nodes.Scope([made, put], lineno=node.lineno, environment=node.environment)
 
 
@@ -163,8 +166,8 @@ def _filter(inner: nodes.Expr | None, name: str, at: nodes.Node) -> nodes.Filter
     return nodes.Filter(inner, name, [], [], None, None, lineno=at.lineno, environment=at.environment)
 
 
-def _fed(chain: nodes.Filter) -> nodes.Filter:
-    """The filters of a block, over the block's text."""
+def _apply_to_block(chain: nodes.Filter) -> nodes.Filter:
+    """Make the block's text the input of its filter chain."""
     innermost = chain
     while isinstance(innermost.node, nodes.Filter):
         innermost = innermost.node
@@ -172,8 +175,8 @@ def _fed(chain: nodes.Filter) -> nodes.Filter:
     return chain
 
 
-def _marking(name: str, filter: Callable[..., Any]) -> Callable[..., Any]:
-    """The filter, whose result is tainted when anything that goes in is."""
+def _propagate_taint(name: str, filter: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a filter so that its result is tainted if any argument is."""
 
     @functools.wraps(filter)
     def marked(*args: Any, **kwargs: Any) -> Any:
@@ -191,7 +194,7 @@ def _marking(name: str, filter: Callable[..., Any]) -> Callable[..., Any]:
     return marked
 
 
-def _supported(tree: nodes.Template) -> nodes.Template:
+def _reject_unsupported(tree: nodes.Template) -> nodes.Template:
     for node in tree.find_all(_UNSUPPORTED):
         raise TemplateSyntaxError("include, import, extends, block and autoescape are not available", node.lineno)
     return tree
@@ -209,7 +212,7 @@ _UNSUPPORTED = (
 
 
 def to_text(value: Any) -> Any:
-    """What a value is as text: strings as they are, the words of JSON for the rest; maps and lists have no text."""
+    """Convert a scalar to text, with the JSON spelling for null, booleans and numbers. Maps and lists are rejected."""
     if isinstance(value, str):
         return value
     if value is None:
@@ -226,7 +229,7 @@ def to_text(value: Any) -> Any:
 
 
 class _NoText(BadArguments):
-    """A value that has no text is written into a string."""
+    """A value without a text form, such as a map, was written into a string."""
 
 
 _NO_TEXT = f"a map, a list or a function cannot be written as text: use `tojson`; {LITERAL}"
@@ -271,9 +274,9 @@ class CompiledTemplate:
     _template: Template
 
     def value(self, variables: Variables, inputs: int = 0) -> Any:
-        """The typed value of a whole expression, the text otherwise. `variables` hold `GLOBALS`, too. Raises Failed.
+        """Return the typed value of a single expression, or else the text. `variables` must include `GLOBALS`. Raises Failed.
 
-        The text may be longer than its limit by `inputs`, the size of the objects that the template reads.
+        The text may exceed its limit by `inputs`, the size of the objects that the template reads.
         """
         try:
             context = self._template.new_context(variables, shared=True)  # type: ignore[arg-type]
@@ -286,7 +289,7 @@ class CompiledTemplate:
         except Failed as failure:
             raise Failed(failure.message, failure.line or self._line(failure.__traceback__)) from None
         except Exception as error:
-            # Every class: a template can raise whatever Python raises, and its text may quote a value.
+            # A template can raise any Python exception, and its text may quote a value.
             line = self._line(error.__traceback__) or 1
             raise Failed(_reason(error, self.source, variables, line), line) from None
 
@@ -300,7 +303,7 @@ class CompiledTemplate:
         return self._template.environment.concat(pieces)
 
     def _line(self, trace: TracebackType | None) -> int:
-        """The template's line in which the innermost of its frames stood."""
+        """Return the template line of the innermost traceback frame that belongs to this template."""
         line = 0
         while trace is not None:
             if trace.tb_frame.f_globals.get("__jinja_template__") is self._template:
@@ -328,7 +331,7 @@ def compile_template(source: str, *, text: bool = False, known: Names = NO_NAMES
 
 
 def is_template(text: str) -> bool:
-    """Is there anything to render in it?"""
+    """Return True if the text contains a Jinja2 delimiter."""
     return "{" in text and _DELIMITER.search(text) is not None
 
 
@@ -337,7 +340,7 @@ def _compile(source: str, environment: ValueEnvironment, known: Names, *, typed:
         raise Failed(f"the template has more than {SOURCE} characters: split it, or set `engine: none` on the group")
     try:
         tree = environment.parse(source)
-        names = (meta.find_undeclared_variables(tree) - set(environment.globals) | _go_range(tree)) - _assigned(tree)
+        names = (meta.find_undeclared_variables(tree) - set(environment.globals) | _go_range(tree)) - _assigned_names(tree)
         expression = _sole_expression(tree) if typed else None
         if expression is not None:
             tree = nodes.Template([nodes.Assign(nodes.Name("result", "store"), expression, lineno=1)], lineno=1)
@@ -374,13 +377,13 @@ def _go_range(tree: nodes.Template) -> set[str]:
     return {node.name for node in read if isinstance(node, nodes.Name) and node.name == "range"}
 
 
-def _assigned(tree: nodes.Template) -> set[str]:
-    """Names that the template sets somewhere, if only on one branch."""
+def _assigned_names(tree: nodes.Template) -> set[str]:
+    """Return the names that the template assigns anywhere, even on only one branch."""
     return {name.name for name in tree.find_all(nodes.Name) if name.ctx != "load"} | {m.name for m in tree.find_all(nodes.Macro)}
 
 
 def _sole_expression(tree: nodes.Template) -> nodes.Expr | None:
-    """The expression of a template that is nothing else."""
+    """Return the expression if the template consists of exactly one, and otherwise None."""
     if len(tree.body) != 1 or not isinstance(tree.body[0], nodes.Output):
         return None
     parts = tree.body[0].nodes
@@ -388,13 +391,13 @@ def _sole_expression(tree: nodes.Template) -> nodes.Expr | None:
 
 
 def _reason(error: Exception, source: str, variables: Variables, line: int) -> str:
-    """Why it failed, without a value."""
+    """Describe the error without quoting a value."""
     if isinstance(error, BadArguments):
         return _whole_object(source, line) if isinstance(error, _NoText) else str(error)
     if isinstance(error, SecurityError):
         return "the sandbox does not allow this attribute or call"
     if isinstance(error, UndefinedError):
-        return _undefined(error.message, source, variables, line)
+        return _describe_undefined(error.message, source, variables, line)
     if isinstance(error, TemplateRuntimeError) and (message := _no_function(str(error), source)):
         return message
     if isinstance(error, MemoryError):
@@ -404,8 +407,8 @@ def _reason(error: Exception, source: str, variables: Variables, line: int) -> s
     return f"an operator, filter or function cannot be used with these values ({type(error).__name__})"
 
 
-def _undefined(message: str | None, source: str, variables: Variables, line: int) -> str:
-    if not isinstance(message, _MissingName) or not message or message not in source:  # a computed name may be a Secret's
+def _describe_undefined(message: str | None, source: str, variables: Variables, line: int) -> str:
+    if not isinstance(message, _MissingName) or not message or message not in source:  # a computed name may be secret
         return "a value is not defined: if it is optional, use `is defined` or `default`"
     if message.owner is missing:
         return unknown_names.unknown_variable(message, source, Names(variables.get("context", ()), variables.get("params")))
@@ -453,7 +456,7 @@ def unknown_variables(source: str, names: frozenset[str], known: Names) -> list[
 
 
 def first_clock_name(names: frozenset[str]) -> str:
-    """The first name that only groups with a condition have; empty when there is none."""
+    """Return the first of the names that is available only in groups with a condition, or ""."""
     return min(names & CLOCKED, default="")
 
 

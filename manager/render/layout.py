@@ -47,7 +47,7 @@ def _cut(slot: Slot, rest: str) -> Part:
         return slot
     escaped = slot.escaped or (bool(slot.json) and not slot.yaml)
     if escaped and _WORD.fullmatch(rest):
-        return rest  # `tojson | trim('"')` asks YAML for the type of a word
+        return rest  # with `tojson | trim('"')`, the author wants YAML to infer the type
     return Slot(rest, margin=slot.margin, escaped=escaped)
 
 

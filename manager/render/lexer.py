@@ -11,7 +11,7 @@ from jinja2 import Environment, TemplateSyntaxError
 from jinja2.lexer import TOKEN_COMMENT_BEGIN, Lexer
 
 COMMENT = r"(?<!\$)\{#(?![\w.:-]+\})"
-"""Where a comment begins."""
+"""The pattern for the start of a comment."""
 
 _COMMENT_END = r"(?<!\$\{)#\}"
 

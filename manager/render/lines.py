@@ -10,7 +10,7 @@ from policy.ssa.fields import index_of
 
 
 def line_of(source: str, position: int, path: Sequence[str]) -> int | None:
-    """The line, from 1, at which a field of one document of the text begins; None where the text does not write it.
+    """Return the line (from 1) of a field in the document at `position`, or None if the text lacks the field.
 
     Raises Unreadable.
     """
@@ -22,7 +22,7 @@ def line_of(source: str, position: int, path: Sequence[str]) -> int | None:
 
 
 def _inner(node: Node | None, part: str) -> tuple[Node | None, Node | None]:
-    """Where one part of a path begins in a map or a list, and what stands there; None for what is not there."""
+    """Follow one path step. Return the node at which the entry starts and its value node, or (None, None)."""
     if isinstance(node, MappingNode):
         keys = ((key, item) for key, item in node.value if isinstance(key, ScalarNode) and key.value == part)
         return next(keys, (None, None))

@@ -5,11 +5,11 @@ from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 
 MOST = 20_000
-"""Lines of a text of which that is told: beyond, nobody looks for one."""
+"""The maximum number of output lines for which template lines are recorded."""
 
 
 class RenderedText(str):
-    """A text. `lines[n]` is the line of the template, from 1, where line n of the text begins; empty where that is not known."""
+    """Template output. `lines[n]` is the template line (from 1) that starts output line n. `lines` is empty if unknown."""
 
     lines: Sequence[int]
     inputs: int  # the bytes of the template's data

@@ -44,12 +44,12 @@ from policy.substitution import Values
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 
-TRIED = 2  # jobs of one group that may run over a bound before the rest of that group's jobs share the verdict
-RESTARTS = 5  # starts of a long render whose worker is lost to other jobs
+TRIED = 2  # after this many jobs of a group exceed a limit, its remaining jobs get the same error
+RESTARTS = 5  # the maximum attempts of a long render whose worker is stopped by other jobs
 
 
 class Renderer:
-    """Renders in at most `workers` processes (1 or 2 are enough: each does more than 10,000 documents a second)."""
+    """Renders in at most `workers` processes. One or two are enough: each renders more than 10,000 documents a second."""
 
     def __init__(
         self,
@@ -59,7 +59,10 @@ class Renderer:
         rendered: Callable[[str, float], None] = lambda _result, _seconds: None,
         restarted: Callable[[str], None] = lambda _cause: None,
     ) -> None:
-        """`rendered` is told of each job, ok or invalid, and its share of the seconds; `restarted` why a process was replaced."""
+        """`rendered` is called for each job with "ok" or "invalid" and its share of the time.
+
+        `restarted` is called with the reason why a worker was replaced.
+        """
         self._limits = limits or wire.WorkerLimits()
         self._slots = asyncio.Semaphore(workers)
         self._long_slots = asyncio.Semaphore(max(workers - 1, 1))
@@ -72,7 +75,7 @@ class Renderer:
         self._restarted = restarted
 
     async def render(self, jobs: Sequence[Job], now: datetime) -> list[list[Document] | Problem]:
-        """The documents of each job, in order, or the problem that kept them. `now` is what templates with a clock see."""
+        """Return the documents or the problem of each job, in order. `now` is the time for templates that may use it."""
         started = monotonic()
         # Go templates run first, because they can be long renders. Their output is then read with the rest of the group.
         converter = GoJobs()
@@ -97,15 +100,15 @@ class Renderer:
 
         rendered = iter(await self._answers([job for job in jobs if id(job) not in failed], request, lambda job: job.group))
         answers = [failed.get(id(job)) or next(rendered) for job in jobs]
-        self._tell(answers, started)
+        self._record_metrics(answers, started)
         copier = Copier()
         return [
-            answer if isinstance(answer, Problem) else _completed(copier, job, answer)
+            answer if isinstance(answer, Problem) else _add_copies(copier, job, answer)
             for job, answer in zip(jobs, answers, strict=True)
         ]
 
     async def check(self, groups: Sequence[Group]) -> list[Invalid]:
-        """What is wrong with the templates and conditions of `spec.resources`, with field paths; empty when nothing is."""
+        """Return the problems in the templates and conditions of `spec.resources`, with their field paths."""
         described = [(index, group) for index, group in enumerate(groups)]
         needs = {wire.CEL for group in groups if group.policy.condition is not None or group.policy.ready_expr}
         needs |= {wire.GOTEMPLATE for group in groups if group.engine is Engine.GOTEMPLATE}
@@ -124,7 +127,10 @@ class Renderer:
         return found
 
     async def queries(self, items: Sequence[tuple[Query, Manifest]]) -> list[Query | Problem]:
-        """Each query with its strings rendered over its variables, or its problem, to which `query_problem` adds the place."""
+        """Render the strings of each query with its variables.
+
+        Pass a returned problem to `query_problem` to add its field path.
+        """
 
         def request(batch: Sequence[tuple[Query, Manifest]]) -> Manifest:
             shared = BatchObjects()
@@ -138,11 +144,11 @@ class Renderer:
         ]
 
     async def conditions(self, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
-        """The verdict of each (condition, live object or None)."""
+        """Evaluate each (condition, live object or None)."""
         return await self._verdicts("conditions", items, now)
 
     async def readiness(self, items: Sequence[tuple[str, Manifest]], now: datetime) -> list[bool | Problem]:
-        """The verdict of each (readyExpr, live object)."""
+        """Evaluate each (readyExpr, live object)."""
         return await self._verdicts("readiness", items, now)
 
     async def _verdicts(self, op: str, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
@@ -154,13 +160,13 @@ class Renderer:
         return [_verdict(answer) for answer in await self._answers(items, request, lambda item: item[0], needs=wire.CEL)]
 
     async def gotemplates(self, jobs: Sequence[GoJob], now: datetime) -> list[RenderedText | Problem]:
-        """The text of each Go template over its data, or Invalid, which names the template's line.
+        """Return the output of each Go template, or Invalid with the template's line.
 
-        `now` is what its functions see as the time. A long render is not repeated while its job is unchanged.
+        `now` is the time for its functions. A long render is not repeated while its job is unchanged.
         """
         started = monotonic()
         texts = await self._gotexts(jobs, now)
-        self._tell(texts, started)
+        self._record_metrics(texts, started)
         return texts
 
     async def _gotexts(self, jobs: Sequence[GoJob], now: datetime) -> list[RenderedText | Problem]:
@@ -185,15 +191,15 @@ class Renderer:
         return texts
 
     async def goparse(self, items: Sequence[tuple[str, str]]) -> list[Problem | None]:
-        """For each (name, text): None, or Invalid where that text is no Go template."""
+        """For each (name, text), return Invalid if the text is not a valid Go template, and otherwise None."""
         return await self._answers(
             items, lambda batch: {"op": "goparse", "items": list(batch)}, lambda item: item[1], needs=wire.GOTEMPLATE
         )
 
     async def manifests(self, texts: Sequence[str], title: str) -> list[list[Document] | Problem]:
-        """The documents of each YAML text, nulls included; `title` is how their sources begin (`gotemplate, line 3`).
+        """Parse each YAML text into documents, keeping nulls. Their sources start with `title`, as in `gotemplate, line 3`.
 
-        The line is that of the text, and of an `Output` that of its template.
+        For a `RenderedText`, the line is that of its template.
         """
 
         def request(batch: Sequence[str]) -> Manifest:
@@ -207,18 +213,18 @@ class Renderer:
         ]
 
     async def substituted(self, jobs: Sequence[SubstitutionJob]) -> list[list[Document] | Problem]:
-        """The documents of each job's manifests, their references replaced."""
+        """Return the documents of each job's manifests, with their references replaced."""
 
         def request(batch: Sequence[SubstitutionJob]) -> Manifest:
             return _substitution("substitute", [(job.manifests, job.values) for job in batch])
 
         started = monotonic()
         answers = await self._answers(jobs, request, lambda job: job.manifests)
-        self._tell(answers, started)
+        self._record_metrics(answers, started)
         return [answer if isinstance(answer, Problem) else [_document(item) for item in answer] for answer in answers]
 
     async def charts(self, jobs: Sequence[ChartJob]) -> list[ChartTexts | Problem]:
-        """The texts of each chart, their references replaced."""
+        """Return the text fields of each chart, with their references replaced."""
 
         def request(batch: Sequence[ChartJob]) -> Manifest:
             return _substitution("charts", [(job.texts, job.values) for job in batch])
@@ -227,7 +233,7 @@ class Renderer:
         return [answer if isinstance(answer, Problem) else _texts(answer) for answer in answers]
 
     async def mappings(self, texts: Sequence[str], title: str) -> list[Problem | None]:
-        """For each text: None, or Invalid where it is no YAML map (nothing is one, too)."""
+        """For each text, return Invalid unless it is a YAML map or empty, and otherwise None."""
         return await self._answers(
             texts,
             lambda batch: {"op": "mappings", "texts": list(batch), "title": title},
@@ -236,27 +242,27 @@ class Renderer:
         )
 
     async def warm(self) -> None:
-        """Start a process before there is work: the first of a parent's targets does not wait for it."""
+        """Start a worker in advance, so that the first render does not wait for it."""
         async with self._slots:
             self._idle.append(await self._worker())
 
     async def close(self) -> None:
-        """End the processes. Work that is still asked for is refused."""
+        """Stop the workers. Later requests are rejected."""
         self._closed = True
         idle, self._idle = self._idle, []
         await asyncio.gather(*(worker.end() for worker in idle))
 
-    def _tell(self, answers: Sequence[Any], started: float) -> None:
+    def _record_metrics(self, answers: Sequence[Any], started: float) -> None:
         for answer in answers:
             self._rendered("invalid" if isinstance(answer, Problem) else "ok", (monotonic() - started) / len(answers))
 
     async def _answers(
         self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], *, needs: str = ""
     ) -> list[Any]:
-        """One answer per item: in batches, side by side as far as there are workers."""
+        """Return one answer per item. The items are sent in batches, which run in parallel if there are several workers."""
         size = self._limits.jobs
         batches = [items[start : start + size] for start in range(0, len(items), size)]
-        # return_exceptions: none is left running when another has failed.
+        # With return_exceptions, no batch is left running after another has failed.
         with rendering():
             results = await asyncio.gather(
                 *(self._batch(batch, request, kin, needs) for batch in batches), return_exceptions=True
@@ -301,7 +307,7 @@ class Renderer:
     async def _one_by_one(
         self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], needs: str
     ) -> list[Any]:
-        """The second and last try. A group that keeps running over its bound must not cost it once per namespace."""
+        """Retry each item alone, once. A group that keeps exceeding a limit is not retried for every namespace."""
         verdicts: dict[int, list[Problem]] = {}
         answers: list[Any] = []
         for item in items:
@@ -313,7 +319,7 @@ class Renderer:
                 answers.append(_problem((await self._ask(orjson.dumps(request([item])), needs))[0]))
             except (Ended, Overran) as reason:
                 self._restarted(_cause(reason))
-                failed.append(_guilty(reason, self._limits))
+                failed.append(_worker_failure(reason, self._limits))
                 answers.append(failed[-1])
         return answers
 
@@ -328,7 +334,7 @@ class Renderer:
                 except (Ended, Overran) as reason:
                     self._restarted(_cause(reason))
                     if stopped:
-                        return {"failure": _guilty(reason, self._limits).message, "exceeded": True}
+                        return {"failure": _worker_failure(reason, self._limits).message, "exceeded": True}
                     stopped = True
                     continue
                 if answer is not None:
@@ -344,7 +350,7 @@ class Renderer:
             while True:
                 async with self._slots:  # first in, first out: all requests that wait run between two slices
                     if worker is None:
-                        worker = await self._prepared(wire.GOTEMPLATE)
+                        worker = await self._worker_with_engines(wire.GOTEMPLATE)
                     elif worker in self._idle:
                         self._idle.remove(worker)
                     else:
@@ -369,13 +375,13 @@ class Renderer:
 
     async def _ask(self, frame: bytes, needs: str) -> list[Any]:
         async with self._slots:
-            worker = await self._prepared(needs)
+            worker = await self._worker_with_engines(needs)
             answer = await worker.ask(frame, self._limits, wire.patience(self._limits, len(frame)))
             await self._release(worker, answer)
         answers: list[Any] = answer["answers"]
         return answers
 
-    async def _prepared(self, needs: str) -> Worker:
+    async def _worker_with_engines(self, needs: str) -> Worker:
         """A worker that has loaded the engines in `needs`, which are separated by spaces."""
         worker = await self._worker()
         for engine in set(needs.split()) - worker.knows:
@@ -404,7 +410,7 @@ class Renderer:
 
 
 def _substitution(op: str, jobs: Sequence[tuple[Any, Values]]) -> Manifest:
-    """What these jobs have in common travels once."""
+    """Build a substitution request, in which a template that several jobs share is sent once."""
     templates = Numbers()
     entries = [{"template": templates.number(template), "values": values} for template, values in jobs]
     return {"op": op, "templates": templates.values, "jobs": entries}
@@ -416,7 +422,7 @@ def _texts(answer: Manifest) -> ChartTexts:
     )
 
 
-def _completed(copier: Copier, job: Job, answer: Manifest) -> list[Document] | Problem:
+def _add_copies(copier: Copier, job: Job, answer: Manifest) -> list[Document] | Problem:
     documents = copier.complete(job, [_document(item) for item in answer["documents"]])
     return documents if isinstance(documents, Problem) else Documents(documents, map(tuple, answer["warnings"]))
 
@@ -428,7 +434,7 @@ def _document(item: Manifest, text: str = "") -> Document:
 
 
 def _problem(answer: Any) -> Any:
-    """A problem as the exception that it is; any other answer as it is."""
+    """Convert a problem answer to its exception. Other answers are returned unchanged."""
     if isinstance(answer, dict) and "problem" in answer:
         kind, reason, message = answer["problem"]
         return PROBLEMS[kind](Reason(reason), message)
@@ -445,14 +451,14 @@ def _rendered(answer: Manifest | Problem) -> RenderedText | Problem:
 
 
 def _verdict(answer: bool | Problem) -> bool | Problem:
-    """What a condition came to; one that ran over a bound failed as a condition does, not as a template."""
+    """Report a condition that exceeded a limit as ConditionFailed, not as RenderFailed."""
     if isinstance(answer, Problem) and answer.reason == Reason.RENDER_FAILED:
         return Invalid(Reason.CONDITION_FAILED, TOO_MUCH)
     return answer
 
 
 def _frame(request: Manifest) -> bytes | None:
-    """What is sent; None where something in it is nested deeper than the library writes."""
+    """Encode a request, or return None if it is nested too deeply for orjson."""
     try:
         return orjson.dumps(request)
     except orjson.JSONEncodeError:
@@ -463,7 +469,7 @@ def _cause(reason: Exception) -> str:
     return "time" if isinstance(reason, Overran) else "died"
 
 
-def _guilty(reason: Exception, limits: wire.WorkerLimits) -> Invalid:
+def _worker_failure(reason: Exception, limits: wire.WorkerLimits) -> Invalid:
     if isinstance(reason, Overran):
         return Invalid(Reason.RENDER_FAILED, f"rendering took longer than {reason.bound:.2g} s twice: simplify the templates")
     memory = limits.memory // wire.MIB

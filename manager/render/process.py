@@ -13,15 +13,15 @@ from manager import processes
 from manager.render import wire
 
 LIBRARIES = ("jinja2", "markupsafe", "orjson", "yaml", "re2", "tzdata", "cryptography", "_cffi_backend", "bcrypt")
-"""What a worker may import, wherever the interpreter has it from."""
+"""The libraries that a worker must be able to import, wherever they are installed."""
 
 
 class Ended(Exception):
-    """The process is gone, without an answer."""
+    """The process exited without an answer."""
 
 
 class Overran(Exception):
-    """The process took longer than its bound and was killed."""
+    """The process exceeded its timeout and was killed."""
 
     def __init__(self, bound: float) -> None:
         super().__init__(bound)
@@ -29,16 +29,16 @@ class Overran(Exception):
 
 
 class Worker:
-    """One process. What it is asked ends at a bound; then, and when the asking is cancelled, it is gone."""
+    """One worker process. It is killed if a request times out or is cancelled."""
 
     def __init__(self, process: asyncio.subprocess.Process) -> None:
         self._process = process
-        self.knows: set[str] = set()  # what was loaded before it was needed (`wire.CEL`, ...)
+        self.knows: set[str] = set()  # the engines that it has loaded (`wire.CEL`, ...)
         self.paused = False  # whether a long render waits in it
 
     @classmethod
     async def start(cls, limits: wire.WorkerLimits) -> "Worker":
-        """A process that is ready. Raises OSError, Ended, Overran."""
+        """Start a process and wait until it is ready. Raises OSError, Ended and Overran."""
         process = await processes.start(
             sys.executable,
             *("-s", "-P", "-m", "manager.render.worker"),
@@ -50,20 +50,20 @@ class Worker:
             cwd="/",
         )
         worker = cls(process)
-        await worker._bounded(worker._receive(limits), limits.start)
+        await worker._with_timeout(worker._receive(limits), limits.start)
         return worker
 
     @property
     def alive(self) -> bool:
-        """Has it not ended?"""
+        """True while the process is running."""
         return self._process.returncode is None
 
     async def ask(self, frame: bytes, limits: wire.WorkerLimits, bound: float) -> Any:
         """The decoded answer, within `bound` seconds. Raises Overran and Ended."""
-        return await self._bounded(self._exchange(frame, limits), bound)
+        return await self._with_timeout(self._exchange(frame, limits), bound)
 
     async def end(self) -> None:
-        """Let it go: it ends when its input does, and is killed when it does not. Safe to call again."""
+        """Close the process's stdin so that it exits, and kill it if it does not. Safe to call again."""
         if self._process.stdin is not None:
             self._process.stdin.close()
         try:
@@ -73,7 +73,7 @@ class Worker:
         finally:
             await self._kill()
 
-    async def _bounded(self, work: Any, bound: float) -> Any:
+    async def _with_timeout(self, work: Any, bound: float) -> Any:
         try:
             async with asyncio.timeout(bound):
                 return await work
@@ -101,7 +101,7 @@ class Worker:
             raise EOFError
         size = int.from_bytes(await stdout.readexactly(wire.HEADER), "big")
         if size > 2 * limits.answer + limits.job + limits.largest + wire.MIB:
-            raise EOFError  # not an answer that our worker gives
+            raise EOFError  # no valid answer is this large
         return orjson.loads(await stdout.readexactly(size))
 
     async def _kill(self) -> None:

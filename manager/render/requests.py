@@ -28,14 +28,14 @@ class Numbers:
         self.values: list[Any] = []
         self._encode = encode
         self._known: dict[int, int] = {}
-        self._held: list[Any] = []  # an identity is only good while its object lives
+        self._keep_alive: list[Any] = []  # an id is unique only while its object exists
 
     def number(self, value: Any) -> int:
-        """The place of this value in `values`."""
+        """Return the index of this value in `values`, adding it if necessary."""
         known = self._known.get(id(value))
         if known is None:
             known = self._known[id(value)] = len(self.values)
-            self._held.append(value)
+            self._keep_alive.append(value)
             self.values.append(self._encode(value))
         return known
 
@@ -44,7 +44,7 @@ class BatchObjects(Numbers):
     """The objects of a batch."""
 
     def variables(self, variables: Manifest) -> Manifest:
-        """Name -> number; `context` and other maps of lists are shared list by list."""
+        """Map each variable to its number. Each list in `context` gets its own number."""
         return {
             name: {index: self.number(objects) for index, objects in value.items()} if name == "context" else self.number(value)
             for name, value in variables.items()
@@ -57,7 +57,7 @@ def rfc3339(now: datetime) -> str:
 
 
 def group_as_sent(group: Group) -> Manifest:
-    """The group as a worker takes it."""
+    """Encode a group for a worker."""
     return {
         "name": group.name,
         "targets": group.targets,
@@ -70,7 +70,7 @@ def group_as_sent(group: Group) -> Manifest:
 
 
 def group_to_check(index: int, group: Group) -> Manifest:
-    """The group with all that a check of it looks at, and where it stands in the spec."""
+    """Encode a group for a check, with its queries, its conditions and its field path in the spec."""
     root = f"spec.resources[{index}]"
     texts = [
         text
@@ -86,7 +86,7 @@ def group_to_check(index: int, group: Group) -> Manifest:
 
 
 def gojob_as_sent(job: GoJob) -> Manifest:
-    """The job as a worker takes it."""
+    """Encode a Go job for a worker."""
     options = {"missing_error": job.missing_error, "secret": job.secret, "group": job.group}
     return {"name": job.name, "text": job.text, "data": job.data, **options}
 
@@ -103,13 +103,13 @@ def gotemplates_request(jobs: Sequence[GoJob], now: datetime) -> Manifest:
 
 
 def copies_of(job: Job) -> list[tuple[Manifest, str]]:
-    """(manifest, source) of what is copied."""
+    """Return (manifest, source) for each copy of the job."""
     documents = (copy_document(job.group.copies[copy.query], copy) for copy in job.copies)
     return [(document.manifest, document.source) for document in documents]
 
 
 def query_texts(query: Query, place: str) -> list[tuple[str, str]]:
-    """(place, text) of all strings of a query that may be templates, in the order in which `with_texts` puts them back."""
+    """Return (field path, text) for each string of a query that may be a template, in the order that `with_texts` expects."""
     values = [value for requirement in _requirements(query) for value in requirement.values]
     names = [(f"{place}.name", query.name), (f"{place}.namespace", query.namespace)]
     renamed = [(f"{place}.as", query.copy_name)] if query.copy_name else []
@@ -122,7 +122,7 @@ def query_problem(place: str, problem: Problem) -> Problem:
 
 
 def with_texts(query: Query, texts: list[str]) -> Query:
-    """The query with these in place of those."""
+    """Return the query with its strings replaced by `texts`, in the order of `query_texts`."""
     name, namespace, *values = texts
     rest = iter(values)
     requirements = tuple(

@@ -24,13 +24,13 @@ from policy.substitution import EXPRESSION, Values, is_null
 _REFERENCE = re.compile(r"\$\$?\{(?:\{[^{}]*\}|[^{}]*)\}")
 
 _MARKS = tuple(map(chr, range(0xE000, 0xE100)))
-"""Characters without a meaning (Unicode, "Private use"), of which one stands for a reference while YAML is read."""
+"""Unicode private-use characters. One of them marks the references while the YAML is parsed."""
 
 What = TypeVar("What")
 
 
 class Substitution:
-    """The references of one job. `most` bounds the characters that the values put in their place, all together.
+    """Substitutes the references of one job. `most` limits the total characters of the substituted values.
 
     `scalars` are the paths at which an expression gave a number or a boolean.
     """
@@ -42,21 +42,21 @@ class Substitution:
         self._known: dict[str, tuple[Any, int]] = {}
 
     def text(self, source: str, escape: Callable[[str], str] = str) -> str:
-        """The text with its references replaced; `escape` is told each value. Raises Invalid and Blocked."""
+        """Replace the references in a text, passing each value through `escape`. Raises Invalid and Blocked."""
         return _REFERENCE.sub(lambda match: self._text(match[0], escape), source) if "$" in source else source
 
     def words(self, source: str, escape: Callable[[str], str] = str) -> str:
-        """The same where a text is wanted whatever YAML would read: `${{X}}` alone is `${X}` there."""
+        """Like `text`, for a field that is always a string. A text that is only `${{X}}` is treated as `${X}`."""
         whole = EXPRESSION.fullmatch(source)
         return self.text(f"${{{whole[1]}}}" if whole and self._values.of(whole[1]) is not None else source, escape)
 
     def value(self, source: str) -> Any:
-        """What a text of a manifest becomes: YAML where it is one expression and nothing else, a text otherwise."""
+        """Substitute a string of a manifest. A string that is only `${{X}}` gives the value parsed as YAML."""
         whole = EXPRESSION.fullmatch(source)
         return self._read(whole[1], source) if whole else self.text(source)
 
     def tree(self, node: Any, path: Path = ()) -> Any:
-        """A JSON value with all its texts replaced; problems name the field."""
+        """Substitute all strings in a JSON value. Problems name the field."""
         if isinstance(node, str):
             return self._leaf(node, path) if "$" in node else node
         if isinstance(node, list):
@@ -72,16 +72,16 @@ class Substitution:
         return made
 
     def at(self, place: str, work: Callable[[str], What], source: str) -> What:
-        """What `work` makes of the text at this place; problems say which place it was."""
+        """Return `work(source)`, and add `place` to the message of a problem."""
         try:
             return work(source)
         except (Invalid, Blocked) as problem:
             raise type(problem)(problem.reason, f"{place}: {problem.message}") from None
 
     def yaml(self, source: str) -> str:
-        """YAML text whose references are replaced once it is read, as JSON: a value can be nothing but the value of a field.
+        """Parse YAML, then replace its references, and return JSON. A value therefore cannot change the YAML structure.
 
-        What stands without quotes is read as YAML reads it (`port: ${PORT}` is a number), yet never as more than a scalar.
+        An unquoted scalar gets its YAML type (`port: ${PORT}` is a number), but always remains a scalar.
         """
         if not _REFERENCE.search(source):
             return source
@@ -169,7 +169,10 @@ class Substitution:
 
 
 def manifests(sources: list[Tree], values: Values, limits: wire.WorkerLimits) -> list[Tree]:
-    """The documents of `resources.manifests` as {"manifest": JSON, "source", "scalars"}; nulls stay. Raises Invalid, Blocked."""
+    """Substitute `resources.manifests`, keeping nulls. Return {"manifest": JSON, "source", "scalars"} for each document.
+
+    Raises Invalid and Blocked.
+    """
     substitution = Substitution(values, limits.job)
     answers: list[Tree] = []
     size = 0
@@ -178,7 +181,7 @@ def manifests(sources: list[Tree], values: Values, limits: wire.WorkerLimits) ->
         made = substitution.tree(source, (index,))
         scalars = [path[1:] for path in substitution.scalars]
         for manifest, place, paths in expand(made, f"manifests[{index}]", scalars, ""):
-            written = _written(manifest, place)
+            written = _encode(manifest, place)
             size += len(written)
             if len(written) > limits.document or size > limits.job:
                 bound = f"more than {limits.document} bytes, or {limits.job} with those before it"
@@ -187,15 +190,15 @@ def manifests(sources: list[Tree], values: Values, limits: wire.WorkerLimits) ->
     return answers
 
 
-def _written(manifest: Tree, place: str) -> bytes:
+def _encode(manifest: Tree, place: str) -> bytes:
     try:
         return orjson.dumps(manifest)
-    except orjson.JSONEncodeError:  # the tree of a value hangs in that of the manifest
+    except orjson.JSONEncodeError:  # a nested value adds its depth to that of the manifest
         raise Invalid(Reason.PARAMETERS_UNRESOLVED, f"{place}: nested too deeply: make it flatter") from None
 
 
 def chart(texts: Tree, values: Values, limits: wire.WorkerLimits) -> Tree:
-    """The texts of a chart (`manager.render.documents.ChartTexts`), replaced. Raises Invalid, Blocked, naming the field."""
+    """Substitute the fields of a `manager.render.documents.ChartTexts`. Raises Invalid and Blocked, with the field's name."""
     substitution = Substitution(values, limits.job)
     predefined = Substitution(replace(values, given={}), limits.job)
     return {
@@ -203,7 +206,10 @@ def chart(texts: Tree, values: Values, limits: wire.WorkerLimits) -> Tree:
         "guarded": {name: predefined.at(name, predefined.words, text) for name, text in texts["guarded"].items()},
         "values": substitution.at("values", substitution.yaml, texts["values"]),
         "sets": [
-            [substitution.at(f"setValues[{index}]", lambda part: substitution.words(part, _escaped), part) for part in pair]
+            [
+                substitution.at(f"setValues[{index}]", lambda part: substitution.words(part, _escape_for_set), part)
+                for part in pair
+            ]
             for index, pair in enumerate(texts["sets"])
         ],
     }
@@ -212,8 +218,8 @@ def chart(texts: Tree, values: Values, limits: wire.WorkerLimits) -> Tree:
 _MEANINGFUL = re.compile(r"[\\,{}\[\]=.]")
 
 
-def _escaped(value: str) -> str:
-    """A value as it has to stand in `helm --set`, so that it is one value there, and no list and no further assignment."""
+def _escape_for_set(value: str) -> str:
+    """Escape a value for `helm --set`, so that it cannot become a list or another assignment."""
     return _MEANINGFUL.sub(r"\\\g<0>", value)
 
 
@@ -223,7 +229,7 @@ def _field(path: Path) -> str:
 
 
 def _scalars(value: Any, path: Path) -> Iterator[Path]:
-    """Where a value holds numbers and booleans."""
+    """Yield the paths of the numbers and booleans in a value."""
     if isinstance(value, dict):
         for key, item in value.items():
             yield from _scalars(item, (*path, key))

@@ -27,7 +27,8 @@ class Supervisor:
         self._limits = limits
         self._pause = pause
         self._resumed = monotonic()
-        # What the process had used before, or used for other requests. The inputs are in memory at the first checkpoint.
+        # The usage that does not belong to this execution. Memory is measured at the first checkpoint, when the inputs are
+        # loaded.
         self._other_cpu = process_time()
         self._other_memory: int | None = None
 

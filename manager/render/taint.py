@@ -19,7 +19,7 @@ _JSON_STRING = re.compile(r'("[^"\\]*(?:\\.[^"\\]*)*")')
 
 
 class Tainted(str):
-    """A string that came from others, or was made of one."""
+    """An untrusted string, or a string that is derived from one."""
 
     __slots__ = ()
 
@@ -57,7 +57,7 @@ class Slot:
     text: str
     json: str = ""  # the data, if the text is the result of `tojson` or `toyaml`
     yaml: bool = False  # the result of `toyaml`
-    margin: str = ""  # what `indent` puts before each line except the first
+    margin: str = ""  # the prefix that `indent` adds to each line except the first
     escaped: bool = False  # the text is a JSON string without its quotes
 
     def unescaped(self) -> str:
@@ -79,7 +79,7 @@ Part = str | Slot
 
 
 class CheckedText(Tainted):
-    """Text whose `parts` tell the author's text from the values. Filters see the plain text, and their result is one value."""
+    """Text whose `parts` separate the author's text from the values. Filters see plain text, and their result is one value."""
 
     __slots__ = ("parts",)
     parts: Sequence[Part]
@@ -99,7 +99,7 @@ def parts_of(text: str) -> Sequence[Part]:
 
 
 def concat(pieces: Iterable[str]) -> str:
-    """Pieces of output as one text, which is not tainted if it has no value."""
+    """Join pieces of output. The result is tainted only if it contains a value."""
     pieces = list(pieces)
     parts: list[Part] = []
     for piece in pieces:
@@ -145,7 +145,7 @@ class TaintedList(list[Any]):
 
 
 def taint(value: Any) -> Any:
-    """The value with everything in it marked. Numbers, booleans and None carry no text and stay as they are."""
+    """Taint the value and everything in it. Numbers, booleans and None contain no text and are unchanged."""
     if isinstance(value, Tainted | TaintedMap | TaintedList | TaintedBytes | int | float | None):
         return value
     if isinstance(value, str):
@@ -161,14 +161,14 @@ def taint(value: Any) -> Any:
         return map(taint, value)
     if isinstance(value, Iterable) and not isinstance(value, range) and type(value).__module__ in _PLAIN:
         return TaintedList(taint(item) for item in value)
-    return value  # macros, loops, namespaces, undefined: what they hold carries its own mark
+    return value  # macros, loops, namespaces and undefined: their contents are tainted separately
 
 
 _PLAIN = frozenset({"builtins", "collections.abc", "_collections_abc"})
 
 
 def is_tainted(value: Any) -> bool:
-    """Is a mark anywhere in it? Iterators have to be listed before."""
+    """Return True if the value contains anything tainted. The caller must convert iterators to lists first."""
     if isinstance(value, Tainted | TaintedMap | TaintedList | TaintedBytes):
         return True
     if isinstance(value, str):

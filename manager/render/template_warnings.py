@@ -62,4 +62,4 @@ def _line() -> str:
 
 
 FILTERS: dict[str, Callable[..., Any]] = {"int": _int, "float": _float}
-"""Jinja2's filters, which warn if they return 0 for lack of a default."""
+"""Jinja2's filters, changed to warn if they return 0 because no default was given."""

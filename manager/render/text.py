@@ -32,7 +32,7 @@ _TAG = "tag:yaml.org,2002:"
 
 
 class Unreadable(Exception):
-    """Text that is no YAML for us. `line` counts from 1 in that text; the message holds none of its values."""
+    """Invalid or unsupported YAML. `line` starts at 1, and the message contains no value of the text."""
 
     def __init__(self, line: int, message: str) -> None:
         super().__init__(message)
@@ -42,7 +42,7 @@ class Unreadable(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Scalars:
-    """What a scalar means: one without quotes, and one with."""
+    """The functions that convert unquoted and quoted scalars to values."""
 
     plain: Callable[[str], Any]
     quoted: Callable[[str], Any]
@@ -56,17 +56,17 @@ def documents(
     limit: int = NODES,
     events: Callable[[Iterator[Any]], Iterator[Any]] = iter,
 ) -> Iterator[tuple[int, Any]]:
-    """Each document as (line, JSON value). `most` bounds the characters of one document, aliases expanded. Raises Unreadable.
+    """Yield each document as (line, JSON value). Raises Unreadable.
 
-    `scalars` reads them in another way than kubectl does. `limit` is the number of values that one document may have.
-    `events` may change the parser's events before they are counted and read.
+    `most` limits the characters of one document, and `limit` its number of values, with aliases expanded. `scalars` replaces
+    kubectl's rules for scalars. `events` may change the parser's events before they are counted and read.
     """
     for node in _roots(events(parse(text)), limit):
         yield line(node), _Reader(most, scalars or AS_KUBECTL, limit).value(node, 0)
 
 
 def nodes(text: str, limit: int = NODES) -> Iterator[Node]:
-    """The root of each document, nothing in it read yet. Raises Unreadable."""
+    """Yield the root node of each document, without converting it to values. Raises Unreadable."""
     return _roots(parse(text), limit)
 
 
@@ -78,7 +78,7 @@ def _roots(events: Iterator[Any], limit: int) -> Iterator[Node]:
 
 def parse(text: str) -> Iterator[Any]:
     """The parser's events. Raises Unreadable."""
-    parser = CParser(str.__str__(text))  # it takes no subclass
+    parser = CParser(str.__str__(text))  # CParser rejects subclasses of str
     try:
         yield from iter(parser.get_event, None)
     except yaml.MarkedYAMLError as error:
@@ -91,7 +91,7 @@ def parse(text: str) -> Iterator[Any]:
 
 
 class _Composer:
-    """The nodes of one document, counted as they come. Of two anchors with one name, an alias means the last one before it."""
+    """Builds and counts the nodes of one document. If an anchor name is reused, an alias refers to the latest one before it."""
 
     def __init__(self, events: Iterator[Any], limit: int) -> None:
         self._events = events
@@ -105,7 +105,7 @@ class _Composer:
             return self._anchors[event.anchor]
         self._nodes -= 1
         if self._nodes < 0 or depth > DEPTH:
-            raise _too_much(event, self._nodes, self._limit)
+            raise _limit_error(event, self._nodes, self._limit)
         start, tag = event.start_mark, None if event.tag == "!" else event.tag
         made: Node
         if isinstance(event, ScalarEvent):
@@ -129,7 +129,7 @@ class _Composer:
             self._anchors[event.anchor] = node
 
 
-def _too_much(at: Any, left: int, limit: int) -> Unreadable:
+def _limit_error(at: Any, left: int, limit: int) -> Unreadable:
     what = f"more than {limit} values" if left < 0 else f"more than {DEPTH} levels"
     return Unreadable(line(at), f"{what}, aliases expanded: make it smaller")
 
@@ -146,7 +146,7 @@ AS_KUBECTL = Scalars(plain=scalar, quoted=str)
 
 
 class _Reader:
-    """One document's nodes as JSON values, counted while aliases are followed."""
+    """Converts the nodes of one document to JSON values, and counts them with aliases expanded."""
 
     def __init__(self, most: int, scalars: Scalars, limit: int) -> None:
         self._characters = most
@@ -156,7 +156,7 @@ class _Reader:
     def value(self, node: Node, depth: int) -> Any:
         self._nodes -= 1
         if self._nodes < 0 or depth > DEPTH:
-            raise _too_much(node, self._nodes, self._limit)
+            raise _limit_error(node, self._nodes, self._limit)
         if isinstance(node, ScalarNode):
             return self._scalar(node)
         if isinstance(node, SequenceNode):
@@ -175,7 +175,7 @@ class _Reader:
         elif node.tag == _TAG + "str":
             value = self._scalars.quoted(text)
         else:
-            value = _tagged(node, text)
+            value = _tagged_value(node, text)
         if isinstance(value, float) and not math.isfinite(value):
             raise Unreadable(line(node), "infinity and NaN are not allowed in a manifest")
         return value
@@ -185,7 +185,7 @@ class _Reader:
         merged: dict[str, Any] = {}
         for key, item in node.value:
             if key.tag == _PLAIN and key.value == "<<":
-                merged = {**self._merged(item, depth), **merged}
+                merged = {**self._read_merge(item, depth), **merged}
                 continue
             name = self._key(key)
             if name in own:
@@ -193,8 +193,8 @@ class _Reader:
             own[name] = self.value(item, depth + 1)
         return {**merged, **own}
 
-    def _merged(self, node: Node, depth: int) -> dict[str, Any]:
-        """`<<`: one map, or several of which the first wins."""
+    def _read_merge(self, node: Node, depth: int) -> dict[str, Any]:
+        """Read the value of `<<`: one map, or several maps of which the first takes precedence."""
         parts = node.value if isinstance(node, SequenceNode) else [node]
         merged: dict[str, Any] = {}
         for part in parts:
@@ -212,7 +212,7 @@ class _Reader:
         raise Unreadable(line(node), "a key must be a string")
 
 
-def _tagged(node: ScalarNode, text: str) -> Any:
+def _tagged_value(node: ScalarNode, text: str) -> Any:
     value = scalar(text)
     kinds: dict[str, type | tuple[type, ...]] = {"bool": bool, "int": int, "float": (int, float), "null": type(None)}
     kind = kinds.get(node.tag.removeprefix(_TAG))
@@ -227,5 +227,5 @@ def _expect(node: Node, kind: str) -> None:
 
 
 def line(node: Any) -> int:
-    """Where a node, or its event, begins, from 1."""
+    """Return the line (from 1) at which a node or an event starts."""
     return int(node.start_mark.line) + 1

@@ -21,7 +21,7 @@ DEPTH = 64
 
 @dataclass(frozen=True, slots=True)
 class Static:
-    """A part without templates: passed on as it is."""
+    """A part without templates, which is passed on unchanged."""
 
     value: Any
 
@@ -78,7 +78,7 @@ def step(key: str) -> str:
 
 
 def leaf_of(source: str, place: str, problems: list[Invalid] | None, names: Names = NO_NAMES) -> Any:
-    """The template, or the string as it is when it does not compile and `problems` takes that. Raises Invalid."""
+    """Compile a string. If it is invalid, raise Invalid, or add the problem to `problems` and return the string as Static."""
     try:
         return Leaf(jinja.compile_template(source, known=names), place)
     except Failed as failure:
@@ -90,13 +90,13 @@ def leaf_of(source: str, place: str, problems: list[Invalid] | None, names: Name
 
 
 def invalid(place: str, failure: Failed) -> Invalid:
-    """The failure of a template as the author's problem."""
+    """Convert the failure of a template to an Invalid problem with its field path and line."""
     line = f", line {failure.line}" if failure.line else ""
     return Invalid(Reason.RENDER_FAILED, f"{place}{line}: {failure.message}")
 
 
 class Run:
-    """One rendering of a tree: counts what it makes, and notes where an expression gave a number or a boolean."""
+    """One render of a tree. It limits the size of the result, and records where an expression gave a number or a boolean."""
 
     def __init__(self, variables: jinja.Variables, characters: int) -> None:
         self.variables = variables
@@ -121,7 +121,7 @@ class Run:
         return made
 
     def string(self, leaf: Leaf) -> str:
-        """The text of a leaf, in the words of JSON where it is none. Raises Invalid."""
+        """Render a leaf as a string, with the JSON spelling for other scalars. Raises Invalid."""
         try:
             return str.__str__(jinja.to_text(self._evaluate(leaf)))
         except functions.BadArguments:
@@ -150,7 +150,7 @@ class Run:
             raise invalid(leaf.place, failure) from None
 
     def _plain(self, value: Any, path: Path, depth: int = 0) -> Any:
-        """What an expression gave, as JSON: counted, because lists may hold themselves many times over."""
+        """Convert the result of an expression to JSON. Values are counted, because a list can contain another many times."""
         self._nodes -= 1
         if self._nodes < 0 or depth > DEPTH:
             raise Failed(f"the result has more than {NODES} values or {DEPTH} levels")

@@ -60,7 +60,7 @@ def _steps(node: nodes.Node) -> tuple[Step, ...]:
 
 
 def unknown_variable(name: str, source: str, names: Names) -> str:
-    """The message for a name that is no variable or function."""
+    """The message for a name that is neither a variable nor a function."""
     head = f"`{name}` is not defined"
     if variable := names.variable_with(name):
         return f"{head}: did you mean `{variable}{field(name)}`?"
@@ -79,7 +79,7 @@ def unknown_variable(name: str, source: str, names: Names) -> str:
         return f"{head}: did you mean `{joined[1]}.metadata.name`?"
     if suggestion := did_you_mean(name, {*names.variables, *CLOCKED, *GLOBALS}):
         return f"{head}: {suggestion} Or, {LITERAL}"
-    return f"{head}: the variables are {_listed(names.variables)}; {LITERAL}"
+    return f"{head}: the variables are {_format_names(names.variables)}; {LITERAL}"
 
 
 def unknown_function(what: str, name: str, known: Iterable[str]) -> str:
@@ -98,7 +98,7 @@ def unknown_field(name: Step, owner: Any, used: Sequence[Access], variables: Map
     known = next(((steps, values) for steps, values in walks if values[-1] is owner), None)
     local = next((steps for steps, values in walks if values[0] is _UNKNOWN), ())
     steps = known[0] if known else local
-    head = f"`{_written((*steps, name))}` is not defined"
+    head = f"`{_format_path((*steps, name))}` is not defined"
     if not steps:
         return f"{head}: {_OPTIONAL}"
     if isinstance(owner, list):
@@ -109,7 +109,7 @@ def unknown_field(name: Step, owner: Any, used: Sequence[Access], variables: Map
     advice = _about_map(steps, name, owner, public=public)
     if any(each.steps[:-1] == (*steps, name) for each in used):  # `default` covers only the last step of a path
         advice = advice.replace(
-            _OPTIONAL, f"if it is optional, use `is defined`, or write `{_written(steps)}.get({name!r}, {{}})`"
+            _OPTIONAL, f"if it is optional, use `is defined`, or write `{_format_path(steps)}.get({name!r}, {{}})`"
         )
     return f"{head}: {advice}" + (f" {gosyntax.CONVERTER}" if (*steps, name) == ("tenant", "name") else "")
 
@@ -126,15 +126,15 @@ def _walk(variables: Mapping[str, Any], steps: tuple[Step, ...]) -> list[Any]:
 
 
 def _is_no_secret(values: list[Any]) -> bool:
-    """Whether the object in `context.INDEX[N]` is of another kind."""
+    """Return True if the object in `context.INDEX[N]` is known not to be a Secret."""
     return len(values) > 2 and isinstance(values[2], dict) and values[2].get("kind", "Secret") != "Secret"
 
 
 def _about_list(steps: tuple[Step, ...], name: Step, length: int) -> str:
     if isinstance(name, int):
         size = "is too short" if length else "is empty"
-        return f"the list `{_written(steps)}` {size}: check its length with `{{% if %}}`, or loop over it"
-    return f"`{_written(steps)}` is a list: did you mean `{_written((*steps, 0, name))}`, or a loop over it?"
+        return f"the list `{_format_path(steps)}` {size}: check its length with `{{% if %}}`, or loop over it"
+    return f"`{_format_path(steps)}` is a list: did you mean `{_format_path((*steps, 0, name))}`, or a loop over it?"
 
 
 def _about_map(steps: tuple[Step, ...], name: str, owner: dict[str, Any], *, public: bool) -> str:
@@ -148,17 +148,17 @@ def _about_map(steps: tuple[Step, ...], name: str, owner: dict[str, Any], *, pub
     similar = [(*place, key) for place, found in places if (key := closest(name, found))]
     longer = [(*steps, key) for key in keys(owner) if steps == ("request",) and key.startswith(name)]
     if meant := exact or similar or longer:
-        return f"did you mean `{_written(meant[0])}`?"
+        return f"did you mean `{_format_path(meant[0])}`?"
     if steps == ("context",):
-        return f"the indexes in context.resources are {_listed(owner)}" if owner else "add it to context.resources"
+        return f"the indexes in context.resources are {_format_names(owner)}" if owner else "add it to context.resources"
     if name in ("labels", "annotations") or steps[-1] in ("labels", "annotations"):
         return f"set the {name[:-1] if steps[-1] == 'metadata' else str(steps[-1])[:-1]}; {_OPTIONAL}"
     return _OPTIONAL
 
 
-def _written(steps: tuple[Step, ...]) -> str:
+def _format_path(steps: tuple[Step, ...]) -> str:
     return "".join(f".{step}" if str(step).isidentifier() else f"[{step!r}]" for step in steps).removeprefix(".")
 
 
-def _listed(names: Iterable[str]) -> str:
+def _format_names(names: Iterable[str]) -> str:
     return ", ".join(sorted(names))

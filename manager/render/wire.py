@@ -11,7 +11,7 @@ HEADER = 4  # bytes: the length of the frame that follows, big-endian
 MIB = 1 << 20
 
 CEL, GOTEMPLATE = "cel", "gotemplate"
-"""What a worker loads when it is first needed."""
+"""The engines that a worker loads on first use."""
 
 LONG = {"long": True}
 """The answer for a Go template that was stopped because it is a long render."""
@@ -25,16 +25,16 @@ TEMPLATE_STEPS = 200_000_000
 
 @dataclass(frozen=True, slots=True)
 class WorkerLimits:
-    """The bounds of one worker. Sizes are in bytes, times in seconds."""
+    """The limits of one worker. Sizes are in bytes, times in seconds."""
 
-    wall: float = 5.0  # per batch; the parent kills
-    reading: float = 3.0  # more of it for each MiB that is sent: a chart with its CRDs is megabytes of YAML
-    cpu: int = 30  # per batch; the kernel kills, should the parent be gone
+    wall: float = 5.0  # per batch; the parent process enforces it
+    reading: float = 3.0  # extra time for each MiB that is sent, because a chart with CRDs is megabytes of YAML
+    cpu: int = 30  # per batch; the kernel enforces it, even if the parent process has exited
     memory: int = 512 * MIB  # address space
-    resident: int = 128 * MIB  # a worker that holds more after a batch is replaced
+    resident: int = 128 * MIB  # a worker that uses more after a batch is replaced
     document: int = MIB  # one manifest as JSON
     job: int = 4 * MIB  # all manifests of one job, or its text
-    answer: int = 16 * MIB  # one answer; jobs beyond it are asked for again
+    answer: int = 16 * MIB  # one answer; the jobs that do not fit are sent again
     frame: int = 4 * MIB  # a batch of several jobs is cut at this size
     largest: int = 64 * MIB  # the inputs of a single job
     jobs: int = 256  # per batch
@@ -44,12 +44,12 @@ class WorkerLimits:
     short_steps: int = 500_000  # a Go template that needs more is a long render (`manager.render.long_renders`)
 
     def with_inputs(self, size: int) -> "WorkerLimits":
-        """The limits of a job with inputs of this size. They bound what templates generate, not what they pass on."""
+        """Return the limits for a job with inputs of this size. The limits apply to generated data, not to copied inputs."""
         return replace(self, inputs=size)
 
 
 def patience(limits: WorkerLimits, size: int) -> float:
-    """Seconds until a batch of `size` bytes counts as hanging."""
+    """Return the timeout in seconds for a batch of `size` bytes."""
     return limits.wall + limits.reading * size / MIB
 
 
@@ -59,16 +59,16 @@ def length(size: int) -> bytes:
 
 
 def environment(libraries: Iterable[str]) -> dict[str, str]:
-    """All that a child process gets: where our own code and, when the interpreter would not find them, its libraries are."""
+    """Return the whole environment of a child process. PYTHONPATH names Copyhold and its libraries if Python needs that."""
     own = str(Path(__file__).resolve().parents[2])
-    places = [own, *(place for place in map(_place, libraries) if place)]
+    places = [own, *(place for place in map(_import_folder, libraries) if place)]
     installed = {sysconfig.get_path("purelib"), sysconfig.get_path("platlib")}
     path = [place for place in dict.fromkeys(places) if place not in installed]
     return {"PYTHONPATH": os.pathsep.join(path), "PYTHONDONTWRITEBYTECODE": "1"} if path else {"PYTHONDONTWRITEBYTECODE": "1"}
 
 
-def _place(library: str) -> str:
-    """The folder that a top-level module or package is imported from; empty when it is not there."""
+def _import_folder(library: str) -> str:
+    """Return the folder from which a top-level module or package is imported, or "" if it is not installed."""
     spec = find_spec(library)
     if spec is None or spec.origin is None:
         return ""

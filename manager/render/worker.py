@@ -50,10 +50,10 @@ def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
         if index not in plans:
             plans[index] = _attempt(lambda index=index: compile_group(request["groups"][index]))  # type: ignore[misc]
         plan = plans[index]
-        yield plan if isinstance(plan, Problem) else _attempt(partial(_rendered, plan, job, inputs, limits))
+        yield plan if isinstance(plan, Problem) else _attempt(partial(_render_with_warnings, plan, job, inputs, limits))
 
 
-def _rendered(plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits) -> Tree:
+def _render_with_warnings(plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits) -> Tree:
     warnings = Warnings()
     return {"documents": render_job(plan, job, inputs, limits, warnings), "warnings": list(warnings.found)}
 
@@ -107,7 +107,7 @@ def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
 
 
 def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
-    """One answer per (name, text): null, or the problem that keeps it from being a template."""
+    """One answer per (name, text): null, or the syntax error."""
     from manager.render import gotexts
 
     for name, source in request["items"]:
@@ -137,7 +137,7 @@ def charts(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
 
 
 def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
-    """One answer per text: null, or the problem that keeps it from being the values of a chart."""
+    """One answer per text: null, or the reason why it is not valid as the values of a chart."""
     from manager.render import gotexts
 
     for source in request["texts"]:
@@ -145,11 +145,11 @@ def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
 
 
 def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
-    """Load what evaluates CEL or executes Go templates, outside of any bound on time."""
+    """Load the engine for CEL or for Go templates, so that loading does not count toward the time limit of a batch."""
     if request["what"] == wire.CEL:
         from policy import cel
 
-        cel.compile("''.matches('')", {})  # regular expressions with it
+        cel.compile("''.matches('')", {})  # also loads RE2
     else:
         from manager.render import gogroup, gotexts  # noqa: F401 - gogroup is imported only to load it
 
@@ -174,7 +174,7 @@ OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Any]]] = {
 
 
 def _attempt(work: Callable[[], Any]) -> Any:
-    """The result, or the problem that kept it."""
+    """Return the result of `work`, or the problem that it raised."""
     try:
         return work()
     except Problem as problem:
@@ -189,7 +189,7 @@ def _attempt(work: Callable[[], Any]) -> Any:
 
 @dataclass(slots=True)
 class Answers:
-    """The answers to one request, written until they are too many for one frame."""
+    """Collects the encoded answers to one request, until a frame is full."""
 
     limits: wire.WorkerLimits
     written: list[bytes] = field(default_factory=list)
@@ -225,7 +225,7 @@ def main() -> None:
     """Serve until stdin ends."""
     limits = wire.WorkerLimits(**orjson.loads(sys.argv[1]))
     confine(limits, int(sys.argv[2]))
-    _serve(b"{}", limits)  # ready: from here on the parent's clock runs
+    _serve(b"{}", limits)  # signal readiness; the parent process then starts its timeouts
 
 
 def _serve(first: bytes, limits: wire.WorkerLimits) -> None:

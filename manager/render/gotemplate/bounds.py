@@ -10,13 +10,13 @@ from manager.render.gotemplate.errors import Exceeded
 from manager.render.wire import WorkerLimits
 
 SOURCE = WorkerLimits().document
-"""Bytes of one template's text, as for any manifest."""
+"""The maximum size of a template in bytes, the same as for a manifest."""
 
 LONGEST = WorkerLimits().job
-"""Bytes of one string, and elements of one list or map, that a function makes."""
+"""The maximum bytes of a string, or elements of a list or map, that a function returns."""
 
 NESTED = 100
-"""Lists and maps within each other, in what is printed, compared or copied."""
+"""The maximum nesting depth of a value that is printed, compared or copied."""
 
 SLOW = 1_000_000
 """Steps that one execution can use for keys, certificates and password hashes, whatever its step limit is."""
@@ -37,7 +37,7 @@ class ExecutionBudget:
 
     steps: int = WorkerLimits().template_steps
     output: int = LONGEST  # bytes
-    depth: int = 64  # templates within templates
+    depth: int = 64  # the remaining depth of nested template calls
     checkpoint: Callable[[], None] = field(default=lambda: None, kw_only=True)  # can wait, or raise Exceeded
     repeatable: bool = field(default=True, init=False)  # false after the time or a random value was used
     limit: int = field(init=False)
@@ -50,7 +50,7 @@ class ExecutionBudget:
         self.due = max(self.steps - INTERVAL, 0)
 
     def step(self, count: int = 1) -> None:
-        """`count` more steps."""
+        """Charge `count` steps."""
         self.steps -= count
         if self.steps < self.due:
             self.check()
@@ -68,36 +68,36 @@ class ExecutionBudget:
         self.checkpoint()
 
     def slow(self, count: int) -> None:
-        """`count` more steps of a cryptographic function."""
+        """Charge `count` steps of a cryptographic function."""
         self._slow -= count
         if self._slow < 0:
             raise Exceeded(f"keys, certificates and password hashes need too many steps: the limit is {SLOW}; generate fewer")
         self.step(count)
 
     def write(self, size: int) -> None:
-        """`size` more bytes of output."""
+        """Charge `size` bytes of output."""
         self.output -= size
         if self.output < 0:
             raise Exceeded("the template's output is too long")
 
     def take(self, size: int) -> None:
-        """A value of `size` bytes or elements, before it is made."""
+        """Charge for a new value of `size` bytes or elements, before it is created."""
         if size > LONGEST:
             raise Exceeded(f"a value would have {size} bytes or elements; {LONGEST} are allowed")
         self.step(size >> 6)
 
     def look(self, size: int) -> None:
-        """A value of `size` bytes or elements that is read through as a whole."""
+        """Charge for reading a value of `size` bytes or elements."""
         self.step(size >> 10)
 
     def enter(self) -> None:
-        """One template deeper."""
+        """Enter a nested template call."""
         self.depth -= 1
         if self.depth < 0:
             raise Exceeded("exceeded maximum template depth")
 
     def leave(self) -> None:
-        """Back from it."""
+        """Return from a nested template call."""
         self.depth += 1
 
 

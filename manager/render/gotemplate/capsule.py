@@ -84,23 +84,23 @@ def _first_document(budget: ExecutionBudget, source: str, scalars: text.Scalars)
         raise CallError(f"line {error.line} of the YAML text: {error.message}") from None
 
 
-def _expected(value: Any, container: type) -> Any:
-    """The map or list. Null is an empty one."""
+def _require_container(value: Any, container: type) -> Any:
+    """Return the value if it has the container type, and an empty container for null. Raises CallError otherwise."""
     if value is not None and not isinstance(value, container):
         raise CallError(f"expected a {'map' if container is dict else 'list'}; got {gotype(value)}")
     return container() if value is None else value
 
 
 def _from_yaml(budget: ExecutionBudget, source: str) -> Any:
-    return _expected(_first_document(budget, source, text.Scalars(_yaml_v3_scalar, str)), dict)
+    return _require_container(_first_document(budget, source, text.Scalars(_yaml_v3_scalar, str)), dict)
 
 
 def _from_yaml_array(budget: ExecutionBudget, source: str) -> Any:
-    return _expected(decoded(_first_document(budget, source, text.AS_KUBECTL), integers=float), list)
+    return _require_container(decoded(_first_document(budget, source, text.AS_KUBECTL), integers=float), list)
 
 
 def _from_json_array(context: CallContext, source: str) -> Any:
-    return _expected(sprig.FUNCTIONS["mustFromJson"].call(context, source), list)
+    return _require_container(sprig.FUNCTIONS["mustFromJson"].call(context, source), list)
 
 
 def _map_first_or_last(name: str) -> TemplateFunction:
@@ -108,7 +108,7 @@ def _map_first_or_last(name: str) -> TemplateFunction:
         entries, key = (last, first) if isinstance(first, str) else (first, last)
         if not isinstance(key, str):
             raise CallError(f"expected a string as the key; got {gotype(key)}")
-        return sprig.FUNCTIONS[name].call(context, _expected(entries, dict), key)
+        return sprig.FUNCTIONS[name].call(context, _require_container(entries, dict), key)
 
     return TemplateFunction(name, call, (ANY, ANY))
 
@@ -131,7 +131,7 @@ def _dig(*parts: Any) -> Any:
 def _resource(budget: ExecutionBudget, objects: Any, **wanted: str) -> Any:
     """The only object with these fields in its metadata, or an empty map."""
     found = []
-    budget.step(len(_expected(objects, list)))
+    budget.step(len(_require_container(objects, list)))
     for index, each in enumerate(objects or ()):
         metadata = each.get("metadata") if isinstance(each, dict) else None
         if not isinstance(metadata, dict):

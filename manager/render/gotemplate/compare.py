@@ -11,7 +11,7 @@ _SHORT: Final = 1024  # characters that are compared without a charge
 
 
 def eq(context: CallContext, first: Any, *others: Any) -> bool:
-    """Is the first equal to any of the others?"""
+    """Return True if the first value equals any of the others."""
     if len(others) == 1:
         other = others[0]
         if type(first) is type(other) is str and len(first) < _SHORT:
@@ -36,7 +36,7 @@ def lt(context: CallContext, left: Any, right: Any) -> bool:
         raise _incompatible(left, right)
     if "bool" in kinds:
         raise CallError("invalid type for comparison")
-    _look(context, left, right)
+    _charge_comparison(context, left, right)
     return bool(left < right)
 
 
@@ -46,12 +46,12 @@ def le(context: CallContext, left: Any, right: Any) -> bool:
 
 
 def gt(context: CallContext, left: Any, right: Any) -> bool:
-    """left > right, which is the inverse of <= even where one is no number"""
+    """left > right. As in Go, it is the negation of <=, even for NaN."""
     return not le(context, left, right)
 
 
 def ge(context: CallContext, left: Any, right: Any) -> bool:
-    """left >= right, likewise the inverse of <"""
+    """left >= right. As in Go, it is the negation of <, even for NaN."""
     return not lt(context, left, right)
 
 
@@ -64,7 +64,7 @@ def _equal(context: CallContext, left: Any, right: Any) -> bool:
             raise _incompatible(left, right)
         return False
     if families[0]:
-        _look(context, left, right)
+        _charge_comparison(context, left, right)
         return bool(left == right)
     if kind(left) != kind(right) and "invalid" not in (kind(left), kind(right)):
         shown = sprintf("%s: %v", [left, gotype(left)], context.budget)
@@ -76,7 +76,7 @@ def _equal(context: CallContext, left: Any, right: Any) -> bool:
     return left is right if kind(left) == "ptr" else bool(left == right)
 
 
-def _look(context: CallContext, left: Any, right: Any) -> None:
+def _charge_comparison(context: CallContext, left: Any, right: Any) -> None:
     if isinstance(left, str):
         context.budget.look(min(len(left), len(right)))
 

@@ -10,14 +10,14 @@ _BYTES = re.compile("[\udc80-\udcff]")
 
 
 class TemplateError(Exception):
-    """A template that does not parse or does not execute.
+    """A template fails to parse or to execute.
 
-    `message` reads like Go's and may quote a value; `safe` quotes none. `line` counts from 1, `column` counts bytes from 0, both
-    in the text of the template `name`; line 0 and column -1 are unknown.
+    `message` is Go's message and may quote a value. `safe` quotes no value. `line` starts at 1, and `column` counts bytes from 0,
+    in the text of the template `name`. Line 0 and column -1 mean unknown.
     """
 
     def __init__(self, message: str, line: int = 0, column: int = -1, name: str = "", *, safe: str = "") -> None:
-        # A message may quote bytes that are no text, and must be text itself: it is logged, and written to status.
+        # A message may quote invalid UTF-8. Replace it, because the message is logged and written to the status.
         self.message = _BYTES.sub("\ufffd", message)
         self.safe = _BYTES.sub("\ufffd", safe or message)
         super().__init__(self.message)
@@ -27,7 +27,7 @@ class TemplateError(Exception):
 
 
 class CallError(Exception):
-    """A function cannot do what it is asked: the `error` (or the panic) of the Go function, without a position."""
+    """A function failed. This is the `error` or the panic of the Go function, without a position."""
 
     def __init__(self, message: str) -> None:
         super().__init__(message)
@@ -39,7 +39,7 @@ class NeedsClock(CallError):
 
 
 class Exceeded(Exception):
-    """More steps, output, depth or size than a template may have."""
+    """A template exceeded its limit on steps, output, depth or value size."""
 
     def __init__(self, message: str) -> None:
         super().__init__(message)

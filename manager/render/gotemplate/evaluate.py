@@ -86,9 +86,9 @@ class _Blocks(Expressions):
     """Compiles the nodes of one template."""
 
     def block(self, dot: int, nodes: Nodes, at: Located) -> Code:
-        """The nodes in order, until one of them leaves the range around them.
+        """Compile nodes that run in order, until one of them breaks or continues the enclosing range.
 
-        Steps are charged in advance, for all nodes up to the next one that can leave. An exceeded limit is reported at `at`.
+        Steps are charged in advance, for all nodes up to the next one that can do so. An exceeded limit is reported at `at`.
         """
         outer, self.cost = self.cost, 0
         sections: list[tuple[int, list[Code]]] = []
@@ -96,7 +96,7 @@ class _Blocks(Expressions):
         with self.scope.block():
             for node in nodes.nodes:
                 codes.append(self._node(dot, node))
-                if _leaves(node):
+                if _can_end_iteration(node):
                     sections.append((2 + self.cost // 4, codes))
                     codes, self.cost = [], 0
         if codes or not sections:  # an empty iteration is charged too
@@ -272,11 +272,10 @@ def _start(tree: Nodes) -> Located:
     return next((node.pipe for node in tree.nodes if isinstance(node, ActionNode | If | With | Range)), tree)
 
 
-def _leaves(node: Node) -> bool:
-    """Whether the node can end the iteration of the range around it."""
+def _can_end_iteration(node: Node) -> bool:
     if isinstance(node, If | With | Range):
         blocks = (node.otherwise,) if isinstance(node, Range) else (node.body, node.otherwise)
-        return any(_leaves(inner) for block in blocks if block is not None for inner in block.nodes)
+        return any(_can_end_iteration(inner) for block in blocks if block is not None for inner in block.nodes)
     return isinstance(node, Break | Continue)
 
 

@@ -76,7 +76,7 @@ class Compiled(NamedTuple):
         return self.last or frame[LAST_NODE]
 
 
-class _Given(NamedTuple):
+class _Arguments(NamedTuple):
     """The arguments of a command, and the frame index of the previous command's value if there is one."""
 
     args: tuple[Operand, ...] = ()
@@ -87,13 +87,13 @@ class _Given(NamedTuple):
         return len(self.args) + (self.piped is not None)
 
 
-_NOTHING: Final = _Given()
+_NO_ARGUMENTS: Final = _Arguments()
 
 
 class Expressions:
     """Compiles the pipelines of one template. `dot` is always the frame index of the dot.
 
-    `cost` adds up what was compiled, in quarters of a step.
+    `cost` is the total cost of the compiled nodes, in quarters of a step.
     """
 
     def __init__(self, name: str, *, source: TemplateText, functions: Functions) -> None:
@@ -111,7 +111,7 @@ class Expressions:
         where = f"template: {self.source.name}:{line}:{column}: executing {quote(self.name)} at <{shown(node)}>: "
         return TemplateError(where + message, line, column, self.source.name, safe=where + (safe or message))
 
-    def _failing(self, node: Located | None, message: str) -> Compiled:
+    def _error_closure(self, node: Located | None, message: str) -> Compiled:
         def run(frame: Frame) -> Any:
             raise self.error(node or frame[LAST_NODE], message)
 
@@ -182,25 +182,27 @@ class Expressions:
 
     def _command(self, dot: int, command: Command, piped: int | None, before: Located | None) -> Compiled:
         """`before` is the node that was evaluated before the command."""
-        first, given = command.args[0], _Given(command.args[1:], piped)
+        first, given = command.args[0], _Arguments(command.args[1:], piped)
         self.cost += 1
         if isinstance(first, Identifier):
             return self._invoke(dot, self.functions[first.name], first, command, given)
         if isinstance(first, FieldNode | ChainNode) or (isinstance(first, VariableNode) and len(first.names) > 1):
             return self._fields(dot, first, given)
         if given.total:
-            return self._failing(before if isinstance(first, Pipe) else first, f"can't give argument to non-function {first}")
+            return self._error_closure(
+                before if isinstance(first, Pipe) else first, f"can't give argument to non-function {first}"
+            )
         if isinstance(first, Nil):
-            return self._failing(first, "nil is not a command")
+            return self._error_closure(first, "nil is not a command")
         return self._constant(first) if isinstance(first, Bool | String | Number) else self._operand(dot, first)
 
     def _constant(self, node: Bool | String | Number) -> Compiled:
         """A literal where any type is allowed: its syntax decides the type."""
         if not isinstance(node, Number):
-            return _fixed(node.value, node)
+            return _constant_closure(node.value, node)
         if not _is_integer(node.text) and set(node.text) & set(".eEpP"):
-            return _fixed(node.real, node)
-        return self._failing(node, f"{node} overflows int") if node.whole is None else _fixed(node.whole, node)
+            return _constant_closure(node.real, node)
+        return self._error_closure(node, f"{node} overflows int") if node.whole is None else _constant_closure(node.whole, node)
 
     def _operand(self, dot: int, node: Operand) -> Compiled:
         """An operand that is not a literal."""
@@ -210,17 +212,17 @@ class Expressions:
             case VariableNode() if len(node.names) == 1:
                 return self._variable(node)
             case FieldNode() | VariableNode() | ChainNode():
-                return self._fields(dot, node, _NOTHING)
+                return self._fields(dot, node, _NO_ARGUMENTS)
             case Pipe():
                 return self.pipeline(dot, node)
             case Identifier():
-                return self._invoke(dot, self.functions[node.name], node, node, _NOTHING)
-        return self._failing(node, f"indirection through explicit nil in {node}")
+                return self._invoke(dot, self.functions[node.name], node, node, _NO_ARGUMENTS)
+        return self._error_closure(node, f"indirection through explicit nil in {node}")
 
     # Fields
 
-    def _fields(self, dot: int, node: FieldNode | ChainNode | VariableNode, given: _Given) -> Compiled:
-        """The last of the fields. It gets the arguments if it is a method."""
+    def _fields(self, dot: int, node: FieldNode | ChainNode | VariableNode, given: _Arguments) -> Compiled:
+        """Compile a chain of fields. If the last one is a method, it receives the arguments."""
         self.cost += len(node.names)
         names = node.names[1:] if isinstance(node, VariableNode) else node.names
         index: int | Callable[[Frame], int] = dot
@@ -229,7 +231,7 @@ class Expressions:
             index = self.locate(node.names[0], lambda _: node)
         elif isinstance(node, ChainNode):
             term, last = self._operand(dot, node.term)
-            index = partial(_stored, term, self.scope.allocate())
+            index = partial(_store_term, term, self.scope.allocate())
         with self.scope.optional() as declared:
             method = self._method(dot, node, given)
 
@@ -241,7 +243,7 @@ class Expressions:
             frame[LAST_NODE] = at
             return self._field(frame, slot, names[-1], at, method, arguments=bool(given.total)).value
 
-        plain = self._method(dot, node, _NOTHING) if given.total else method
+        plain = self._method(dot, node, _NO_ARGUMENTS) if given.total else method
         if given.total:
             return Compiled(unsetting(declared, checked), None)
         return Compiled(_entries(index, names, checked) if isinstance(index, int) else checked, last)
@@ -274,13 +276,13 @@ class Expressions:
             raise self.error(at, f"map has no entry for key {quote(name)}")
         return Slot(zero(held), held == ANY) if frame[MISSING_KEY] == "zero" else Slot(MISSING)
 
-    def _method(self, dot: int, node: Operand, given: _Given) -> Callable[[Frame, Named, TemplateFunction, Located], Any]:
+    def _method(self, dot: int, node: Operand, given: _Arguments) -> Callable[[Frame, Named, TemplateFunction, Located], Any]:
         """Calls a method. Its parameters are known only when the receiver is, so each call binds the arguments."""
         operands = self._operands(dot, given)
 
         def run(frame: Frame, receiver: Named, method: TemplateFunction, at: Located) -> Any:
             bound = replace(method, call=lambda context, *values: method.call(context, receiver, *values))
-            compiled = self._miscounted(bound, at, given) or self._call(bound, at, node, given, operands)
+            compiled = self._argument_count_error(bound, at, given) or self._call(bound, at, node, given, operands)
             value = compiled.code(frame)
             frame[LAST_NODE] = compiled.at(frame)
             return value
@@ -289,24 +291,30 @@ class Expressions:
 
     # Functions
 
-    def _invoke(self, dot: int, function: TemplateFunction, name: Identifier, at: Operand | Command, given: _Given) -> Compiled:
+    def _invoke(
+        self, dot: int, function: TemplateFunction, name: Identifier, at: Operand | Command, given: _Arguments
+    ) -> Compiled:
         self.cost += 2
         if function is AND or function is OR:
-            return self._miscounted(function, name, given) or self._short_circuit(dot, name, given, until=function is OR)
+            return self._argument_count_error(function, name, given) or self._short_circuit(
+                dot, name, given, until=function is OR
+            )
         if function is CALL:
             function = replace(CALL, call=partial(_not_callable, given.args))
-        return self._miscounted(function, name, given) or self._call(function, name, at, given, self._operands(dot, given))
+        return self._argument_count_error(function, name, given) or self._call(
+            function, name, at, given, self._operands(dot, given)
+        )
 
-    def _miscounted(self, function: TemplateFunction, at: Located, given: _Given) -> Compiled | None:
+    def _argument_count_error(self, function: TemplateFunction, at: Located, given: _Arguments) -> Compiled | None:
         wrong = f"wrong number of args for {function.name}: want"
         if function.most is None and given.total < function.least:
-            return self._failing(at, f"{wrong} at least {function.least} got {len(given.args)}")
+            return self._error_closure(at, f"{wrong} at least {function.least} got {len(given.args)}")
         if function.most is not None and given.total != function.most:
-            return self._failing(at, f"{wrong} {function.most} got {given.total}")
+            return self._error_closure(at, f"{wrong} {function.most} got {given.total}")
         return None
 
     def _call(
-        self, function: TemplateFunction, name: Located, at: Operand | Command, given: _Given, operands: list[Compiled | None]
+        self, function: TemplateFunction, name: Located, at: Operand | Command, given: _Arguments, operands: list[Compiled | None]
     ) -> Compiled:
         types = [*function.takes, *[function.rest] * (given.total - function.least)]
         arguments: list[Argument] = []
@@ -331,7 +339,7 @@ class Expressions:
         message = error.message if isinstance(error, CallError) else f"it does not fit its arguments ({type(error).__name__})"
         return self.error(at, f"error calling {name}: {message}", f"error calling {name}")
 
-    def _short_circuit(self, dot: int, name: Identifier, given: _Given, *, until: bool) -> Compiled:
+    def _short_circuit(self, dot: int, name: Identifier, given: _Arguments, *, until: bool) -> Compiled:
         with self.scope.optional() as declared:
             operands = self._operands(dot, given)
         parts = [tuple(operand or self._literal(node, VALUE)) for node, operand in zip(given.args, operands, strict=True)]
@@ -356,7 +364,7 @@ class Expressions:
 
     # Arguments
 
-    def _operands(self, dot: int, given: _Given) -> list[Compiled | None]:
+    def _operands(self, dot: int, given: _Arguments) -> list[Compiled | None]:
         """The compiled arguments. A literal is None, because its value depends on the type of the parameter."""
         self.cost += len(given.args)
         return [None if isinstance(node, Nil | Bool | Number | String) else self._operand(dot, node) for node in given.args]
@@ -364,19 +372,19 @@ class Expressions:
     def _literal(self, node: Operand, expected: str) -> Compiled:
         match expected, node:
             case "reflect.Value", Nil():
-                return _fixed(MISSING, node)
+                return _constant_closure(MISSING, node)
             case _, Nil() if nillable(expected):
                 return Compiled(lambda _: zero(expected), node)
             case _, Nil():
-                return self._failing(node, f"cannot assign nil to {expected}")
+                return self._error_closure(node, f"cannot assign nil to {expected}")
             case (("interface {}" | "reflect.Value"), Bool() | Number() | String()):
                 return self._constant(node)
-        value = _typed(node, expected)
+        value = _typed_literal(node, expected)
         if value is not None:
-            return _fixed(value, node)
+            return _constant_closure(value, node)
         if expected not in _LITERALS:
-            return self._failing(node, f"can't handle {node} for arg of type {expected}")
-        return self._failing(node, f"expected {_LITERALS[expected]}; found {node}")
+            return self._error_closure(node, f"can't handle {node} for arg of type {expected}")
+        return self._error_closure(node, f"expected {_LITERALS[expected]}; found {node}")
 
     def _argument(self, compiled: Compiled, expected: str) -> Argument:
         def convert(frame: Frame, value: Any) -> Any:
@@ -408,11 +416,11 @@ _LITERALS: Final = {
 }
 
 
-def _fixed(value: Any, node: Located) -> Compiled:
+def _constant_closure(value: Any, node: Located) -> Compiled:
     return Compiled(lambda _: value, node)
 
 
-def _stored(code: Code, index: int, frame: Frame) -> int:
+def _store_term(code: Code, index: int, frame: Frame) -> int:
     """Evaluate the term of a chain into the frame, where its fields are read like those of a variable."""
     frame[index] = code(frame)
     return index
@@ -435,7 +443,7 @@ def _entries(index: int, names: tuple[str, ...], checked: Code) -> Code:
     return run
 
 
-def _typed(node: Operand, expected: str) -> Any:
+def _typed_literal(node: Operand, expected: str) -> Any:
     """The value of a literal for a parameter of a basic type, or None if it does not fit."""
     match expected, node:
         case ("bool", Bool(value=value)) | ("string", String(value=value)):
@@ -450,7 +458,7 @@ def _typed(node: Operand, expected: str) -> Any:
 
 
 def _is_integer(literal: str) -> bool:
-    """Whether it is a character, or hexadecimal without an exponent. Their `e` is not an exponent."""
+    """Return True for a character literal, or a hexadecimal literal without an exponent. An `e` in these is not an exponent."""
     return literal.startswith("'") or (literal[:2] in ("0x", "0X") and not set(literal) & set("pP"))
 
 

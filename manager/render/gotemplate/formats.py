@@ -11,7 +11,7 @@ from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.value import ANY, MISSING, Int64, Map, Named, NamedInt, Object, Sized, Slice, gotype, text
 from manager.render.gotemplate.verbs import Flags
 
-_LARGEST: Final = 1_000_000  # of a width, a precision or an index
+_LARGEST: Final = 1_000_000  # the maximum width, precision or argument index
 _FLAGS: Final = {"+": "plus", "-": "minus", "#": "sharp", " ": "space", "0": "zero"}
 _NUMBER: Final = re.compile("[0-9]*")
 _VERB: Final = re.compile("%.?", re.DOTALL)
@@ -21,23 +21,23 @@ _FEW: Final = 8  # arguments that are joined before the size of the result is ch
 
 
 def sprint(args: list[Any], budget: ExecutionBudget) -> str:
-    """The arguments, with spaces between two that are no strings."""
+    """Print the arguments, with a space between two adjacent arguments if neither is a string."""
     pieces: list[str] = []
     for number, arg in enumerate(args):
         if number and not isinstance(arg, str) and not isinstance(args[number - 1], str):
             pieces.append(" ")
         pieces.append(text(None if arg is MISSING else arg, budget))
-    return _joined(pieces, budget)
+    return _join(pieces, budget)
 
 
 def sprintln(args: list[Any], budget: ExecutionBudget) -> str:
     """The arguments with spaces between them, and a newline."""
-    return _joined([" ".join(text(None if arg is MISSING else arg, budget) for arg in args), "\n"], budget)
+    return _join([" ".join(text(None if arg is MISSING else arg, budget) for arg in args), "\n"], budget)
 
 
 def sprintf(pattern: str, args: Sequence[Any], budget: ExecutionBudget) -> str:
-    """The pattern with its verbs replaced; what is wrong with it is written into the text, as Go does."""
-    plain = _plain(pattern, *map(type, args)) if len(pattern) <= _SHORT and len(args) <= _FEW else None
+    """Format the arguments. As in Go, errors in the pattern are written into the result."""
+    plain = _python_pattern(pattern, *map(type, args)) if len(pattern) <= _SHORT and len(args) <= _FEW else None
     if plain is None:
         return _Pattern(pattern, args, budget).text()
     made = plain % tuple(args)
@@ -47,7 +47,7 @@ def sprintf(pattern: str, args: Sequence[Any], budget: ExecutionBudget) -> str:
 
 
 @lru_cache(maxsize=256)
-def _plain(pattern: str, *types: type) -> str | None:
+def _python_pattern(pattern: str, *types: type) -> str | None:
     """The pattern for Python's `%`, if it only inserts strings and integers as they are. Otherwise None."""
     found = _VERB.findall(pattern)
     if len(found) != len(types) or not all(type_ in _AS_THEY_ARE.get(verb, ()) for verb, type_ in zip(found, types, strict=True)):
@@ -55,13 +55,13 @@ def _plain(pattern: str, *types: type) -> str | None:
     return _VERB.sub("%s", pattern)
 
 
-def _joined(pieces: list[str], budget: ExecutionBudget) -> str:
+def _join(pieces: list[str], budget: ExecutionBudget) -> str:
     budget.take(sum(map(len, pieces)))
     return "".join(pieces)
 
 
 class _Pattern:
-    """A pattern while it is written out. `taken` counts the arguments used so far."""
+    """The state of formatting one pattern. `taken` counts the arguments used so far."""
 
     def __init__(self, pattern: str, args: Sequence[Any], budget: ExecutionBudget) -> None:
         self.pattern = pattern
@@ -69,8 +69,8 @@ class _Pattern:
         self.printer = _Printer(budget)
         self.at = 0
         self.taken = 0
-        self.reordered = False  # an index was used: extra arguments are not looked for
-        self.indexed = False  # what was read last is an index
+        self.reordered = False  # an explicit index was used, so extra arguments are not reported
+        self.indexed = False  # the last element read was an index
         self.good = True
 
     def text(self) -> str:
@@ -82,11 +82,11 @@ class _Pattern:
             if found >= 0:
                 self._verb()
         if not self.reordered and self.taken < len(self.args):
-            extra = [self._described(arg) for arg in self.args[self.taken :]]
+            extra = [self._describe(arg) for arg in self.args[self.taken :]]
             self.printer.write(f"%!(EXTRA {', '.join(extra)})")
-        return _joined(self.printer.pieces, self.printer.budget)
+        return _join(self.printer.pieces, self.printer.budget)
 
-    def _described(self, arg: Any) -> str:
+    def _describe(self, arg: Any) -> str:
         return "<nil>" if arg is None else f"{gotype(arg)}={text(arg, self.printer.budget)}"
 
     def _peek(self) -> str:
@@ -128,20 +128,20 @@ class _Pattern:
             self.taken += 1
 
     def _index(self) -> None:
-        """`[n]`: the argument that comes next."""
+        """Read `[n]`, which selects the next argument."""
         self.indexed = False
         if self._peek() != "[":
             return
         self.reordered = True
         self.printer.budget.look(len(self.pattern))
         end = self.pattern.find("]", self.at)
-        if end < 0 or len(self.pattern) - self.at < 3:  # Go looks at no rest that is shorter than `[n]`
+        if end < 0 or len(self.pattern) - self.at < 3:  # Go requires at least the three characters of `[n]`
             self.at += 1
             self.good = False
             return
         inner = self.pattern[self.at + 1 : end]
         self.at = end + 1
-        number = _small(inner) if inner.isdecimal() and inner.isascii() else None
+        number = _parse_small_number(inner) if inner.isdecimal() and inner.isascii() else None
         self.indexed = number is not None
         if number is not None and 0 < number <= len(self.args):
             self.taken = number - 1
@@ -154,7 +154,7 @@ class _Pattern:
             self.good = self.good and not (self.indexed and flags.width is not None)
             return
         self.at += 1
-        flags.width = self._starred()
+        flags.width = self._star_argument()
         self.indexed = False
         if flags.width is None:
             self.printer.write("%!(BADWIDTH)")
@@ -169,7 +169,7 @@ class _Pattern:
             flags.precision = self._number() or 0
             return
         self.at += 1
-        flags.precision = self._starred()
+        flags.precision = self._star_argument()
         self.indexed = False
         if flags.precision is None or flags.precision < 0:
             flags.precision = None
@@ -178,12 +178,12 @@ class _Pattern:
     def _number(self) -> int | None:
         found = _NUMBER.match(self.pattern, self.at)
         digits = found[0] if found else ""
-        number = _small(digits) if digits else None
-        # Go gives up on a number that is too large, and on the rest of the pattern with it.
+        number = _parse_small_number(digits) if digits else None
+        # After a number that is too large, Go ignores the rest of the pattern.
         self.at = len(self.pattern) if digits and number is None else self.at + len(digits)
         return number
 
-    def _starred(self) -> int | None:
+    def _star_argument(self) -> int | None:
         if self.taken >= len(self.args):
             return None
         value = self.args[self.taken]
@@ -191,7 +191,7 @@ class _Pattern:
         return int(value) if isinstance(value, int) and not isinstance(value, bool) and abs(value) <= _LARGEST else None
 
 
-def _small(digits: str) -> int | None:
+def _parse_small_number(digits: str) -> int | None:
     number = 0
     for digit in digits:
         if number > _LARGEST:
@@ -201,7 +201,7 @@ def _small(digits: str) -> int | None:
 
 
 class _Printer:
-    """Writes values by a verb."""
+    """Formats values according to a verb."""
 
     def __init__(self, budget: ExecutionBudget) -> None:
         self.budget = budget
@@ -219,7 +219,7 @@ class _Printer:
             self.write(verbs.text(gotype(value), "s", flags) or "")
         elif verb == "p" and isinstance(value, list | dict):
             raise CallError("the verb %p is not supported: a value has no address here")
-        elif verb == "w" and isinstance(value, list | dict):  # the verb of errors, which looks at the whole
+        elif verb == "w" and isinstance(value, list | dict):  # %w is for errors, so Go rejects the container as a whole
             self.write(f"%!w({gotype(value)}=")
             self.value(value, "v", flags, NESTED)
             self.write(")")
@@ -240,7 +240,7 @@ class _Printer:
             self._struct(value, fields, verb, flags, depth)
             return
         if isinstance(value, str) and (flags.syntax or verb in "xXq"):
-            self.budget.step(len(value))  # each character is written anew
+            self.budget.step(len(value))  # each character is converted separately
         made = _scalar(value, verb, flags)
         if made is None:
             shown = int(value) if isinstance(value, NamedInt) else value

@@ -80,7 +80,7 @@ class Scope:
 
 
 def unsetting(indexes: list[int], code: Code) -> Code:
-    """`code`, which first discards the values that these variables have from an earlier iteration."""
+    """Wrap `code` so that it first discards the values that these variables have from an earlier iteration."""
 
     def run(frame: Frame) -> Any:
         for index in indexes:

@@ -9,47 +9,47 @@ from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import NeedsClock
 
 VALUE: Final = "reflect.Value"
-"""The type of a parameter that takes anything as it is: nil stays nil, and what is missing stays missing.
+"""The type of a parameter that accepts any value unchanged, including nil and a missing value.
 
-A parameter of type `interface {}` gets nil for what is missing.
+A parameter of type `interface {}` receives nil for a missing value.
 """
 
 
 @dataclass(frozen=True, slots=True)
 class CallContext:
-    """What one execution gives its functions: its budget, the time, and a source of random bytes."""
+    """The context that functions receive from an execution: its budget, the time, and a source of random bytes."""
 
     budget: ExecutionBudget = field(default_factory=ExecutionBudget)
     time: datetime | None = None
     random: Callable[[int], bytes] | None = None
 
     def now(self) -> datetime:
-        """The time, with its zone. Raises CallError where templates have none."""
+        """Return the time, with its zone. Raises NeedsClock if the execution has no clock."""
         if self.time is None:
             raise NeedsClock("the time is not available here")
         self.budget.repeatable = False
         return self.time
 
     def source(self) -> Callable[[int], bytes]:
-        """The source of random bytes. Raises CallError where templates have none, and nothing random may be made."""
+        """Return the source of random bytes. Raises NeedsClock if the execution may not use random values."""
         if self.random is None:
             raise NeedsClock("random values are not available here")
         self.budget.repeatable = False
         return self.random
 
     def bytes(self, count: int) -> bytes:
-        """`count` random bytes. Raises CallError where templates have none."""
+        """Return `count` random bytes. Raises NeedsClock if the execution may not use random values."""
         self.budget.take(count)
         return self.source()(count)
 
 
 @dataclass(frozen=True, slots=True)
 class TemplateFunction:
-    """A function of templates: `call(context, *arguments)`.
+    """A template function, which is invoked as `call(context, *arguments)`.
 
-    `takes` are the Go types of its parameters (`string`, `int`, `interface {}`, `[]string`, ...), `rest` is that of any further
-    arguments, empty where there are none. The evaluator checks number and types, with Go's messages; `call` raises CallError for
-    what Go's function would answer as its error, or panic with.
+    `takes` are the Go types of its parameters (`string`, `int`, `interface {}`, `[]string`, ...). `rest` is the type of its
+    variadic arguments, or empty. The evaluator checks the number and types of the arguments, with Go's messages. `call` raises
+    CallError where Go's function returns an error or panics.
     """
 
     name: str
@@ -60,12 +60,12 @@ class TemplateFunction:
 
     @property
     def least(self) -> int:
-        """How many arguments it needs."""
+        """The minimum number of arguments."""
         return len(self.takes)
 
     @property
     def most(self) -> int | None:
-        """How many arguments it takes; None for any number."""
+        """The maximum number of arguments, or None if there is no limit."""
         return None if self.rest else len(self.takes)
 
 

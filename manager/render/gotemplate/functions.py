@@ -41,12 +41,12 @@ def index(context: CallContext, item: Any, *indexes: Any) -> Any:
             context.budget.look(len(item) if isinstance(item, str) else 0)
             item = _at(item, at)
         else:
-            raise CallError(f"can't index item of type {_behind(item)}")
+            raise CallError(f"can't index item of type {_dereferenced_type(item)}")
     return item
 
 
-def _behind(item: Any) -> str:
-    """The type of what is looked at: behind a pointer, what it points to."""
+def _dereferenced_type(item: Any) -> str:
+    """Return the type of the value, or the type that it points to."""
     return gotype(item).removeprefix("*")
 
 
@@ -60,13 +60,13 @@ def _key(at: Any) -> str:
 
 def _at(item: list[Any] | str, at: Any) -> Any:
     data = encoded(item) if isinstance(item, str) else item
-    place = _place(at, len(data))
+    place = _check_index(at, len(data))
     if place == len(data):
         raise CallError(f"reflect: {'string' if isinstance(item, str) else 'slice'} index out of range")
     return Uint8(data[place]) if isinstance(item, str) else data[place]
 
 
-def _place(at: Any, most: int) -> int:
+def _check_index(at: Any, most: int) -> int:
     if at is None or at is MISSING:
         raise CallError("cannot index slice/array with nil")
     if not isinstance(at, int) or isinstance(at, bool):
@@ -77,18 +77,18 @@ def _place(at: Any, most: int) -> int:
 
 
 def slice_(context: CallContext, item: Any, *indexes: Any) -> Any:
-    """`item[a:b]`, `item[a:b:c]`. A slice ends where its elements do: there is no capacity beyond them."""
+    """`item[a:b]` or `item[a:b:c]`. The capacity of a slice always equals its length here."""
     if item is None or item is MISSING:
         raise CallError("slice of untyped nil")
     if len(indexes) > 3:
         raise CallError(f"too many slice indexes: {len(indexes)}")
     if not isinstance(item, list | str):
-        raise CallError(f"can't slice item of type {_behind(item)}")
+        raise CallError(f"can't slice item of type {_dereferenced_type(item)}")
     if isinstance(item, str) and len(indexes) == 3:
         raise CallError("cannot 3-index slice a string")
     context.budget.look(len(item))
     data = encoded(item) if isinstance(item, str) else item
-    places = [_place(at, len(data)) for at in indexes]
+    places = [_check_index(at, len(data)) for at in indexes]
     bounds = [*places, *(0, len(data))[len(places) :]]
     for left, right in pairwise(bounds):
         if left > right:
@@ -101,13 +101,13 @@ def slice_(context: CallContext, item: Any, *indexes: Any) -> Any:
 
 
 def length(context: CallContext, item: Any) -> int:
-    """How many bytes or elements it has."""
+    """Return the number of bytes of a string, or of elements of a list or map."""
     if item is None:
         raise CallError("len of nil pointer")
     if item is MISSING:
         raise CallError("reflect: call of reflect.Value.Type on zero Value")
     if not isinstance(item, str | list | dict):
-        raise CallError(f"len of type {_behind(item)}")
+        raise CallError(f"len of type {_dereferenced_type(item)}")
     if not isinstance(item, str):
         return len(item)
     context.budget.look(len(item))
@@ -131,7 +131,7 @@ def _printf(context: CallContext, pattern: str, *args: Any) -> str:
 
 
 def _escaper(escape: Callable[[str], str]) -> Callable[..., str]:
-    """A function that escapes its arguments, printed as by `print`, but for nil, which is no value here."""
+    """Build a function that prints its arguments like `print` and escapes the result. Nil is printed as `<no value>`."""
 
     def escaped(context: CallContext, *args: Any) -> str:
         text = formats.sprint(["<no value>" if arg is None else arg for arg in args], context.budget)
@@ -147,7 +147,7 @@ def html(text: str) -> str:
 
 
 def js(text: str) -> str:
-    """The text as it may stand in a JavaScript string."""
+    """Escape the text for a JavaScript string."""
     return "".join(map(_js, text))
 
 
@@ -160,18 +160,18 @@ def _js(char: str) -> str:
 
 
 def urlquery(text: str) -> str:
-    """The text as it may stand in the query of a URL."""
+    """Escape the text for the query of a URL."""
     return quote_plus(encoded(text), safe="")
 
 
-def _evaluated(_: CallContext, *_args: Any) -> Any:
-    """What the evaluator does itself, because not all arguments are evaluated or because it knows the name."""
+def _handled_by_evaluator(_: CallContext, *_args: Any) -> Any:
+    """A placeholder for `and`, `or` and `call`. The evaluator implements them, because they need the unevaluated arguments."""
     raise AssertionError("the evaluator does not call this")
 
 
-AND: Final = TemplateFunction("and", _evaluated, (VALUE,), VALUE)
-OR: Final = TemplateFunction("or", _evaluated, (VALUE,), VALUE)
-CALL: Final = TemplateFunction("call", _evaluated, (VALUE,), VALUE)
+AND: Final = TemplateFunction("and", _handled_by_evaluator, (VALUE,), VALUE)
+OR: Final = TemplateFunction("or", _handled_by_evaluator, (VALUE,), VALUE)
+CALL: Final = TemplateFunction("call", _handled_by_evaluator, (VALUE,), VALUE)
 """A value is never a function here, so `call` always fails."""
 
 FUNCTIONS: Final[Functions] = {

@@ -10,7 +10,7 @@ from manager.render.gotemplate.value import encoded
 
 
 class TokenKind(Enum):
-    """What a token is."""
+    """The kind of a token."""
 
     ERROR = auto()
     EOF = auto()
@@ -19,7 +19,7 @@ class TokenKind(Enum):
     RIGHT_DELIM = auto()
     SPACE = auto()
     BOOL = auto()
-    CHAR = auto()  # a character that has no other meaning here, as a comma
+    CHAR = auto()  # any other printable character, such as a comma
     CHAR_CONSTANT = auto()
     NUMBER = auto()
     COMPLEX = auto()
@@ -34,7 +34,7 @@ class TokenKind(Enum):
     LEFT_PAREN = auto()
     RIGHT_PAREN = auto()
     DOT = auto()
-    # What follows are keywords.
+    # The remaining kinds are keywords.
     BLOCK = auto()
     BREAK = auto()
     CONTINUE = auto()
@@ -50,13 +50,13 @@ class TokenKind(Enum):
 
 _KEYWORDS: Final = {kind.name.lower(): kind for kind in TokenKind if kind.value >= TokenKind.BLOCK.value}
 _SPACES: Final = " \t\r\n"
-_ENDS: Final = " \t\r\n.,|:)("  # what may follow a word
+_ENDS: Final = " \t\r\n.,|:)("  # the characters that may follow a word
 _SINGLE: Final = {"=": TokenKind.ASSIGN, "|": TokenKind.PIPE}
 
 
 @dataclass(frozen=True, slots=True)
 class GoToken:
-    """A piece of the text. `at` counts characters from 0, `line` from 1. The text of an error is its message."""
+    """A token. `at` counts characters from 0, and `line` starts at 1. The text of an ERROR token is its message."""
 
     kind: TokenKind
     at: int
@@ -74,12 +74,12 @@ class GoToken:
 _WORDS: Final = frozenset({*_KEYWORDS.values(), TokenKind.DOT})
 
 
-class _Unclear(Exception):
-    """The text cannot be read on from here."""
+class _LexError(Exception):
+    """The lexer cannot continue at this position."""
 
 
 def tokens(text: str) -> list[GoToken]:
-    """The tokens; the last one is EOF, or ERROR where the text cannot be read."""
+    """Return the tokens. The last one is EOF, or ERROR if the text is invalid."""
     return _Lexer(text).all()
 
 
@@ -88,7 +88,7 @@ class _Lexer:
         self.text = text
         self.at = 0  # the next character
         self.start = 0  # where the token began
-        self.line = 1  # of `start`
+        self.line = 1  # the line of `start`
         self.parens = 0
         self.made: list[GoToken] = []
 
@@ -98,7 +98,7 @@ class _Lexer:
                 while not self._right_delim():
                     self._inside()
             self._emit(TokenKind.EOF, text="EOF")
-        except _Unclear as error:
+        except _LexError as error:
             self.made.append(GoToken(TokenKind.ERROR, self.start, str(error), self.line))
         return self.made
 
@@ -119,7 +119,7 @@ class _Lexer:
             self.at += 1
 
     def _text(self) -> bool:
-        """The text up to the next action, and its delimiter; false at the end."""
+        """Read the text before the next action, and the action's left delimiter. Return False at the end of the template."""
         while True:
             found = self.text.find("{{", self.at)
             end = len(self.text) if found < 0 else found
@@ -146,18 +146,18 @@ class _Lexer:
     def _comment(self) -> None:
         end = self.text.find("*/", self.at + 2)
         if end < 0:
-            raise _Unclear("unclosed comment")
+            raise _LexError("unclosed comment")
         self.at = end + 2
         size = self._delim_size()
         if not size:
-            raise _Unclear("comment ends before closing delimiter")
+            raise _LexError("comment ends before closing delimiter")
         self.at += size
         if size > 2:
             self._run(_SPACES)
         self._skip()
 
     def _delim_size(self) -> int:
-        """Characters of the right delimiter that is here, with its trim marker; 0 if there is none."""
+        """Return the length of the right delimiter at this position, including its trim marker, or 0."""
         if self.text.startswith("}}", self.at):
             return 2
         return 4 if self._peek() in (*_SPACES,) and self.text.startswith("-}}", self.at + 1) else 0
@@ -167,7 +167,7 @@ class _Lexer:
         if not size:
             return False
         if self.parens:
-            raise _Unclear("unclosed left paren")
+            raise _LexError("unclosed left paren")
         if size > 2:
             self.at += 2
             self._skip()
@@ -183,14 +183,14 @@ class _Lexer:
         self.at += 1
         if not char:
             self.at -= 1
-            raise _Unclear("unclosed action")
+            raise _LexError("unclosed action")
         if char in _SPACES:
             self._space()
         elif char in _SINGLE:
             self._emit(_SINGLE[char])
         elif char == ":":
             if self._peek() != "=":
-                raise _Unclear("expected :=")
+                raise _LexError("expected :=")
             self.at += 1
             self._emit(TokenKind.DECLARE)
         elif char in "\"'":
@@ -198,7 +198,7 @@ class _Lexer:
         elif char == "`":
             end = self.text.find("`", self.at)
             if end < 0:
-                raise _Unclear("unterminated raw quoted string")
+                raise _LexError("unterminated raw quoted string")
             self.at = end + 1
             self._emit(TokenKind.RAW_STRING)
         elif char == "$":
@@ -215,12 +215,12 @@ class _Lexer:
         elif char < "\x7f" and printable(char):
             self._emit(TokenKind.CHAR)
         else:
-            raise _Unclear(f"unrecognized character in action: {_unicode(char)}")
+            raise _LexError(f"unrecognized character in action: {_unicode(char)}")
 
     def _paren(self, char: str) -> None:
         self.parens += 1 if char == "(" else -1
         if self.parens < 0:
-            raise _Unclear("unexpected right paren")
+            raise _LexError("unexpected right paren")
         self._emit(TokenKind.LEFT_PAREN if char == "(" else TokenKind.RIGHT_PAREN)
 
     def _space(self) -> None:
@@ -238,12 +238,12 @@ class _Lexer:
                 char = self._peek()
                 self.at += 1
             if char in ("", "\n"):
-                raise _Unclear(f"unterminated {what}")
+                raise _LexError(f"unterminated {what}")
         self.at += 1
         self._emit(TokenKind.STRING if mark == '"' else TokenKind.CHAR_CONSTANT)
 
     def _word(self, kind: TokenKind, alone: TokenKind) -> None:
-        """A field or a variable, whose first character has been read."""
+        """Read the rest of a field or variable, after its first character."""
         if self._at_end():
             self._emit(alone)
             return
@@ -264,7 +264,7 @@ class _Lexer:
 
     def _need_end(self) -> None:
         if not self._at_end():
-            raise _Unclear(f"bad character {_unicode(self._peek())}")
+            raise _LexError(f"bad character {_unicode(self._peek())}")
 
     def _number(self) -> None:
         well, kind = self._scan(), TokenKind.NUMBER
@@ -272,11 +272,11 @@ class _Lexer:
             well = self._scan() and self.text[self.at - 1] == "i"
             kind = TokenKind.COMPLEX
         if not well:
-            raise _Unclear(f"bad number syntax: {quote(self.text[self.start : self.at])}")
+            raise _LexError(f"bad number syntax: {quote(self.text[self.start : self.at])}")
         self._emit(kind)
 
     def _scan(self) -> bool:
-        """Read what looks like a number; false when something else is attached to it. The parser looks closer."""
+        """Read a number without validating it, which the parser does. Return False if a letter or digit follows it."""
         self._accept("+-")
         digits, exponent = "0123456789_", "eE"
         if self._accept("0"):
@@ -310,7 +310,7 @@ def _alphanumeric(char: str) -> bool:
 
 
 def _unicode(char: str) -> str:
-    """What `%#U` prints."""
+    """Format a character as `%#U` does."""
     code = ord(char) if char else -1
     seen = f" '{char}'" if char and printable(char) else ""
     return f"U+{code & 0xFFFFFFFFFFFFFFFF:04X}{seen}"

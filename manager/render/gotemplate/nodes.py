@@ -19,7 +19,7 @@ class Identifier:
 
 @dataclass(frozen=True, slots=True)
 class VariableNode:
-    """`$x`, or `$x.a.b`; the first name has its dollar sign."""
+    """`$x` or `$x.a.b`. The first name includes the dollar sign."""
 
     at: int
     names: tuple[str, ...]
@@ -120,7 +120,7 @@ class Command:
 
 @dataclass(frozen=True, slots=True)
 class Pipe:
-    """Commands, each of which gets the value of the one before; variables that get the last one's."""
+    """A pipeline: commands that each receive the value of the previous one, and the variables that receive the result."""
 
     at: int
     variables: tuple[VariableNode, ...]
@@ -160,7 +160,7 @@ class ActionNode:
 
 @dataclass(frozen=True, slots=True)
 class Nodes:
-    """One after the other."""
+    """A sequence of nodes."""
 
     at: int
     nodes: "tuple[Node, ...]" = field(repr=False)
@@ -244,11 +244,11 @@ Node: TypeAlias = TextNode | ActionNode | If | With | Range | TemplateNode | Bre
 
 
 def empty(nodes: Nodes) -> bool:
-    """Is there nothing but space in it? `If` and its like count as something, whatever they hold."""
+    """Return True if the nodes are only white space. An action such as `if` is never empty, whatever it contains."""
     return all(isinstance(node, TextNode) and not node.text.strip(_SPACE) for node in nodes.nodes)
 
 
-# What Go counts as space; Python's own strip() takes more.
+# Go's white space. Python's strip() removes more characters.
 _SPACE: Final = "\t\n\v\f\r \x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
 
 

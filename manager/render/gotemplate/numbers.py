@@ -11,7 +11,7 @@ from policy.kube.goscalars import float64
 INT64: Final = range(-(1 << 63), 1 << 63)
 UINT64: Final = 1 << 64
 
-# An underscore stands between digits; the prefix of a base counts as one.
+# An underscore must be between digits, or directly after a base prefix.
 _INTEGERS: Final = tuple(
     (re.compile(pattern), base)
     for pattern, base in (
@@ -25,7 +25,7 @@ _INTEGERS: Final = tuple(
 
 
 def number(at: int, text: str, kind: TokenKind) -> Number:
-    """The number that a literal stands for. Raises Malformed."""
+    """Parse a number or character literal. Raises BadLiteral."""
     if kind is TokenKind.CHAR_CONSTANT:
         code, _, end = unquote_char(text, 1, "'")
         if text[end:] != "'":
@@ -50,7 +50,7 @@ def _integer(text: str) -> int | None:
         found = pattern.fullmatch(digits)
         if found:
             plain = found[1].replace("_", "").lstrip("0") or "0"
-            if len(plain) > 64:  # bits: more digits are too many in any base
+            if len(plain) > 64:  # more than 64 digits overflow in any base
                 return None
             value = int(plain, base)
             value = -value if sign == "-" else value

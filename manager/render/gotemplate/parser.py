@@ -23,7 +23,7 @@ from manager.render.gotemplate.reading import TokenStream
 
 
 class _End:
-    """`{{end}}`, or `{{else}}`: what a list of nodes ends with."""
+    """`{{end}}` or `{{else}}`, which ends a list of nodes."""
 
     def __init__(self, text: str) -> None:
         self.text = text
@@ -37,7 +37,7 @@ _ELSE: Final = _End("{{else}}")
 
 
 def trees(name: str, text: str, functions: Container[str]) -> dict[str, Nodes]:
-    """The trees by their names; that of the whole text is called `name`. Raises TemplateError."""
+    """Parse the text into trees by name. The tree of the whole text is called `name`. Raises TemplateError."""
     stream = TokenStream(name, tokens(text), functions)
     tree = _Tree(name, stream)
     try:
@@ -48,12 +48,12 @@ def trees(name: str, text: str, functions: Container[str]) -> dict[str, Nodes]:
 
 
 class _Tree(Pipelines):
-    """One template while it is read."""
+    """Parses one template."""
 
     def __init__(self, name: str, stream: TokenStream) -> None:
         super().__init__(stream)
         self.name = name
-        self.ranges = 0  # around us, of which `break` ends one
+        self.ranges = 0  # the number of enclosing ranges, for `break` and `continue`
 
     def whole(self) -> None:
         nodes: list[Node] = []
@@ -81,7 +81,7 @@ class _Tree(Pipelines):
         self.add(nodes)
 
     def add(self, nodes: Nodes) -> None:
-        """A tree replaces an empty one of its name, and an empty one replaces none."""
+        """Register the tree. It replaces an empty tree with the same name. An empty tree never replaces a non-empty one."""
         known = self.stream.trees.get(self.name)
         if known is None or empty(known):
             self.stream.trees[self.name] = nodes
@@ -154,7 +154,7 @@ class _Tree(Pipelines):
         return _BRANCHES[kind](pipe.at, pipe, body, otherwise)
 
     def otherwise(self, kind: TokenKind) -> Nodes:
-        """What follows `else`: up to `end`, or another branch whose `end` is that of this one."""
+        """Parse the nodes after `else`. An `else if` or `else with` shares its `end` with the enclosing branch."""
         token = self.peek()
         if kind in (TokenKind.IF, TokenKind.WITH) and token.kind is kind:
             self.next_word()

@@ -22,7 +22,7 @@ from manager.render.gotemplate.quote import BadLiteral, quote
 from manager.render.gotemplate.reading import TokenReader, TokenStream
 
 VARIABLES: Final = 1000
-"""Variables that are visible in one place."""
+"""The maximum number of variables in scope."""
 
 _OPERANDS: Final = frozenset(
     {
@@ -44,14 +44,14 @@ _LITERALS: Final = (Bool, String, Number, Nil, Dot)
 
 
 class Pipelines(TokenReader):
-    """The pipelines of one template. `variables` are those that may be used now."""
+    """Parses the pipelines of one template. `variables` are the variables in scope."""
 
     def __init__(self, stream: TokenStream) -> None:
         super().__init__(stream)
         self.variables = ["$"]
 
     def pipeline(self, context: str, end: TokenKind) -> Pipe:
-        """Commands up to `end`, and the variables that get their value."""
+        """Parse the variable declarations and the commands up to `end`."""
         at = self.peek_word().at
         variables, assigns = self.declarations(context)
         commands: list[Command] = []
@@ -76,7 +76,7 @@ class Pipelines(TokenReader):
             following = self.next_word()
             comma = following.kind is TokenKind.CHAR and following.text == ","
             if not comma and following.kind not in (TokenKind.ASSIGN, TokenKind.DECLARE):
-                # A variable among the arguments; the space behind it counts.
+                # The variable is an argument. Go back, because the space after it is significant.
                 self.stream.at = after - 1
                 break
             variables.append(VariableNode(token.at, (token.text,)))
@@ -90,7 +90,7 @@ class Pipelines(TokenReader):
         return variables, False
 
     def declare(self, name: str) -> None:
-        """Another variable that may be used from here on."""
+        """Add a variable to the scope."""
         if len(self.variables) == VARIABLES:
             raise self.error(f"more than {VARIABLES} variables")
         self.variables.append(name)
@@ -117,7 +117,7 @@ class Pipelines(TokenReader):
         return Command(at, tuple(args))
 
     def operand(self) -> Operand | None:
-        """A term, and the fields of it."""
+        """Parse a term and the fields after it."""
         term = self.term()
         if term is None or self.peek().kind is not TokenKind.FIELD:
             return term
@@ -132,7 +132,7 @@ class Pipelines(TokenReader):
         return ChainNode(at, term, tuple(names))
 
     def term(self) -> Operand | None:
-        """A single expression; None where there is none."""
+        """Parse a single term, or return None if there is none."""
         token = self.next_word()
         match token.kind:
             case TokenKind.IDENTIFIER:

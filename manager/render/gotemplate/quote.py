@@ -8,29 +8,29 @@ from manager.render.gotemplate.value import encoded, string
 _NAMED: Final = {"\a": "a", "\b": "b", "\f": "f", "\n": "n", "\r": "r", "\t": "t", "\v": "v"}
 _ESCAPES: Final = {name: char for char, name in _NAMED.items()} | {"\\": "\\"}
 _DIGITS: Final = {"x": 2, "u": 4, "U": 8}
-_BYTES: Final = range(0xDC80, 0xDD00)  # bytes that are no UTF-8 stand as these (`surrogateescape`)
+_BYTES: Final = range(0xDC80, 0xDD00)  # invalid UTF-8 bytes are stored as these surrogates (`surrogateescape`)
 
 
 class BadLiteral(ValueError):
-    """A literal that Go does not read; the text is Go's."""
+    """An invalid literal, with Go's error message."""
 
     def __init__(self, message: str = "invalid syntax") -> None:
         super().__init__(message)
 
 
 def printable(char: str) -> bool:
-    """Can it be seen? As Go's unicode.IsPrint: letters, marks, numbers, punctuation, symbols and the ASCII space."""
+    """Go's unicode.IsPrint: True for letters, marks, numbers, punctuation, symbols and the ASCII space."""
     return char == " " or unicodedata.category(char)[0] in "LMNPS"
 
 
 def quote(text: str, mark: str = '"', *, ascii: bool = False) -> str:
-    """The literal between `mark`s; with `ascii`, all else is escaped."""
+    """Return the text as a literal quoted with `mark`. With `ascii`, non-ASCII characters are escaped."""
     if text.isascii() and text.isprintable() and mark not in text and "\\" not in text:
         return f"{mark}{text}{mark}"
-    return f"{mark}{''.join(_escaped(char, mark, ascii=ascii) for char in text)}{mark}"
+    return f"{mark}{''.join(_escape(char, mark, ascii=ascii) for char in text)}{mark}"
 
 
-def _escaped(char: str, mark: str, *, ascii: bool) -> str:
+def _escape(char: str, mark: str, *, ascii: bool) -> str:
     code = ord(char)
     if char in (mark, "\\"):
         return f"\\{char}"
@@ -46,12 +46,12 @@ def _escaped(char: str, mark: str, *, ascii: bool) -> str:
 
 
 def raw_quotable(text: str) -> bool:
-    """Can it stand between backquotes unchanged?"""
+    """Return True if the text can be put between backquotes unchanged."""
     return all(char not in "`\x7f\ufeff" and (char >= " " or char == "\t") and ord(char) not in _BYTES for char in text)
 
 
 def unquote(literal: str) -> str:
-    """The string that a literal between double or back quotes stands for. Raises Malformed."""
+    """Return the value of a literal in double quotes or backquotes. Raises BadLiteral."""
     inside = literal[1:-1]
     if literal[0] == "`":
         return inside.replace("\r", "")
@@ -65,7 +65,7 @@ def unquote(literal: str) -> str:
 
 
 def unquote_char(text: str, at: int, mark: str) -> tuple[int, bool, int]:
-    """The character or byte at a place inside a literal, whether it is a byte, and where the next one is. Raises Malformed."""
+    """Decode one character of a literal. Return its code, whether it is a byte, and the next offset. Raises BadLiteral."""
     if text[at : at + 1] in ("", mark, "\n"):
         raise BadLiteral
     if text[at] != "\\":

@@ -9,11 +9,11 @@ from manager.render.gotemplate.nodes import Nodes
 from manager.render.gotemplate.quote import BadLiteral, unquote
 
 NESTED: Final = 100
-"""Blocks and parentheses within each other."""
+"""The maximum nesting depth of blocks and parentheses."""
 
 
 class TokenStream:
-    """What all trees of one text share: its tokens and where they are read, and the finished trees."""
+    """The state that all trees of one text share: the tokens, the current position, and the finished trees."""
 
     def __init__(self, name: str, tokens: list[GoToken], functions: Container[str]) -> None:
         self.name = name
@@ -25,7 +25,7 @@ class TokenStream:
 
 
 class TokenReader:
-    """The tokens of one template while it is read."""
+    """Reads the tokens of one template."""
 
     def __init__(self, stream: TokenStream) -> None:
         self.stream = stream
@@ -34,36 +34,36 @@ class TokenReader:
         self.line = 0
 
     def peek(self) -> GoToken:
-        """The next token, which stays."""
+        """Return the next token without consuming it."""
         at = min(self.stream.at, len(self.stream.tokens) - 1)
         if at > self.reached:
             self.reached, self.line = at, self.stream.tokens[at].line
         return self.stream.tokens[at]
 
     def next(self) -> GoToken:
-        """The next token."""
+        """Consume and return the next token."""
         token = self.peek()
         self.stream.at += 1
         return token
 
     def back(self) -> None:
-        """One token back."""
+        """Move back by one token."""
         self.stream.at -= 1
 
     def next_word(self) -> GoToken:
-        """The next token that is no space."""
+        """Consume and return the next token that is not a space."""
         while (token := self.next()).kind is TokenKind.SPACE:
             pass
         return token
 
     def peek_word(self) -> GoToken:
-        """The next token that is no space, which stays."""
+        """Skip spaces, and return the next token without consuming it."""
         token = self.next_word()
         self.back()
         return token
 
     def expect(self, kind: TokenKind, context: str) -> GoToken:
-        """The next word, which must be of this kind."""
+        """Consume the next token that is not a space, and require it to be of this kind."""
         token = self.next_word()
         if token.kind is not kind:
             raise self.unexpected(token, context)
@@ -75,7 +75,7 @@ class TokenReader:
         return TemplateError(f"template: {name}:{self.line}: {message}", self.line, name=name)
 
     def unexpected(self, token: GoToken, context: str) -> TemplateError:
-        """The error of a token that cannot stand here."""
+        """Build the error for a token that is not allowed here."""
         if token.kind is not TokenKind.ERROR:
             return self.error(f"unexpected {token} in {context}")
         started = ""
@@ -85,13 +85,13 @@ class TokenReader:
         return self.error(f"{token}{started}")
 
     def deeper(self, message: str) -> None:
-        """One level deeper, if that is allowed."""
+        """Enter one level of nesting. Raises TemplateError with `message` beyond the limit."""
         self.stream.depth += 1
         if self.stream.depth > NESTED:
             raise self.error(message)
 
     def unquoted(self, token: GoToken) -> str:
-        """What a string literal stands for."""
+        """Return the value of a string literal."""
         try:
             return unquote(token.text)
         except BadLiteral as error:

@@ -6,7 +6,7 @@ from typing import Final
 from manager.render.gotemplate.value import encoded
 
 LONGEST: Final = 1024
-"""Characters of a node that a message shows; Go shows all of them."""
+"""The maximum number of characters of a node in a message. Go has no such limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,13 +17,13 @@ class TemplateText:
     text: str
 
     def position(self, at: int) -> tuple[int, int]:
-        """Line, from 1, and column, in bytes from 0."""
+        """Return the line (from 1) and the column (in bytes, from 0) of an offset."""
         start = self.text.rfind("\n", 0, at) + 1
         return self.text.count("\n", 0, at) + 1, len(encoded(self.text[start:at]))
 
 
 def shown(node: object) -> str:
-    """A node as it stands in a message."""
+    """Return the text of a node for a message, truncated if it is long."""
     text = str(node)
     return text if len(text) <= LONGEST else f"{text[:LONGEST]}..."
 

@@ -19,7 +19,7 @@ from manager.render.output import RenderedText
 
 @dataclass(frozen=True, slots=True)
 class GoTemplate:
-    """A template, and those that it defines."""
+    """A parsed template, including the templates that it defines."""
 
     source: TemplateText
     functions: Functions
@@ -31,7 +31,7 @@ class GoTemplate:
 
     @property
     def names(self) -> frozenset[str]:
-        """The templates in it; its own name is one of them."""
+        """The names of the defined templates, including its own."""
         return frozenset(self.trees)
 
     def execute(
@@ -43,9 +43,10 @@ class GoTemplate:
         now: datetime | None = None,
         random: Callable[[int], bytes] | None = None,
     ) -> RenderedText:
-        """The text that the template makes of Go data (`value.decoded` makes some of JSON). Raises TemplateError.
+        """Execute the template with Go data, which `value.decoded` creates from JSON. Raises TemplateError.
 
-        `now` is the time that its functions see, `random` answers so many random bytes; without them, those functions fail.
+        `now` is the current time for functions, and `random(n)` returns n random bytes. Without them, the functions that need
+        them fail.
         """
         context = CallContext(ExecutionBudget() if budget is None else budget, now, random)
         name = self.source.name
@@ -56,7 +57,7 @@ class GoTemplate:
 
 
 def parse(name: str, text: str, functions: Functions = FUNCTIONS) -> GoTemplate:
-    """The template of this text. Raises TemplateError."""
+    """Parse a template. Raises TemplateError."""
     if not _is_utf8(text):
         raise TemplateError(f"template: {name}: the text is not valid UTF-8", name=name)
     if len(encoded(text)) > SOURCE:
@@ -65,7 +66,6 @@ def parse(name: str, text: str, functions: Functions = FUNCTIONS) -> GoTemplate:
 
 
 def _is_utf8(text: str) -> bool:
-    """Are there no bytes in it that are no characters?"""
     try:
         text.encode()
     except UnicodeEncodeError:

@@ -38,7 +38,7 @@ MISSING: Final = Missing.VALUE
 
 
 class Sized(int):
-    """An integer of another type than `int`. Arithmetic makes a plain `int` of it."""
+    """An integer of a type other than `int`. Arithmetic on it returns a plain `int`."""
 
     gotype: ClassVar[str]
     bits: ClassVar[int]
@@ -46,7 +46,7 @@ class Sized(int):
 
 
 class Int64(Sized):
-    """int64, which JSON integers are."""
+    """int64, the type of JSON integers."""
 
     gotype = "int64"
     bits = 64
@@ -60,7 +60,7 @@ class Int32(Sized):
 
 
 class Uint8(Sized):
-    """uint8, also known as byte: what indexing a string gives."""
+    """uint8, also known as byte. Indexing a string returns it."""
 
     gotype = "uint8"
     bits = 8
@@ -105,19 +105,19 @@ class Named(ABC):
     gotype: ClassVar[str]
     kind: ClassVar[str]
     methods: ClassVar[Functions] = {}
-    """By their names, each called as `call(context, value, *arguments)`; `takes` leaves the value out."""
+    """The methods by name. Each is called as `call(context, value, *arguments)`, and its `takes` omits the value."""
 
     @abstractmethod
     def text(self) -> str:
-        """What `%v` prints."""
+        """Return the output of `%v`."""
 
 
 class NamedInt(Sized, Named):
-    """An integer of a named type: it counts and compares as one, and prints its text."""
+    """An integer of a named type. It computes and compares as an integer, but prints as its text."""
 
 
 class Object(Named):
-    """A struct, or a pointer to one. Two are equal as Python says."""
+    """A struct, or a pointer to one. It is compared with Python's `==`."""
 
     kind: ClassVar[str] = "struct"
 
@@ -125,7 +125,7 @@ class Object(Named):
         return True  # in Go, every struct is true
 
     def fields(self) -> Mapping[str, Any]:
-        """The fields that a template sees, by their names; it prints like them where there are any."""
+        """Return the fields that a template can read, by name. If there are any, printf prints the object as these fields."""
         return {}
 
 
@@ -176,7 +176,7 @@ def kind(value: Any) -> str:
 
 
 def basic(value: Any) -> Literal["bool", "int", "uint", "float", "string", ""]:
-    """The family within which values are compared; empty when there is none."""
+    """Return the basic kind that comparisons use, or "" for other values."""
     if isinstance(value, bool):
         return "bool"
     if isinstance(value, str):
@@ -189,22 +189,22 @@ def basic(value: Any) -> Literal["bool", "int", "uint", "float", "string", ""]:
 
 
 def truth(value: Any) -> bool:
-    """Is it true to `if`: neither false, zero, nil, missing nor empty?"""
+    """Return True if `if` treats the value as true: it is not false, zero, nil, missing or empty."""
     return value is not MISSING and bool(value)
 
 
 def is_nil(value: Any) -> bool:
-    """Is it nil of whatever type, or not there?"""
+    """Return True for a nil of any type, and for a missing value."""
     return value is None or value is MISSING or (isinstance(value, Slice | Map) and value.nil)
 
 
 def nillable(gotype: str) -> bool:
-    """Can nil be a value of this type?"""
+    """Return True if a value of this type can be nil."""
     return gotype == ANY or gotype.startswith(("[]", "map[", "*"))
 
 
 def zero(gotype: str) -> Any:
-    """The zero value of a type; None for those that have no other here."""
+    """Return the zero value of a type, or None for interfaces, pointers and unsupported types."""
     if gotype.startswith("[]"):
         return Slice(element=gotype[2:], nil=True)
     if gotype.startswith("map[string]"):
@@ -216,7 +216,7 @@ _ZEROS: dict[str, Any] = {"string": "", "bool": False, "int": 0, "int64": Int64(
 
 
 def element(container: list[Any] | dict[str, Any]) -> str:
-    """The static type of what a slice or a map holds."""
+    """Return the static element type of a slice or a map."""
     return container.element if isinstance(container, Slice | Map) else ANY
 
 
@@ -231,9 +231,9 @@ def string(data: bytes) -> str:
 
 
 def decoded(data: Any, *, integers: type[Int64] | type[float] = Int64) -> Any:
-    """JSON data as Go decodes it: a copy.
+    """Return a copy of JSON data with the types that Go decodes it to.
 
-    Integers are int64 where they fit, as in Kubernetes, or float64, as in encoding/json; half a surrogate pair is U+FFFD.
+    Integers are int64 if they fit, as in Kubernetes, or float64, as in encoding/json. A lone surrogate becomes U+FFFD.
     """
     if isinstance(data, str):
         return data if data.isascii() else _LONE.sub("\ufffd", data)
@@ -252,7 +252,7 @@ _LONE = re.compile("[\ud800-\udfff]")
 
 
 def text(value: Any, budget: ExecutionBudget) -> str:
-    """What `%v` prints. Raises Exceeded."""
+    """Return the output of `%v`. Raises Exceeded."""
     if isinstance(value, str):
         return value
     pieces: list[str] = []
@@ -281,7 +281,7 @@ def _print(value: Any, into: list[str], budget: ExecutionBudget, depth: int) -> 
 
 
 def scalar(value: Any) -> str:
-    """What `%v` prints for anything but a slice or a map."""
+    """Return the output of `%v` for a value that is not a slice or a map."""
     if value is MISSING:
         return "<no value>"
     if value is None:
@@ -326,7 +326,7 @@ def _shortest_digits(number: float) -> tuple[str, int]:
 
 
 def assignable(value: Any, to: str) -> bool:
-    """Can a value that is neither nil nor missing be an argument of this Go type?"""
+    """Return True if the value, which is neither nil nor missing, can be an argument of this Go type."""
     return to in (ANY, "reflect.Value") or gotype(value) == to
 
 

@@ -14,40 +14,40 @@ _PRECISION: Final = {"f": 6, "F": 6, "e": 6, "E": 6}
 
 @dataclass(slots=True)
 class Flags:
-    """What stands between `%` and the verb."""
+    """The flags, width and precision between `%` and the verb."""
 
     plus: bool = False
     minus: bool = False
     sharp: bool = False
     space: bool = False
     zero: bool = False
-    named: bool = False  # `%+v`, which has names of fields where there are any
-    syntax: bool = False  # `%#v`, which writes Go
+    named: bool = False  # `%+v`, which prints field names
+    syntax: bool = False  # `%#v`, which prints Go syntax
     width: int | None = None
     precision: int | None = None
 
 
 def pad(text: str, flags: Flags) -> str:
-    """The text at its width."""
+    """Pad the text to its width."""
     missing = (flags.width or 0) - len(text)
     if missing <= 0:
         return text
     return text + " " * missing if flags.minus else ("0" if flags.zero else " ") * missing + text
 
 
-def _spaced(text: str, flags: Flags) -> str:
-    """The text at its width, never with zeros."""
+def _pad_with_spaces(text: str, flags: Flags) -> str:
+    """Pad the text to its width with spaces, even if the zero flag is set."""
     width = flags.width or 0
     return text.ljust(width) if flags.minus else text.rjust(width)
 
 
 def boolean(value: bool, verb: str, flags: Flags) -> str | None:
-    """A bool; None where the verb is not for it, as in all that follow."""
+    """Format a bool, or return None if the verb does not apply."""
     return pad("true" if value else "false", flags) if verb in "tv" else None
 
 
 def integer(value: int, verb: str, flags: Flags, *, signed: bool) -> str | None:
-    """An integer of any size."""
+    """Format an integer of any size, or return None if the verb does not apply."""
     if verb in "cqU":
         return _character(value, verb, flags)
     if verb == "v" and flags.syntax and not signed:
@@ -69,7 +69,7 @@ def _digits(value: int, verb: str, flags: Flags) -> str:
         prefix = {"b": "0b", "o": octal, "O": octal, "x": "0x", "X": "0X"}.get(verb, "")
     if verb == "O":
         prefix = "0o" + prefix
-    return _spaced(sign + prefix + digits, flags)
+    return _pad_with_spaces(sign + prefix + digits, flags)
 
 
 def _character(value: int, verb: str, flags: Flags) -> str:
@@ -81,11 +81,11 @@ def _character(value: int, verb: str, flags: Flags) -> str:
         return pad(quote(char, "'", ascii=flags.plus), flags)
     code = format(value & 0xFFFFFFFFFFFFFFFF, "X").rjust(max(4, flags.precision or 0), "0")
     seen = f" '{char}'" if flags.sharp and valid and printable(chr(value)) else ""
-    return _spaced(f"U+{code}{seen}", flags)
+    return _pad_with_spaces(f"U+{code}{seen}", flags)
 
 
 def text(value: str, verb: str, flags: Flags) -> str | None:
-    """A string."""
+    """Format a string, or return None if the verb does not apply."""
     if verb in "xX":
         return _hexadecimal(encoded(value), verb, flags)
     if verb not in "svq":
@@ -106,18 +106,18 @@ def _hexadecimal(data: bytes, verb: str, flags: Flags) -> str:
 
 
 def real(value: float, verb: str, flags: Flags) -> str | None:
-    """A float64."""
+    """Format a float64, or return None if the verb does not apply."""
     if verb not in "vbgGxXfFeE":
         return None
     precision = _PRECISION.get(verb) if flags.precision is None else flags.precision
-    number = _signed(_real(value, "g" if verb == "v" else verb.replace("F", "f"), precision))
+    number = _with_sign(_real(value, "g" if verb == "v" else verb.replace("F", "f"), precision))
     if flags.space and number[0] == "+" and not flags.plus:
         number = " " + number[1:]
     if number[1] in "IN":
         unsigned = number[1] == "N" and not (flags.space or flags.plus)
-        return _spaced(number[1:] if unsigned else number, flags)
+        return _pad_with_spaces(number[1:] if unsigned else number, flags)
     if flags.sharp and verb != "b":
-        number = _pointed(number, verb, precision)
+        number = _with_decimal_point(number, verb, precision)
     if not flags.plus and number[0] == "+":
         return pad(number[1:], flags)
     if flags.zero and not flags.minus and flags.width is not None:
@@ -125,7 +125,7 @@ def real(value: float, verb: str, flags: Flags) -> str | None:
     return pad(number, flags)
 
 
-def _signed(number: str) -> str:
+def _with_sign(number: str) -> str:
     return number if number[0] in "+-" else f"+{number}"
 
 
@@ -164,8 +164,8 @@ def _hexadecimal_float(value: float, precision: int | None) -> str:
     return f"{sign}0x{bits >> 52}{point}p{'-' if exponent < 0 else '+'}{abs(exponent):02}"
 
 
-def _pointed(number: str, verb: str, precision: int | None) -> str:
-    """The number with its decimal point and, for those that drop them, its trailing zeros."""
+def _with_decimal_point(number: str, verb: str, precision: int | None) -> str:
+    """Apply the `#` flag: add a decimal point, and restore the trailing zeros that some verbs drop."""
     marks = "pP" if verb in "xX" else "eEpP"
     cut = next((place for place, char in enumerate(number) if char in marks), len(number))
     body, tail = number[:cut], number[cut:]

@@ -28,21 +28,21 @@ from manager.render.helm.tempdir import TempDir
 
 log = structlog.get_logger("copyhold")
 
-ANSWER: Final = 64 * 1024  # bytes: what a pull says is short
-PULLS: Final = 4  # at once
+ANSWER: Final = 64 * 1024  # the maximum size of the pull process's answer, in bytes
+PULLS: Final = 4  # the maximum number of concurrent pulls
 RETRY: Final = 60.0
-"""Seconds after which an unreachable repository is asked again."""
+"""Seconds after which an unreachable repository is tried again."""
 
 ROOM: Final = 256 * MIB
-"""Bytes of archives that are kept at most."""
+"""The maximum total size of the cached archives, in bytes."""
 
 LIBRARIES: Final = ("yaml", "re2", "orjson", "cryptography", "_cffi_backend")
 AUTHORITIES: Final = ("SSL_CERT_FILE", "SSL_CERT_DIR")
-"""Variables that name the authorities to trust; all else of our environment stays here."""
+"""The variables that name the trusted CAs. The pull process inherits no other variable from the controller."""
 
 
 class RepositoryUnreachable(Unavailable):
-    """A repository or registry does not answer, refuses the credentials, or has no such chart (now)."""
+    """A repository or registry does not answer, rejects the credentials, or does not currently have the chart."""
 
     def __init__(self, message: str) -> None:
         super().__init__(message, retry_after=RETRY)
@@ -51,19 +51,19 @@ class RepositoryUnreachable(Unavailable):
 
 @dataclass(frozen=True, slots=True)
 class Archive:
-    """A chart on disk. `remote_schema`: its schema of values refers to something outside of it."""
+    """A chart on disk. `remote_schema` is set if its values schema has an external reference."""
 
     path: Path
     digest: str
     size: int
     remote_schema: bool
-    good_until: float  # of the monotonic clock
+    good_until: float  # a time of the monotonic clock
 
 
 class Archives:
-    """Pulls charts, and keeps `ROOM` bytes of them; a version that may move is good for `latest` seconds.
+    """Pulls charts, and caches up to `ROOM` bytes of them. A version that is not exact is cached for `latest` seconds.
 
-    They take no more than half of the file system of temporary files: the rest is for pulls that are under way, and for helm.
+    The cache uses at most half of the temporary file system. The rest is for running pulls and for helm.
     """
 
     def __init__(
@@ -78,11 +78,11 @@ class Archives:
     ) -> None:
         self._allowed, self._servers = tuple(allowed), tuple(servers)
         self._limits = limits or PullLimits()
-        self._room = ROOM
+        self._capacity = ROOM
         self._latest = latest
         self._allow_digest_mismatch = allow_digest_mismatch
         self._folder: TempDir | None = None
-        self._kept: OrderedDict[str, Archive] = OrderedDict()
+        self._cache: OrderedDict[str, Archive] = OrderedDict()
         self._pulls: dict[str, asyncio.Task[Archive]] = {}
         self._failures: dict[str, tuple[float, Problem]] = {}
         self._slots = asyncio.Semaphore(concurrent)
@@ -91,36 +91,36 @@ class Archives:
     async def get(self, chart: ChartRef) -> Archive:
         """The archive of a chart. Raises Invalid, RepositoryUnreachable."""
         key = chart.digest
-        kept = self._kept.get(key)
+        kept = self._cache.get(key)
         if kept is not None and monotonic() < kept.good_until:
-            self._kept.move_to_end(key)
+            self._cache.move_to_end(key)
             return kept
         failed = self._failures.get(key)
         if failed is not None and monotonic() < failed[0]:
             raise failed[1].with_traceback(None)
         if key not in self._pulls:
-            task = asyncio.create_task(self._pulled(key, chart), name=f"pull {chart}")
+            task = asyncio.create_task(self._pull_and_cache(key, chart), name=f"pull {chart}")
             self._pulls[key] = task
-            task.add_done_callback(lambda done: self._over(key, done))
-        return await asyncio.shield(self._pulls[key])  # whoever gives up does not take it from the others
+            task.add_done_callback(lambda done: self._finish_pull(key, done))
+        return await asyncio.shield(self._pulls[key])  # a cancelled caller does not cancel the pull for the others
 
     async def close(self) -> None:
-        """End the pulls that are under way and remove the folder. Safe to call again."""
+        """Cancel the running pulls and remove the folder. Safe to call again."""
         tasks = list(self._pulls.values())
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
-        self._kept.clear()
+        self._cache.clear()
         if self._folder is not None:
             self._folder.remove()
             self._folder = None
 
-    def _over(self, key: str, task: asyncio.Task[Archive]) -> None:
+    def _finish_pull(self, key: str, task: asyncio.Task[Archive]) -> None:
         del self._pulls[key]
         if not task.cancelled():
-            task.exception()  # those who waited have it; when nobody did any more it is nobody's
+            task.exception()  # mark the error as retrieved, in case no caller is still waiting
 
-    async def _pulled(self, key: str, chart: ChartRef) -> Archive:
+    async def _pull_and_cache(self, key: str, chart: ChartRef) -> Archive:
         async with self._slots:
             started = monotonic()
             try:
@@ -139,12 +139,12 @@ class Archives:
 
     def _keep(self, key: str, archive: Archive) -> None:
         self._drop(key)
-        self._kept[key] = archive
-        while len(self._kept) > 1 and sum(each.size for each in self._kept.values()) > self._room:
-            self._drop(next(iter(self._kept)))
+        self._cache[key] = archive
+        while len(self._cache) > 1 and sum(each.size for each in self._cache.values()) > self._capacity:
+            self._drop(next(iter(self._cache)))
 
     def _drop(self, key: str) -> None:
-        before = self._kept.pop(key, None)
+        before = self._cache.pop(key, None)
         if before is not None:
             before.path.unlink()
 
@@ -152,7 +152,7 @@ class Archives:
         into = self._file()
         said: dict[str, Any] = {}
         try:
-            said = await _asked(self._job(chart, into))
+            said = await _run_pull_process(self._job(chart, into))
         finally:
             if "pulled" not in said:
                 into.unlink(missing_ok=True)
@@ -170,7 +170,7 @@ class Archives:
     def _file(self) -> Path:
         if self._folder is None:
             self._folder = TempDir()
-            self._room = min(ROOM, shutil.disk_usage(self._folder.path).total // 2)
+            self._capacity = min(ROOM, shutil.disk_usage(self._folder.path).total // 2)
         self._count += 1
         return self._folder.path / f"{self._count}.tgz"
 
@@ -190,8 +190,8 @@ class Archives:
         )
 
 
-async def _asked(job: PullJob) -> dict[str, Any]:
-    """What the process that pulls answers; when it does not, that is why. Credentials go through its stdin."""
+async def _run_pull_process(job: PullJob) -> dict[str, Any]:
+    """Run the pull process and return its answer, or the reason why there is none. Credentials are sent on its stdin."""
     process = await processes.start(
         sys.executable,
         *("-s", "-P", "-m", "manager.render.helm.pull", str(getpid())),

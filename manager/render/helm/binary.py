@@ -21,60 +21,60 @@ from policy.withheld import withhold
 
 MIB: Final = 1 << 20
 NAMES: Final = ("helm", "helm3", "helm4")
-"""What is looked for on PATH."""
+"""The program names that are searched on PATH."""
 
 OLDEST: Final = (3, 16)
-"""The first version that has all options of ours; the last of them to come was --skip-schema-validation."""
+"""The oldest version with all options that Copyhold uses. The newest of them is --skip-schema-validation."""
 
 MESSAGE: Final = 1024
-"""Characters of what helm says that go into a message."""
+"""The maximum number of characters of helm's error output in a message."""
 
 
 @dataclass(frozen=True, slots=True)
 class HelmLimits:
-    """The bounds of one run of helm. Sizes are in bytes, times in seconds."""
+    """The limits of one run of helm. Sizes are in bytes, times in seconds."""
 
     wall: float = 30.0
-    cpu: int = 60  # the kernel kills, should we be gone
-    data: int = 512 * MIB  # what the process may write to; RLIMIT_AS says nothing of Go, which reserves far more than it uses
+    cpu: int = 60  # the kernel enforces this, even if the controller has exited
+    data: int = 512 * MIB  # writable memory; RLIMIT_AS is useless for Go, which reserves far more than it uses
     output: int = 16 * MIB
-    errors: int = MIB // 4  # of what is said on stderr, the rest is dropped
+    errors: int = MIB // 4  # stderr beyond this size is dropped
 
 
 @dataclass(frozen=True, slots=True)
-class _Said:
+class _Result:
     code: int
     output: bytes
     errors: str
 
 
-class _TooMuch(Exception):
-    """More output than its bound."""
+class _OutputTooLarge(Exception):
+    """The output exceeds its limit."""
 
 
 class Programs:
-    """The helm programs: those named, or those on PATH. Each is asked for its version once."""
+    """The helm programs that were configured, or else those on PATH. The version of each is read once."""
 
     def __init__(self, named: Sequence[str] = (), limits: HelmLimits | None = None) -> None:
         self._named = tuple(named)
         self._limits = limits or HelmLimits()
         self._versions: dict[str, tuple[int, int]] = {}
-        self._asking = asyncio.Lock()
+        self._version_lock = asyncio.Lock()
 
     async def of(self, major: int | None) -> str:
-        """The path of a helm of that major version, of any when None, and not older than `OLDEST`. Raises Blocked."""
+        """Return the path of a helm with this major version (any if None) that is not older than `OLDEST`. Raises Blocked."""
         found = self._candidates()
-        async with self._asking:
+        async with self._version_lock:
             for path in found:
                 if path not in self._versions:
-                    self._versions[path] = await self._asked(path)
+                    self._versions[path] = await self._read_version(path)
                 version = self._versions[path]
                 if version >= OLDEST and major in (None, version[0]):
                     return path
         what = "helm" if major is None else f"helm {major}"
         if major in (None, OLDEST[0]):
-            what += f" ({_words(OLDEST)} or newer)"
-        others = ", ".join(f"{path} is version {_words(self._versions[path])}" for path in found)
+            what += f" ({_format_version(OLDEST)} or newer)"
+        others = ", ".join(f"{path} is version {_format_version(self._versions[path])}" for path in found)
         raise Blocked(
             Reason.HELM_FAILED,
             f"there is no {what} here{f' ({others})' if others else ''}:"
@@ -89,11 +89,11 @@ class Programs:
             raise Blocked(Reason.HELM_FAILED, f"--helm {missing[0]} is not an executable file; pass the path of helm")
         return [path for path in found.values() if path]
 
-    async def _asked(self, path: str) -> tuple[int, int]:
+    async def _read_version(self, path: str) -> tuple[int, int]:
         with tempfile.TemporaryDirectory(prefix="copyhold-helm-") as folder:
             try:
                 said = await run([path, "version", "--template", "{{.Version}}"], folder, self._limits)
-            except (OSError, TimeoutError, _TooMuch) as error:
+            except (OSError, TimeoutError, _OutputTooLarge) as error:
                 raise Blocked(Reason.HELM_FAILED, f"{path} cannot be run ({type(error).__name__}); is it helm?") from None
         found = re.match(rb"v?(\d+)\.(\d+)\.", said.output)
         if said.code != 0 or found is None:
@@ -101,18 +101,18 @@ class Programs:
         return int(found[1]), int(found[2])
 
 
-def _words(version: tuple[int, int]) -> str:
+def _format_version(version: tuple[int, int]) -> str:
     return ".".join(map(str, version))
 
 
 async def template(program: str, release: Release, archive: Path, limits: HelmLimits, *, skip_schema: bool) -> str:
-    """What `helm template` prints for a release of an archive: CRDs and hooks, but no tests. Raises Invalid, OSError.
+    """Return the output of `helm template` for a release, with CRDs and hooks but without tests. Raises Invalid, OSError.
 
-    It runs in a folder beside the archive. `skip_schema` leaves out the check of values against the chart's schema, for which
-    helm might fetch what that refers to.
+    Helm runs in a folder next to the archive. `skip_schema` disables the validation of the values, during which helm might fetch
+    the schema's external references.
     """
     with tempfile.TemporaryDirectory(prefix="copyhold-helm-", dir=archive.parent) as folder:
-        os.link(archive, Path(folder, "chart.tgz"))  # whoever drops the archive meanwhile does not disturb
+        os.link(archive, Path(folder, "chart.tgz"))  # the link survives if the archive is evicted meanwhile
         schema = ["--skip-schema-validation"] if skip_schema else []
         try:
             options = [*_options(release, folder), *schema]
@@ -121,7 +121,7 @@ async def template(program: str, release: Release, archive: Path, limits: HelmLi
             raise _invalid(release, "a value contains a NUL character") from None
         except TimeoutError:
             raise _invalid(release, f"helm did not finish within {limits.wall:g} s, and was stopped") from None
-        except _TooMuch:
+        except _OutputTooLarge:
             raise _invalid(release, f"helm prints more than {limits.output} bytes, and was stopped") from None
         except OSError as error:
             if error.errno != errno.E2BIG:
@@ -136,7 +136,7 @@ async def template(program: str, release: Release, archive: Path, limits: HelmLi
 
 
 def _options(release: Release, folder: str) -> Iterable[str]:
-    """The options of a release. Its values go into a file: arguments can be seen by everybody on this host."""
+    """Yield the options for a release. Its values are written to a file, because every user of the host can see arguments."""
     yield from ("--include-crds", "--skip-tests", f"--namespace={release.namespace}")
     if release.values.strip():
         descriptor = os.open(Path(folder, "values.yaml"), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -152,8 +152,8 @@ def _invalid(release: Release, why: str) -> Invalid:
 
 
 def summarize_error(code: int, errors: str, withheld: Iterable[str], limits: HelmLimits) -> str:
-    """What helm said, as one line of at most `MESSAGE` characters, without warnings and without what is withheld."""
-    if code != 1:  # 1 is helm's own way to fail; anything else is the end of the process
+    """Return helm's error as one line of at most `MESSAGE` characters, without warnings and without the `withheld` strings."""
+    if code != 1:  # helm reports errors with 1; any other code means that it crashed or was killed
         how = f"was ended by signal {-code}" if code < 0 else f"ended with code {code}"
         more = "; raise the controller's memory limit" if limits.data < HelmLimits().data else ""
         return f"helm {how}: the chart may need more than {limits.data} bytes of memory or {limits.cpu} s of CPU{more}"
@@ -165,8 +165,11 @@ def summarize_error(code: int, errors: str, withheld: Iterable[str], limits: Hel
     return text if len(text) <= MESSAGE else text[: MESSAGE - 3] + "..."
 
 
-async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Said:
-    """Run helm in a folder that is its home. Raises OSError, TimeoutError, _TooMuch; then, and when cancelled, it is gone."""
+async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Result:
+    """Run helm with `folder` as its home. Raises OSError, TimeoutError and _OutputTooLarge.
+
+    The process is always ended, also after an error or a cancellation.
+    """
     process = await processes.start(
         *command,
         environment=_environment(folder, limits),
@@ -180,10 +183,10 @@ async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Said:
         if process.stdout is None or process.stderr is None:
             raise OSError("no pipes")
         async with asyncio.timeout(limits.wall), asyncio.TaskGroup() as group:
-            output = group.create_task(_whole(process.stdout, limits.output))
-            errors = group.create_task(_beginning(process.stderr, limits.errors))
+            output = group.create_task(_read_all(process.stdout, limits.output))
+            errors = group.create_task(_read_truncated(process.stderr, limits.errors))
             ended = group.create_task(process.wait())
-        return _Said(ended.result(), output.result(), errors.result().decode(errors="replace"))
+        return _Result(ended.result(), output.result(), errors.result().decode(errors="replace"))
     except ExceptionGroup as failed:
         raise failed.exceptions[0] from None
     finally:
@@ -192,24 +195,25 @@ async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Said:
 
 def _environment(folder: str, limits: HelmLimits) -> Mapping[str, str]:
     homes = {f"HELM_{name}_HOME": str(Path(folder, name.lower())) for name in ("CACHE", "CONFIG", "DATA")}
-    # No network: what a chart refers to is not fetched. (Go asks no proxy for loopback addresses: `remote_schema` is for those.)
+    # An unreachable proxy stops helm from fetching a chart's references. Go uses no proxy for loopback addresses; `remote_schema`
+    # covers those.
     nowhere = dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY"), "http://0.0.0.0:1")
     memory = {"GOMEMLIMIT": str(limits.data * 3 // 4), "GOMAXPROCS": "2"}
     return {"PATH": os.environ.get("PATH", ""), "HOME": folder, "TMPDIR": folder, **homes, **nowhere, **memory}
 
 
-async def _whole(stream: asyncio.StreamReader, bound: int) -> bytes:
+async def _read_all(stream: asyncio.StreamReader, bound: int) -> bytes:
     parts: list[bytes] = []
     size = 0
     while part := await stream.read(MIB):
         parts.append(part)
         size += len(part)
         if size > bound:
-            raise _TooMuch
+            raise _OutputTooLarge
     return b"".join(parts)
 
 
-async def _beginning(stream: asyncio.StreamReader, bound: int) -> bytes:
+async def _read_truncated(stream: asyncio.StreamReader, bound: int) -> bytes:
     kept = b""
     while part := await stream.read(MIB):
         kept += part[: bound - len(kept)]

@@ -13,10 +13,10 @@ _EXACT: Final = re.compile(r"v?(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Z
 
 @dataclass(frozen=True, slots=True)
 class ChartRef:
-    """A chart `name` of the repository (`https://`, `http://`) or registry (`oci://`) at `url`.
+    """The chart `name` in the repository (`https://`, `http://`) or registry (`oci://`) at `url`.
 
-    `version` may be empty (the latest that is no pre-release) or a constraint (`~1.2`). `docker_config` is the content of a
-    Secret's `.dockerconfigjson`; `username` and `password` win over it.
+    `version` may be a constraint (`~1.2`), or empty for the latest version that is not a pre-release. `docker_config` is the
+    content of a Secret's `.dockerconfigjson`. `username` and `password` take precedence over it.
     """
 
     url: str
@@ -31,7 +31,7 @@ class ChartRef:
 
     @property
     def place(self) -> str:
-        """The URL without what may be secret in it: user, password and query."""
+        """The URL without its user, password and query, which may be secret."""
         try:
             parts = urlsplit(self.url)
             port = f":{parts.port}" if parts.port else ""
@@ -44,22 +44,22 @@ class ChartRef:
 
     @property
     def exact(self) -> bool:
-        """Is the version one that names a single archive for good?"""
+        """True if the version is exact, so that it always names the same archive."""
         return _EXACT.fullmatch(self.version) is not None
 
     @property
     def digest(self) -> str:
-        """What tells two charts apart, credentials included, without showing any."""
+        """A hash that identifies the chart and its credentials without revealing them."""
         parts = (self.url, self.name, self.version, self.username, self.password, self.docker_config.decode("latin-1"))
         return sha256(orjson.dumps(parts)).hexdigest()
 
 
 @dataclass(frozen=True, slots=True)
 class Release:
-    """What `helm template` is asked for.
+    """The inputs of `helm template`.
 
-    `values` is YAML text, a mapping or empty; `sets` are (name, value, as a string whatever it looks like); `major` is the
-    version of helm, any when None. `withheld` are texts that no message may quote: values that came from a Secret.
+    `values` is a YAML mapping or empty. `sets` are (name, value, whether to force a string). `major` is the major version of
+    helm, or None for any. `withheld` are values from a Secret, which no message may quote.
     """
 
     chart: ChartRef

@@ -18,12 +18,12 @@ from policy.chart_addresses import Network
 
 __all__ = ["ChartRef", "Charts", "Release", "RepositoryUnreachable"]
 
-RUNS: Final = 2  # of helm at once
-KEPT: Final = 32 * (1 << 20)  # characters of results
+RUNS: Final = 2  # the maximum number of concurrent helm processes
+KEPT: Final = 32 * (1 << 20)  # the total characters of the cached results
 
 
 class Charts:
-    """What renders charts. Close it, or its folder of archives stays.
+    """Renders charts. Call `close` to delete its folder of archives.
 
     Guarantees: at most `concurrent_runs` helm processes run at once. The same release of the same archive renders the same text,
     including its random values, while the result is cached. No archive comes from a loopback, link-local, metadata or multicast
@@ -43,9 +43,9 @@ class Charts:
         concurrent_pulls: int = PULLS,
         allow_digest_mismatch: bool = False,
     ) -> None:
-        """`binaries` are paths of helm, those on PATH when there are none; `servers` are hosts of API servers.
+        """`binaries` are the paths of helm; if there are none, PATH is searched. `servers` are the hosts of API servers.
 
-        `latest` is for how many seconds a pulled version that may move is good (none named, or a constraint).
+        `latest` is the number of seconds for which a chart is cached if its version is empty or a constraint.
         `allow_digest_mismatch` accepts an archive that differs from the digest in its repository's index, and logs a warning.
         """
         self._limits = limits or binary.HelmLimits()
@@ -62,9 +62,9 @@ class Charts:
         self._results: OrderedDict[str, str] = OrderedDict()
 
     async def render(self, release: Release) -> str:
-        """The YAML text of a release: its CRDs, objects and hooks, no tests. `installs` says which hooks count as objects.
+        """Return the YAML of a release: its CRDs, objects and hooks, without tests. `installs` selects the hooks to apply.
 
-        Raises Blocked (no such helm here), RepositoryUnreachable (`failed to pull chart ...`), Invalid (HelmFailed).
+        Raises Blocked (no suitable helm), RepositoryUnreachable (`failed to pull chart ...`) and Invalid (HelmFailed).
         """
         with rendering():
             return await self._render(release)
@@ -76,22 +76,22 @@ class Charts:
         if known is not None:
             return known
         async with self._runs:
-            archive = await self._archives.get(release.chart)  # again: it may have been dropped while we waited for our turn
+            archive = await self._archives.get(release.chart)  # the archive may have been evicted during the wait
             key = _key(program, release, archive)
-            if key not in self._results:  # the one before us may have asked the same
-                self._keep(key, await self._templated(program, release, archive))
+            if key not in self._results:  # an earlier caller may have rendered the same release
+                self._keep(key, await self._run_helm(program, release, archive))
             self._results.move_to_end(key)
             return self._results[key]
 
     async def check(self, chart: ChartRef) -> None:
-        """Can the chart be had? Raises RepositoryUnreachable, Invalid."""
+        """Check that the chart can be pulled. Raises RepositoryUnreachable and Invalid."""
         await self._archives.get(chart)
 
     async def close(self) -> None:
-        """End pulls that are under way and remove all archives. Safe to call again."""
+        """Cancel the running pulls and remove all archives. Safe to call again."""
         await self._archives.close()
 
-    async def _templated(self, program: str, release: Release, archive: Archive) -> str:
+    async def _run_helm(self, program: str, release: Release, archive: Archive) -> str:
         try:
             return await binary.template(program, release, archive.path, self._limits, skip_schema=archive.remote_schema)
         except OSError as error:

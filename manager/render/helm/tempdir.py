@@ -16,45 +16,45 @@ PREFIX: Final = "copyhold-charts-"
 
 
 class TempDir:
-    """A folder at `path`, for this user alone. Raises OSError when none can be made.
+    """A folder at `path` that only this user can access. Raises OSError if it cannot be created.
 
-    Who lives holds a lock on its own, which no crash leaves behind: what can be locked belongs to nobody any more.
+    Each process locks its own folder, and the kernel releases the lock after a crash. An unlocked folder is therefore abandoned.
     """
 
     def __init__(self) -> None:
         for left in Path(tempfile.gettempdir()).glob(f"{PREFIX}*"):
-            _clear(left)
-        self.path, lock = _made()
-        self._removal = weakref.finalize(self, _remove, self.path, lock)  # also where nobody closes us
+            _remove_if_abandoned(left)
+        self.path, lock = _create_locked()
+        self._removal = weakref.finalize(self, _remove, self.path, lock)  # also runs if `remove` is never called
 
     def remove(self) -> None:
-        """Remove it with all that is in it. Safe to call again."""
+        """Remove the folder and its contents. Safe to call again."""
         self._removal()
 
 
-def _made() -> tuple[Path, int]:
+def _create_locked() -> tuple[Path, int]:
     while True:
         path = Path(tempfile.mkdtemp(prefix=PREFIX))
         lock = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
         fcntl.flock(lock, fcntl.LOCK_EX)
         if path.exists():
             return path, lock
-        os.close(lock)  # a process that began at the same moment took it for one that was left behind
+        os.close(lock)  # another starting process removed the folder as abandoned, before it was locked
 
 
-def _clear(left: Path) -> None:
+def _remove_if_abandoned(left: Path) -> None:
     try:
         lock = os.open(left, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
-    except OSError:  # somebody else's, or gone by now
+    except OSError:  # it belongs to another user, or is already deleted
         return
     try:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:  # its process lives
+    except BlockingIOError:  # its process is still running
         os.close(lock)
         return
     _remove(left, lock)
 
 
 def _remove(path: Path, lock: int) -> None:
-    shutil.rmtree(path, ignore_errors=True)  # two may be at it, and nothing depends on it
+    shutil.rmtree(path, ignore_errors=True)  # two processes may remove it at once, and a failure is harmless
     os.close(lock)

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Certificate(JsonObject):
-    """What sprig's functions answer and take: a certificate and its private key, both as PEM."""
+    """A certificate and its private key, both as PEM. Sprig's functions accept and return this type."""
 
     cert: str
     key: str
@@ -29,29 +29,29 @@ class Certificate(JsonObject):
     gotype: ClassVar[str] = "sprig.certificate"
 
     def fields(self) -> Mapping[str, str]:
-        """Both."""
+        """The certificate and the key."""
         return {"Cert": self.cert, "Key": self.key}
 
     def text(self) -> str:
-        """Both in braces."""
+        """The certificate and the key, in braces."""
         return f"{{{self.cert} {self.key}}}"
 
     def json(self) -> Mapping[str, str]:
-        """Both, by their names."""
+        """The fields as a JSON object."""
         return dict(self.fields())
 
 
 @dataclass(frozen=True, slots=True)
 class _Signer:
-    """The certificate that signs others, and its key."""
+    """A CA certificate and its key."""
 
     certificate: "x509.Certificate"
     key: keys.Key
 
 
 @dataclass(frozen=True, slots=True)
-class _Asked:
-    """What a certificate is to say."""
+class _Request:
+    """The requested contents of a certificate."""
 
     name: str
     ips: Sequence[Any] = ()
@@ -60,8 +60,8 @@ class _Asked:
     authority: bool = False
 
 
-def _made(context: CallContext, asked: _Asked, key: keys.Key, by: _Signer | None = None) -> Certificate:
-    """A certificate for the key, valid from now on, signed by another one or by itself. Raises CallError."""
+def _issue(context: CallContext, asked: _Request, key: keys.Key, by: _Signer | None = None) -> Certificate:
+    """Issue a certificate for the key, valid from now. It is self-signed unless `by` is set. Raises CallError."""
     from cryptography import x509
     from cryptography.hazmat.primitives import hashes
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -94,9 +94,9 @@ def _made(context: CallContext, asked: _Asked, key: keys.Key, by: _Signer | None
 
 
 def _extensions(
-    asked: _Asked, others: Sequence[str | ipaddress.IPv4Address | ipaddress.IPv6Address], key: keys.Key, foreign: bytes | None
+    asked: _Request, others: Sequence[str | ipaddress.IPv4Address | ipaddress.IPv6Address], key: keys.Key, foreign: bytes | None
 ) -> "Iterator[tuple[x509.ExtensionType, bool]]":
-    """Each with whether it is critical, in the order of Go. `foreign` identifies the key of another certificate that signs."""
+    """Yield (extension, critical) in Go's order. `foreign` is the key identifier of the signing CA, if there is one."""
     from cryptography import x509
     from cryptography.x509.oid import ExtendedKeyUsageOID
 
@@ -124,7 +124,7 @@ def _extensions(
 
 
 def _identifier(certificate: "x509.Certificate") -> bytes | None:
-    """That of its key, where it says one."""
+    """Return the subject key identifier of the certificate, if it has one."""
     from cryptography import x509
 
     try:
@@ -137,7 +137,7 @@ def _address(context: CallContext, ip: Any) -> ipaddress.IPv4Address | ipaddress
     if not isinstance(ip, str):
         raise CallError(f"error parsing ip: {text(ip, context.budget)} is not a string")
     try:
-        address = ipaddress.ip_address("%" if "%" in ip else ip)  # Go takes none with a zone
+        address = ipaddress.ip_address("%" if "%" in ip else ip)  # Go rejects an address with a zone
     except ValueError:
         raise CallError(f"error parsing ip: {ip}") from None
     mapped = address.ipv4_mapped if isinstance(address, ipaddress.IPv6Address) else None
@@ -151,31 +151,31 @@ def _host(context: CallContext, host: Any) -> str:
     return host
 
 
-# What a template hands in
+# Parsing the arguments
 
 
 @contextmanager
-def _saying(words: str) -> Iterator[None]:
-    """What is wrong comes behind these words."""
+def _error_prefix(words: str) -> Iterator[None]:
+    """Prefix the message of a CallError with `words`."""
     try:
         yield
     except CallError as error:
         raise CallError(f"{words}: {error.message}") from None
 
 
-def _own(context: CallContext, key: str | None) -> keys.Key:
-    """The key that a certificate is for: a new one where none is given."""
+def _subject_key(context: CallContext, key: str | None) -> keys.Key:
+    """Parse the certificate's key, or generate one if none is given."""
     if key is None:
         return keys.common(context)
     context.source()
-    with _saying("parsing private key"):
+    with _error_prefix("parsing private key"):
         return keys.parsed(context, key)
 
 
 def _signer(context: CallContext, ca: Certificate) -> _Signer:
-    """The certificate that signs, and its key. Raises CallError."""
+    """Parse a CA certificate and its key. Raises CallError."""
     certificate = _certificate(context, encoded(ca.cert))
-    with _saying("error parsing private key"):
+    with _error_prefix("error parsing private key"):
         key = keys.parsed(context, ca.key)
     if key.public_key() != certificate.public_key():
         raise CallError("error creating certificate: x509: provided PrivateKey doesn't match parent's PublicKey")
@@ -183,7 +183,7 @@ def _signer(context: CallContext, ca: Certificate) -> _Signer:
 
 
 def _certificate(context: CallContext, data: bytes) -> "x509.Certificate":
-    """All of what is used of it can be read. Raises CallError."""
+    """Parse a certificate, including all lazily parsed fields that are used later. Raises CallError."""
     from cryptography import x509
     from cryptography.exceptions import UnsupportedAlgorithm
 
@@ -200,26 +200,26 @@ def _certificate(context: CallContext, data: bytes) -> "x509.Certificate":
 
 
 def authority(context: CallContext, name: str, days: int, key: str | None = None) -> Certificate:
-    """A certificate that signs others, valid from now on. Without a key it has a new one."""
-    return _made(context, _Asked(name, days=days, authority=True), _own(context, key))
+    """Generate a CA certificate, valid from now. A new key is generated if none is given."""
+    return _issue(context, _Request(name, days=days, authority=True), _subject_key(context, key))
 
 
 def self_signed(
     context: CallContext, name: str, ips: list[Any], hosts: list[Any], days: int, key: str | None = None
 ) -> Certificate:
-    """A certificate for a name, addresses and hosts that is signed by its own key."""
-    return _made(context, _Asked(name, ips, hosts, days), _own(context, key))
+    """Generate a self-signed certificate for a common name, IP addresses and host names."""
+    return _issue(context, _Request(name, ips, hosts, days), _subject_key(context, key))
 
 
 def signed(
     context: CallContext, name: str, ips: list[Any], hosts: list[Any], days: int, ca: Certificate, key: str | None = None
 ) -> Certificate:
-    """The same, signed by another certificate."""
-    return _made(context, _Asked(name, ips, hosts, days), _own(context, key), _signer(context, ca))
+    """Generate a certificate that is signed by `ca`."""
+    return _issue(context, _Request(name, ips, hosts, days), _subject_key(context, key), _signer(context, ca))
 
 
 def custom(context: CallContext, cert: str, key: str) -> Certificate:
-    """A certificate and its key from PEM in Base64, as they are: whether they belong together is not looked at."""
+    """Build a Certificate from Base64-encoded PEM. It is not checked that the key belongs to the certificate."""
     context.budget.slow((len(cert) + len(key)) // 2)
     certificate = bytes64(encoded(cert))
     if certificate is None:
@@ -228,22 +228,22 @@ def custom(context: CallContext, cert: str, key: str) -> Certificate:
     if private is None:
         raise CallError("unable to decode base64 private key")
     _certificate(context, certificate)
-    with _saying("error parsing private key"):
+    with _error_prefix("error parsing private key"):
         keys.read(context, string(private))
     return Certificate(string(certificate), string(private))
 
 
-_FOR: Final = (STRING, LIST, LIST, INT)
+_SUBJECT_TYPES: Final = (STRING, LIST, LIST, INT)
 
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
         TemplateFunction("genCA", authority, (STRING, INT)),
         TemplateFunction("genCAWithKey", authority, (STRING, INT, STRING)),
-        TemplateFunction("genSelfSignedCert", self_signed, _FOR),
-        TemplateFunction("genSelfSignedCertWithKey", self_signed, (*_FOR, STRING)),
-        TemplateFunction("genSignedCert", signed, (*_FOR, Certificate.gotype)),
-        TemplateFunction("genSignedCertWithKey", signed, (*_FOR, Certificate.gotype, STRING)),
+        TemplateFunction("genSelfSignedCert", self_signed, _SUBJECT_TYPES),
+        TemplateFunction("genSelfSignedCertWithKey", self_signed, (*_SUBJECT_TYPES, STRING)),
+        TemplateFunction("genSignedCert", signed, (*_SUBJECT_TYPES, Certificate.gotype)),
+        TemplateFunction("genSignedCertWithKey", signed, (*_SUBJECT_TYPES, Certificate.gotype, STRING)),
         TemplateFunction("buildCustomCert", custom, (STRING, STRING)),
     )
 }

@@ -38,14 +38,14 @@ def _adler32(text: str) -> str:
 
 
 def _cipher(password: str, vector: bytes) -> "Cipher[modes.CBC]":
-    """AES-256; the key is the password, cut off or filled up with zeros."""
-    from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes  # with the first use: most templates have none
+    """Build an AES-256 cipher. The key is the password, truncated or padded with zeros."""
+    from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes  # imported late: it is rarely needed
 
     return Cipher(algorithms.AES(encoded(password)[:_KEY].ljust(_KEY, b"\0")), modes.CBC(vector))
 
 
 def encrypted(context: CallContext, password: str, text: str) -> str:
-    """The text under AES-256 in CBC mode with a random vector in front, in Base64."""
+    """Encrypt with AES-256-CBC. Return the random initialization vector and the ciphertext, in Base64."""
     if not text:
         return ""
     data = encoded(text)
@@ -59,12 +59,12 @@ def encrypted(context: CallContext, password: str, text: str) -> str:
 
 
 def decrypted(password: str, text: str) -> str:
-    """The text behind that."""
+    """Decrypt the result of `encrypted`."""
     if not text:
         return ""
     data = bytes64(encoded(text))
     if data is None:
-        raise CallError(decode64(text))  # the words of Go's error
+        raise CallError(decode64(text))  # the text of Go's error
     if len(data) < _BLOCK:
         raise CallError(f"runtime error: slice bounds out of range [:{_BLOCK}] with capacity {len(text) // 4 * 3}")
     if len(data) % _BLOCK:
@@ -105,23 +105,23 @@ _CHARACTERS: Final[Mapping[str, str]] = {
     "o": "@&%?,=[]_:-+*$#!'^~;()/.",
     "x": _LETTERS + "0123456789!@#$%^&*()",
 }
-_DERIVING: Final = 200_000  # steps: it takes as long as so many
+_DERIVING: Final = 200_000  # steps that take about as long as one derivation
 
 
 def derived(budget: ExecutionBudget, counter: int, form: str, password: str, user: str, site: str) -> str:
-    """The password of a site by the rules of Master Password."""
+    """Derive the password for a site with the Master Password algorithm."""
     templates = _TEMPLATES.get(form)
     if templates is None:
         return f"cannot find password template {form}"
     budget.slow(_DERIVING)
-    key = hashlib.scrypt(encoded(password), salt=_SEED + _counted(user), n=32768, r=8, p=2, maxmem=1 << 27, dklen=64)
-    seed = hmac.digest(key, _SEED + _counted(site) + counter.to_bytes(4, "big"), "sha256")
+    key = hashlib.scrypt(encoded(password), salt=_SEED + _length_prefixed(user), n=32768, r=8, p=2, maxmem=1 << 27, dklen=64)
+    seed = hmac.digest(key, _SEED + _length_prefixed(site) + counter.to_bytes(4, "big"), "sha256")
     template = templates[seed[0] % len(templates)]
     classes = (_CHARACTERS[letter] for letter in template)
     return "".join(characters[byte % len(characters)] for characters, byte in zip(classes, seed[1:], strict=False))
 
 
-def _counted(text: str) -> bytes:
+def _length_prefixed(text: str) -> bytes:
     data = encoded(text)
     return len(data).to_bytes(4, "big") + data
 

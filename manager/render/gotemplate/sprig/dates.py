@@ -26,20 +26,20 @@ def now(context: CallContext) -> Time:
 
 
 def _moment(context: CallContext, value: Any, *types: type[int]) -> Moment:
-    """A time as it is, an integer as seconds since 1970, and for anything else the time of the execution."""
+    """Convert a time, or an integer of Unix seconds. Any other value means the time of the execution."""
     if isinstance(value, Time):
         return value.moment
     return Moment(int(value)) if type(value) in types else now(context).moment
 
 
 def date_in_zone(context: CallContext, layout: str, value: Any, zone: str) -> str:
-    """The date by a layout, in a zone."""
-    context.budget.step(24)  # the database of zones may be asked
+    """Format the date with a layout, in a time zone."""
+    context.budget.step(24)  # the zone database may be read
     return layouts.written(_moment(context, value, Int64, int, Int32).within(zone), layout)
 
 
 def date(context: CallContext, layout: str, value: Any) -> str:
-    """The date by a layout, in UTC."""
+    """Format the date with a layout, in UTC."""
     return date_in_zone(context, layout, value, "Local")
 
 
@@ -51,23 +51,23 @@ def _html_date_in_zone(context: CallContext, value: Any, zone: str) -> str:
     return date_in_zone(context, _DAY, value, zone)
 
 
-def _short(*texts: str) -> None:
-    """Raises Exceeded for what is too long to be a date, a layout or a span: they are read piece by piece."""
+def _check_length(*texts: str) -> None:
+    """Raise Exceeded for a very long date, layout or duration, because parsing them is slow."""
     if max(map(len, texts)) > _LONGEST:
         raise Exceeded(f"a date, its layout and a span of time have at most {_LONGEST} characters")
 
 
-def _modified(span: str, time: Time) -> Time:
-    _short(span)
+def _modify(span: str, time: Time) -> Time:
+    _check_length(span)
     try:
         return Time(time.moment.moved(durations.read(span)))
     except ValueError as error:
         raise CallError(str(error)) from None
 
 
-def _modified_or_same(span: str, time: Time) -> Time:
+def _modify_or_keep(span: str, time: Time) -> Time:
     try:
-        return _modified(span, time)
+        return _modify(span, time)
     except CallError:
         return time
 
@@ -78,7 +78,7 @@ def _since(context: CallContext, moment: Moment) -> int:
 
 
 def ago(context: CallContext, value: Any) -> str:
-    """How long it is past, to the second."""
+    """Return the time elapsed since the value, rounded to seconds."""
     span = _since(context, _moment(context, value, Int64, int))
     seconds, rest = divmod(abs(span), _SECOND)
     whole = (seconds + (2 * rest >= _SECOND)) * _SECOND
@@ -86,7 +86,7 @@ def ago(context: CallContext, value: Any) -> str:
 
 
 def duration(value: Any) -> str:
-    """So many seconds as a span; an `int` counts for nothing, as in the original."""
+    """Format a number of seconds as a duration. As in sprig, only a string or an int64 counts; an `int` gives `0s`."""
     seconds = 0
     if isinstance(value, str):
         number = parsed(value, 10) or 0
@@ -100,7 +100,7 @@ _ROUND: Final = (("y", 365 * 86_400), ("mo", 30 * 86_400), ("d", 86_400), ("h", 
 
 
 def duration_round(context: CallContext, value: Any) -> str:
-    """The span in its largest unit, without a sign: of a text, of nanoseconds, or since a time."""
+    """Format a duration in its largest unit, without a sign. The value is a string, nanoseconds, or a time to count from."""
     size = abs(_span(context, value))
     for unit, seconds in _ROUND:
         if size > seconds * _SECOND:
@@ -115,7 +115,7 @@ def _span(context: CallContext, value: Any) -> int:
         return value
     if not isinstance(value, str):
         return 0
-    _short(value)
+    _check_length(value)
     try:
         return durations.read(value)
     except ValueError:
@@ -123,7 +123,7 @@ def _span(context: CallContext, value: Any) -> int:
 
 
 def _read(layout: str, text: str) -> Time:
-    _short(layout, text)
+    _check_length(layout, text)
     try:
         return Time(readings.read(layout, text))
     except readings.Unread as error:
@@ -137,8 +137,8 @@ def _read_or_zero(layout: str, text: str) -> Time:
         return Time(ZERO)
 
 
-def _charged(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
-    """A function that needs the time of the execution; charged for the layout and for what it becomes."""
+def _clock_function(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
+    """Declare a function that uses the time of the execution. It is charged for its string arguments and its result."""
 
     def charged(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(sum(len(argument) for argument in arguments if isinstance(argument, str)))
@@ -152,19 +152,19 @@ def _charged(name: str, call: Callable[..., Any], *takes: str) -> TemplateFuncti
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        _charged("now", now),
-        _charged("date", date, STRING, ANY),
-        _charged("dateInZone", date_in_zone, STRING, ANY, STRING),
-        _charged("date_in_zone", date_in_zone, STRING, ANY, STRING),
-        _charged("htmlDate", _html_date, ANY),
-        _charged("htmlDateInZone", _html_date_in_zone, ANY, STRING),
-        _charged("ago", ago, ANY),
-        _charged("durationRound", duration_round, ANY),
+        _clock_function("now", now),
+        _clock_function("date", date, STRING, ANY),
+        _clock_function("dateInZone", date_in_zone, STRING, ANY, STRING),
+        _clock_function("date_in_zone", date_in_zone, STRING, ANY, STRING),
+        _clock_function("htmlDate", _html_date, ANY),
+        _clock_function("htmlDateInZone", _html_date_in_zone, ANY, STRING),
+        _clock_function("ago", ago, ANY),
+        _clock_function("durationRound", duration_round, ANY),
         plain("duration", duration, ANY),
-        plain("dateModify", _modified_or_same, STRING, TIME),
-        plain("date_modify", _modified_or_same, STRING, TIME),
-        plain("mustDateModify", _modified, STRING, TIME),
-        plain("must_date_modify", _modified, STRING, TIME),
+        plain("dateModify", _modify_or_keep, STRING, TIME),
+        plain("date_modify", _modify_or_keep, STRING, TIME),
+        plain("mustDateModify", _modify, STRING, TIME),
+        plain("must_date_modify", _modify, STRING, TIME),
         slow("toDate", _read_or_zero, STRING, STRING),
         slow("mustToDate", _read, STRING, STRING),
         plain("unixEpoch", lambda time: str(time.moment.seconds), TIME),

@@ -10,22 +10,22 @@ from manager.render.gotemplate.value import ANY, gotype, kind, truth
 
 
 def empty(value: Any) -> bool:
-    """Is it nil, false, zero, or without elements?"""
+    """Return True for nil, false, zero, and an empty string, list or map."""
     return not truth(value)
 
 
 def default(otherwise: Any, *given: Any) -> Any:
-    """What is given, or the other where that is empty."""
+    """Return the given value, or `otherwise` if it is empty or missing."""
     return given[0] if given and truth(given[0]) else otherwise
 
 
 def coalesce(*values: Any) -> Any:
-    """The first that is not empty."""
+    """Return the first value that is not empty."""
     return next(filter(truth, values), None)
 
 
 def fail(message: str) -> NoReturn:
-    """End the template."""
+    """Stop the template with an error."""
     raise CallError(message)
 
 

@@ -14,12 +14,12 @@ Entries = dict[str, Any]
 
 
 def make(budget: ExecutionBudget, *parts: Any) -> Entries:
-    """Keys and values in turn; a last key without a value gets the empty string."""
+    """Build a map from alternating keys and values. A final key without a value gets the empty string."""
     return {words(key, budget): parts[2 * at + 1] if 2 * at + 1 < len(parts) else "" for at, key in enumerate(parts[::2])}
 
 
 def put(entries: Entries, key: str, value: Any) -> Entries:
-    """The map, in which the key has this value now."""
+    """Set the key, and return the map."""
     if type(entries) is not dict and is_nil(entries):
         raise CallError("assignment to entry in nil map")
     entries[key] = value
@@ -27,7 +27,7 @@ def put(entries: Entries, key: str, value: Any) -> Entries:
 
 
 def unset(entries: Entries, key: str) -> Entries:
-    """The map, in which the key is no more."""
+    """Delete the key, and return the map."""
     entries.pop(key, None)
     return entries
 
@@ -38,12 +38,12 @@ def pluck(key: str, *maps: Entries) -> list[Any]:
 
 
 def keys(*maps: Entries) -> list[str]:
-    """The keys of all maps, in their order: the original has none."""
+    """Return the keys of each map, sorted. In sprig, their order is random."""
     return strings(key for entries in maps for key in sorted(entries))
 
 
 def values(entries: Entries) -> list[Any]:
-    """The values by the order of their keys: the original has none."""
+    """Return the values, sorted by key. In sprig, their order is random."""
     return [entries[key] for key in sorted(entries)]
 
 
@@ -58,7 +58,7 @@ def omit(entries: Entries, *unwanted: str) -> Entries:
 
 
 def dig(*parts: Any) -> Any:
-    """What is found in maps within maps: keys, what stands in for a key that is not there, and the map."""
+    """Look up a path in nested maps. The arguments are the keys, a default for a missing key, and the map."""
     if len(parts) < 3:
         raise CallError("dig needs at least three arguments")
     *path, otherwise, found = parts
@@ -81,7 +81,7 @@ def _check_type(value: Any, wanted: str) -> None:
         raise CallError(f"interface conversion: interface {{}} is {'nil' if value is None else gotype(value)}, not {wanted}")
 
 
-def _merging(*, overwrite: bool) -> Callable[..., Entries]:
+def _merge_function(*, overwrite: bool) -> Callable[..., Entries]:
     def merge(budget: ExecutionBudget, target: Entries, *sources: Entries) -> Entries:
         for source in sources:
             if is_nil(target) and not is_nil(source):
@@ -93,7 +93,7 @@ def _merging(*, overwrite: bool) -> Callable[..., Entries]:
 
 
 def _merge(budget: ExecutionBudget, target: Entries, source: Entries, depth: int, *, overwrite: bool) -> None:
-    """What the target lacks, and with `overwrite` all that the source has. Maps are merged, lists are taken as they are."""
+    """Copy the entries that the target lacks, or all entries with `overwrite`. Maps are merged recursively; lists are not."""
     if depth == 0:
         raise Exceeded(f"a value is nested more than {NESTED} levels deep")
     for key, new in list(source.items()):
@@ -131,10 +131,10 @@ FUNCTIONS: Functions = {
         plain("pick", pick, DICT, rest=STRING),
         plain("omit", omit, DICT, rest=STRING),
         instant("dig", dig, rest=ANY),
-        growing("merge", _merging(overwrite=False), DICT, rest=DICT),
-        growing("mustMerge", _merging(overwrite=False), DICT, rest=DICT),
-        growing("mergeOverwrite", _merging(overwrite=True), DICT, rest=DICT),
-        growing("mustMergeOverwrite", _merging(overwrite=True), DICT, rest=DICT),
+        growing("merge", _merge_function(overwrite=False), DICT, rest=DICT),
+        growing("mustMerge", _merge_function(overwrite=False), DICT, rest=DICT),
+        growing("mergeOverwrite", _merge_function(overwrite=True), DICT, rest=DICT),
+        growing("mustMergeOverwrite", _merge_function(overwrite=True), DICT, rest=DICT),
         growing("deepCopy", copied, ANY),
         growing("mustDeepCopy", copied, ANY),
     )

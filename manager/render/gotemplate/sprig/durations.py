@@ -19,7 +19,7 @@ _MOST = 1 << 63
 
 
 def written(nanos: int) -> str:
-    """`1h2m3.5s`; below a second in the unit that fits; `0s`."""
+    """Format a duration, such as `1h2m3.5s` or `0s`. Below one second, the unit is `ms`, `µs` or `ns`."""
     if nanos == 0:
         return "0s"
     sign, size = ("-" if nanos < 0 else ""), abs(nanos)
@@ -39,7 +39,7 @@ def _decimal(size: int, unit: int) -> str:
 
 
 def read(text: str) -> int:
-    """The nanoseconds of `-1h2.5m`. Raises ValueError with Go's message."""
+    """Parse a duration such as `-1h2.5m` to nanoseconds. Raises ValueError with Go's message."""
     invalid = ValueError(f"time: invalid duration {quoted(text)}")
     rest = text[1:] if text[:1] in ("+", "-") else text
     if rest == "0":
@@ -58,7 +58,7 @@ def read(text: str) -> int:
             raise ValueError(f"time: unknown unit {quoted(unit)} in duration {quoted(text)}")
         if len(whole.lstrip("0")) > 19:
             raise invalid
-        total += int(whole or "0") * _UNITS[unit] + _part(fraction or "", _UNITS[unit])
+        total += int(whole or "0") * _UNITS[unit] + _fraction_nanos(fraction or "", _UNITS[unit])
         if total > _MOST:
             raise invalid
         rest = rest[len(found[0]) :] if found else ""
@@ -69,17 +69,17 @@ def read(text: str) -> int:
     return total
 
 
-def _part(digits: str, factor: int) -> int:
-    kept = digits[:18]  # what a 64-bit number holds
+def _fraction_nanos(digits: str, factor: int) -> int:
+    kept = digits[:18]  # the digits that fit in 64 bits
     return int(float(int(kept)) * (factor / 10 ** len(kept))) if kept else 0
 
 
 def quoted(text: str) -> str:
-    """The text between quotes as errors about times have it: what is not ASCII is written byte by byte."""
-    return '"' + "".join(map(_shown, encoded(text))) + '"'
+    """Quote the text as the errors of Go's time package do, with non-ASCII bytes escaped."""
+    return '"' + "".join(map(_escape_byte, encoded(text))) + '"'
 
 
-def _shown(byte: int) -> str:
+def _escape_byte(byte: int) -> str:
     if byte in b'"\\':
         return f"\\{chr(byte)}"
     return chr(byte) if 0x20 <= byte < 0x80 else f"\\x{byte:02x}"

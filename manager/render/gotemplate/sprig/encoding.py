@@ -24,37 +24,37 @@ def encode64(budget: ExecutionBudget, text: str) -> str:
 
 
 def bytes64(data: bytes) -> bytes | None:
-    """The bytes behind Base64, in which newlines do not count; None where it is none."""
+    """Decode Base64, ignoring newlines. Return None for invalid input."""
     bare = data.translate(None, _NEWLINES)
     return base64.b64decode(bare) if _BASE64.fullmatch(bare) else None
 
 
 def decode64(text: str) -> str:
-    """The same of texts."""
+    """Decode a Base64 string. Return the text of Go's error for invalid input."""
     data = encoded(text)
     decoded = bytes64(data)
-    return f"illegal base64 data at input byte {_wrong64(data)}" if decoded is None else string(decoded)
+    return f"illegal base64 data at input byte {_base64_error_offset(data)}" if decoded is None else string(decoded)
 
 
-def _wrong64(data: bytes) -> int:
-    """Where Go's decoder gives up."""
+def _base64_error_offset(data: bytes) -> int:
+    """Return the offset at which Go's decoder fails."""
     at = next((at for at, byte in enumerate(data) if byte not in _LETTERS64 and byte not in _NEWLINES), len(data))
-    place = sum(byte not in _NEWLINES for byte in data[:at]) % 4  # within four letters
+    place = sum(byte not in _NEWLINES for byte in data[:at]) % 4  # the position in a group of four characters
     if at == len(data):
         return at - place
     if data[at] != _PAD or place < 2:
         return at
-    after = _behind_newlines(data, at + 1)
+    after = _skip_newlines(data, at + 1)
     if place == 2:
         if after == len(data):
             return after
         if data[after] != _PAD:
             return after - 1
-        after = _behind_newlines(data, after + 1)
+        after = _skip_newlines(data, after + 1)
     return after
 
 
-def _behind_newlines(data: bytes, at: int) -> int:
+def _skip_newlines(data: bytes, at: int) -> int:
     while at < len(data) and data[at] in _NEWLINES:
         at += 1
     return at
@@ -68,17 +68,17 @@ def encode32(budget: ExecutionBudget, text: str) -> str:
 
 
 def decode32(text: str) -> str:
-    """The bytes behind Base32; newlines in it do not count."""
+    """Decode a Base32 string, ignoring newlines. Return the text of Go's error for invalid input."""
     data = encoded(text).translate(None, _NEWLINES)
     end = next((at for at, byte in enumerate(data) if byte not in _LETTERS32), len(data))
-    wrong = _wrong32(data, end)
+    wrong = _base32_error_offset(data, end)
     if wrong is not None:
         return f"illegal base32 data at input byte {wrong}"
     return string(base64.b32decode(data[:end] + b"=" * (-end % 8)))
 
 
-def _wrong32(data: bytes, end: int) -> int | None:
-    """Where Go's decoder gives up over data of which letters go up to `end`; None where it does not."""
+def _base32_error_offset(data: bytes, end: int) -> int | None:
+    """Return the offset at which Go's decoder fails, or None. `end` is the offset of the first byte outside the alphabet."""
     place, left = end % 8, len(data) - end - 1
     if left < 0:
         return end - place if place else None

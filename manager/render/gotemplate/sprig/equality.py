@@ -9,7 +9,7 @@ from manager.render.gotemplate.value import Map, Slice, element, gotype, is_nil
 
 
 def same(budget: ExecutionBudget, left: Any, right: Any) -> bool:
-    """Are they equal to the last element? Raises Exceeded."""
+    """Return True if the values are deeply equal. Raises Exceeded."""
     return _same(budget, left, right, NESTED)
 
 
@@ -20,7 +20,7 @@ def _same(budget: ExecutionBudget, left: Any, right: Any, depth: int) -> bool:
         return left == right
     if depth == 0:
         raise Exceeded(f"a value is nested more than {NESTED} levels deep")
-    budget.step(2)  # about the time that types take
+    budget.step(2)  # about the time of comparing the types
     if gotype(left) != gotype(right) or is_nil(left) != is_nil(right):
         return False
     if isinstance(left, list):
@@ -33,7 +33,7 @@ def _same(budget: ExecutionBudget, left: Any, right: Any, depth: int) -> bool:
 
 
 def contained(budget: ExecutionBudget, items: Iterable[Any], needle: Any) -> bool:
-    """Is one of them equal?"""
+    """Return True if one of the items equals `needle`."""
     if isinstance(needle, str) and isinstance(items, list | tuple):
         budget.step(len(items) * (1 + (len(needle) >> 8)) >> 5)
         return needle in items
@@ -41,19 +41,19 @@ def contained(budget: ExecutionBudget, items: Iterable[Any], needle: Any) -> boo
 
 
 def copied(budget: ExecutionBudget, value: Any) -> Any:
-    """The value with maps and lists of its own. Raises CallError for nil, and Exceeded."""
+    """Return a deep copy. Raises CallError for nil, and Exceeded."""
     if value is None:
         raise CallError("reflect: call of reflect.Value.Type on zero Value")
-    return _copied(budget, value, NESTED)
+    return _copy(budget, value, NESTED)
 
 
-def _copied(budget: ExecutionBudget, value: Any, depth: int) -> Any:
+def _copy(budget: ExecutionBudget, value: Any, depth: int) -> Any:
     budget.step()
     if depth == 0:
         raise Exceeded(f"a value is nested more than {NESTED} levels deep")
     if isinstance(value, list):
-        return Slice((_copied(budget, item, depth - 1) for item in value), element(value), nil=is_nil(value))
+        return Slice((_copy(budget, item, depth - 1) for item in value), element(value), nil=is_nil(value))
     if isinstance(value, dict):
-        made = ((key, _copied(budget, item, depth - 1)) for key, item in value.items())
+        made = ((key, _copy(budget, item, depth - 1)) for key, item in value.items())
         return Map(made, element(value), nil=is_nil(value))
     return value

@@ -17,11 +17,11 @@ _ENDED: Final = {"": "after top-level value", "[": "after array element", "{": "
 
 
 class _Fault(Exception):
-    """What is wrong."""
+    """A JSON syntax error."""
 
 
 def fault(text: str) -> str:
-    """The first fault of a text that is no JSON."""
+    """Return the message for the first syntax error in invalid JSON."""
     try:
         _Reader(text).whole()
     except _Fault as found:
@@ -30,13 +30,13 @@ def fault(text: str) -> str:
 
 
 class _Reader:
-    """The text while it is read; the end counts as a space once, and then as the end."""
+    """Scans a JSON text. As in Go, the end of the text is first read as one space."""
 
     def __init__(self, text: str) -> None:
         self.text = text + " "
         self.end = len(text)
         self.at = 0
-        self.open: list[str] = []  # the brackets around
+        self.open: list[str] = []  # the open brackets
 
     def whole(self) -> None:
         self.value()
@@ -47,20 +47,20 @@ class _Reader:
             raise self.wrong(_ENDED[""])
 
     def skip(self) -> str:
-        """The next character that is no space; empty at the end."""
+        """Skip spaces and return the next character, or "" at the end."""
         self.at = min(_SPACE.match(self.text, self.at).end(), self.end)  # type: ignore[union-attr]  # it always matches
         return self.text[self.at] if self.at < self.end else ""
 
     def need(self) -> str:
-        """The same where there has to be one."""
-        return self.skip() or self._cut_off()
+        """Like `skip`, but fail at the end of the text."""
+        return self.skip() or self._fail_at_end()
 
     def wrong(self, place: str) -> _Fault:
-        """The fault that the present character is."""
+        """Build the error for the current character."""
         return _Fault(f"invalid character {quote(chr(encoded(self.text[self.at])[0]), chr(39))} {place}")
 
     def after_value(self) -> bool:
-        """Is there another value in the bracket around? If not, it has ended."""
+        """Return True if another value follows in the enclosing array or object. Otherwise, close it."""
         bracket, char = self.open[-1], self.need()
         if char not in (",", "]" if bracket == "[" else "}"):
             raise self.wrong(_ENDED[bracket])
@@ -104,7 +104,7 @@ class _Reader:
         while True:
             self.at = _PLAIN.match(self.text, self.at).end()  # type: ignore[union-attr]  # it always matches
             if self.at >= self.end:
-                self._cut_off()
+                self._fail_at_end()
             if self.text[self.at] == '"':
                 self.at += 1
                 return
@@ -148,5 +148,5 @@ class _Reader:
             raise self.wrong(place)
         self.at = end
 
-    def _cut_off(self) -> str:
+    def _fail_at_end(self) -> str:
         raise _Fault("unexpected end of JSON input")

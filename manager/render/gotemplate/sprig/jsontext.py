@@ -20,7 +20,7 @@ _SHORT: Final = {'"': '\\"', "\\": "\\\\", "\b": "\\b", "\f": "\\f", "\n": "\\n"
 
 
 def written(budget: ExecutionBudget, value: Any, *, html: bool = True, indent: str = "") -> str:
-    """The JSON text. Raises CallError for what JSON cannot hold, and Exceeded."""
+    """Encode the value as JSON. Raises CallError for a value that JSON cannot represent, and Exceeded."""
     pieces: list[str] = []
     size = 0
     for piece in _pieces(budget, value, _HTML if html else _PLAIN, "\n" if indent else "", indent, NESTED):
@@ -86,9 +86,9 @@ def _scalar(value: Any) -> str:
 
 
 def read(text: str, *, lenient: bool = False) -> Any:
-    """The value that a JSON text holds; where it is `lenient`, a number that is too large is null.
+    """Parse a JSON text. With `lenient`, a number that is too large becomes null.
 
-    Raises CallError with Go's text.
+    Raises CallError with Go's message.
     """
     large: list[str] = []
 
@@ -111,10 +111,10 @@ def read(text: str, *, lenient: bool = False) -> Any:
 
 
 def _constant(name: str) -> NoReturn:
-    raise ValueError(name)  # Python's infinity and NaN
+    raise ValueError(name)  # Python would accept Infinity and NaN
 
 
-def _quietly(function: Callable[..., str]) -> Callable[..., Any]:
+def _ignoring_errors(function: Callable[..., str]) -> Callable[..., Any]:
     def call(budget: ExecutionBudget, value: Any) -> Any:
         try:
             return function(budget, value)
@@ -133,11 +133,11 @@ def _raw(budget: ExecutionBudget, value: Any) -> str:
 
 
 def _read(budget: ExecutionBudget, text: str, *, lenient: bool = False) -> Any:
-    budget.step(len(text) >> 3)  # an element takes two characters at least
+    budget.step(len(text) >> 3)  # an element takes at least two characters
     return read(text, lenient=lenient)
 
 
-def _read_quietly(budget: ExecutionBudget, text: str) -> Any:
+def _read_or_nil(budget: ExecutionBudget, text: str) -> Any:
     try:
         return _read(budget, text, lenient=True)
     except CallError:
@@ -147,13 +147,13 @@ def _read_quietly(budget: ExecutionBudget, text: str) -> Any:
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        growing("toJson", _quietly(written), ANY),
+        growing("toJson", _ignoring_errors(written), ANY),
         growing("mustToJson", written, ANY),
-        growing("toPrettyJson", _quietly(_pretty), ANY),
+        growing("toPrettyJson", _ignoring_errors(_pretty), ANY),
         growing("mustToPrettyJson", _pretty, ANY),
         growing("toRawJson", _raw, ANY),
         growing("mustToRawJson", _raw, ANY),
-        growing("fromJson", _read_quietly, STRING),
+        growing("fromJson", _read_or_nil, STRING),
         growing("mustFromJson", _read, STRING),
     )
 }

@@ -20,23 +20,23 @@ if TYPE_CHECKING:
 Key: TypeAlias = "RSAPrivateKey | EllipticCurvePrivateKey | Ed25519PrivateKey"
 
 LONGEST: Final = 4 << 10
-"""Characters of a key that is read: more than one of RSA with 4,096 bits has. To see whether others are sound takes seconds."""
+"""The maximum length of a PEM key. A 4096-bit RSA key fits; validating a larger key takes seconds."""
 
-# Steps: each takes about as long as so many. How long RSA and DSA take is a matter of chance: on one core of 2026 0.7 and 0.5
-# seconds on average, and 3 and 2 one time in fifty. `bounds.SLOW` allows two such keys in a template.
-_MAKING: Final[Mapping[str, int]] = {"rsa": 400_000, "dsa": 400_000, "ecdsa": 300, "ed25519": 300}
-_MAKING_2048: Final = 50_000
+# Costs in steps that take about as long. The time to generate a key is random for RSA and DSA. On one core in 2026, the averages
+# are 0.7 s and 0.5 s, and one in fifty takes 3 s and 2 s. `bounds.SLOW` allows two such keys in a template.
+_GENERATION_STEPS: Final[Mapping[str, int]] = {"rsa": 400_000, "dsa": 400_000, "ecdsa": 300, "ed25519": 300}
+_GENERATION_STEPS_2048: Final = 50_000
 _SIGNING: Final = 500
-_SIGNING_2048: Final = 2_500  # with RSA; it grows with the third power of the length, as reading does
+_SIGNING_2048: Final = 2_500  # for RSA; like parsing, it grows with the cube of the key size
 
 
-def _reading(characters: int) -> int:
-    """About 50,000 for RSA with 2048 bits, whose primes are looked at, and little for the other types."""
+def _parsing_steps(characters: int) -> int:
+    """Return the steps for parsing a key: about 50,000 for 2048-bit RSA, whose primes are checked, and few for other types."""
     return 500 + characters**3 // 95_000
 
 
 def _rsa(bits: int) -> "RSAPrivateKey":
-    from cryptography.hazmat.primitives.asymmetric import rsa  # with the first use, as all that follow: most templates have none
+    from cryptography.hazmat.primitives.asymmetric import rsa  # always imported late: most templates need no keys
 
     return rsa.generate_private_key(65537, bits)
 
@@ -68,30 +68,30 @@ _TYPES: Final[Mapping[str, Callable[[], "PrivateKeyTypes"]]] = {
 
 
 def private(context: CallContext, type_: str) -> str:
-    """A new key of a type, `rsa` where none is named; the sizes are 4096 bits for RSA, 2048 for DSA, P-256 for ECDSA."""
+    """Generate a key as PEM. The default type is `rsa`. The sizes are 4096 bits for RSA, 2048 for DSA, and P-256 for ECDSA."""
     type_ = type_ or "rsa"
     if type_ not in _TYPES:
         return f"Unknown type {type_}"
     context.source()
-    context.budget.slow(_MAKING[type_])
+    context.budget.slow(_GENERATION_STEPS[type_])
     return written(_TYPES[type_]())
 
 
 def common(context: CallContext) -> Key:
-    """A new key as certificates have one that is not given: RSA with 2048 bits."""
+    """Generate the default key of a certificate: RSA with 2048 bits."""
     context.source()
-    context.budget.slow(_MAKING_2048)
+    context.budget.slow(_GENERATION_STEPS_2048)
     return _rsa(2048)
 
 
 def read(context: CallContext, text: str) -> "PrivateKeyTypes":
-    """The key of a text in PEM. Raises CallError, and Exceeded for one that is too long."""
+    """Parse a PEM private key. Raises CallError, and Exceeded if the text is too long."""
     from cryptography.exceptions import UnsupportedAlgorithm
     from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
     if len(text) > LONGEST:
         raise Exceeded(f"a private key has at most {LONGEST} characters")
-    context.budget.slow(_reading(len(text)))
+    context.budget.slow(_parsing_steps(len(text)))
     try:
         key = load_pem_private_key(encoded(text), None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
@@ -100,7 +100,7 @@ def read(context: CallContext, text: str) -> "PrivateKeyTypes":
 
 
 def parsed(context: CallContext, text: str) -> Key:
-    """The same for one that a certificate can have. Raises CallError, Exceeded."""
+    """Parse a PEM private key of a type that certificates support. Raises CallError and Exceeded."""
     from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePrivateKey
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
     from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
@@ -119,7 +119,7 @@ def signing(context: CallContext, key: Key) -> None:
 
 
 def written(key: "PrivateKeyTypes") -> str:
-    """The key as sprig writes one of its type: PKCS #8 for Ed25519, and the older forms of OpenSSL for the others."""
+    """Encode the key as sprig does: PKCS #8 for Ed25519, and the traditional OpenSSL format for other types."""
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
     from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 

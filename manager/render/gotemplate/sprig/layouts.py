@@ -14,14 +14,14 @@ _PIECE = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """Text that stands as it is, and the element that follows; the last has none."""
+    """Literal text and the layout element after it. The last piece has no element."""
 
     text: str
     element: str
 
 
 def pieces(layout: str) -> Iterator[Piece]:
-    """The layout taken apart."""
+    """Split a layout into pieces."""
     at = 0
     for found in _PIECE.finditer(layout):
         yield Piece(layout[at : found.start()], found[0])
@@ -30,7 +30,7 @@ def pieces(layout: str) -> Iterator[Piece]:
 
 
 def written(moment: Moment, layout: str) -> str:
-    """The moment in a layout."""
+    """Format the time with a layout."""
     return "".join(piece.text + (_element(moment, piece.element) if piece.element else "") for piece in pieces(layout))
 
 
@@ -52,7 +52,7 @@ def _offset(moment: Moment, element: str) -> str:
     if element[0] == "Z" and moment.offset == 0:
         return "Z"
     minutes, seconds = divmod(abs(moment.offset), 60)
-    # Go cuts the seconds off before it looks for the sign.
+    # Go drops the seconds before it determines the sign.
     text = "-" if moment.offset <= -60 else "+"
     colon = ":" if ":" in element else ""
     text += f"{minutes // 60:02d}"

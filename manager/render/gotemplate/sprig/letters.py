@@ -11,7 +11,7 @@ _NO_TEXT: Final = dict.fromkeys(range(56448, 56576), 65533)
 
 
 def runes(text: str) -> str:
-    """The text without the bytes that are none."""
+    """Replace invalid UTF-8 bytes with U+FFFD."""
     return text if text.isascii() else text.translate(_NO_TEXT)
 
 
@@ -26,7 +26,7 @@ def lower(text: str) -> str:
 
 
 def upper_one(character: str) -> str:
-    """Upper case of one character; some would become two, and stay what they are or become what begins a title."""
+    """Convert one character to upper case. If that gives several characters, use its title case or leave it unchanged."""
     for made in (character.upper(), character.title()):
         if len(made) == 1:
             return made
@@ -35,45 +35,45 @@ def upper_one(character: str) -> str:
 
 def lower_one(character: str) -> str:
     """Lower case of one character."""
-    return character.lower()[0]  # only the dotted capital I has a second one: the dot
+    return character.lower()[0]  # only the dotted capital I gives a second character, the dot
 
 
 def title_one(character: str) -> str:
-    """The letter as it begins a title."""
+    """Convert one character to title case."""
     made = character.title()
     return made if len(made) == 1 else character
 
 
 def is_upper(character: str) -> bool:
-    """An upper-case letter?"""
+    """Return True for an upper-case letter."""
     return unicodedata.category(character) == "Lu"
 
 
 def is_lower(character: str) -> bool:
-    """A lower-case letter?"""
+    """Return True for a lower-case letter."""
     return unicodedata.category(character) == "Ll"
 
 
 def is_title(character: str) -> bool:
-    """A letter for titles, such as the one of two letters?"""
+    """Return True for a title-case letter, such as the digraph U+01C5."""
     return unicodedata.category(character) == "Lt"
 
 
 def is_letter(character: str) -> bool:
-    """A letter?"""
+    """Return True for a letter."""
     return character.isalpha()
 
 
 def is_number(character: str) -> bool:
-    """A digit or another number?"""
+    """Return True for a digit or another numeric character."""
     return unicodedata.category(character)[0] == "N"
 
 
 def is_digit(character: str) -> bool:
-    """A decimal digit?"""
+    """Return True for a decimal digit."""
     return unicodedata.category(character) == "Nd"
 
 
 def is_punctuation(character: str) -> bool:
-    """Punctuation? Symbols are none."""
+    """Return True for punctuation, which does not include symbols."""
     return unicodedata.category(character)[0] == "P"

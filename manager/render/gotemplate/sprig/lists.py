@@ -15,8 +15,8 @@ from manager.render.gotemplate.value import ANY, LIST, Slice, element, kind, tru
 Items = list[Any]
 
 
-def _listed(value: Any, refusal: str) -> Items:
-    """The list. Raises CallError with the refusal, of which `%s` is the kind of what is none."""
+def _require_list(value: Any, refusal: str) -> Items:
+    """Return the value if it is a list. Otherwise raise CallError with `refusal`, in which `%s` is the value's kind."""
     if isinstance(value, list):
         return value
     raise CallError(NIL_POINTER if value is None else refusal % kind(value))
@@ -27,69 +27,69 @@ def _nil() -> Slice:
 
 
 def append(value: Any, item: Any) -> Items:
-    """The list with one more at the end."""
-    return [*_listed(value, "Cannot push on type %s"), item]
+    """Return a copy of the list with the item at the end."""
+    return [*_require_list(value, "Cannot push on type %s"), item]
 
 
 def prepend(value: Any, item: Any) -> Items:
-    """The list with one more in front."""
-    return [item, *_listed(value, "Cannot prepend on type %s")]
+    """Return a copy of the list with the item at the start."""
+    return [item, *_require_list(value, "Cannot prepend on type %s")]
 
 
 def first(value: Any) -> Any:
-    """The first element; nil of an empty list."""
-    return next(iter(_listed(value, "Cannot find first on type %s")), None)
+    """Return the first element, or nil for an empty list."""
+    return next(iter(_require_list(value, "Cannot find first on type %s")), None)
 
 
 def last(value: Any) -> Any:
-    """The last element; nil of an empty list."""
-    return next(reversed(_listed(value, "Cannot find last on type %s")), None)
+    """Return the last element, or nil for an empty list."""
+    return next(reversed(_require_list(value, "Cannot find last on type %s")), None)
 
 
 def rest(value: Any) -> Items:
-    """All but the first; a nil list of an empty one."""
-    items = _listed(value, "Cannot find rest on type %s")
+    """Return all elements except the first, or a nil list for an empty list."""
+    items = _require_list(value, "Cannot find rest on type %s")
     return list(items[1:]) if items else _nil()
 
 
 def initial(value: Any) -> Items:
-    """All but the last; a nil list of an empty one."""
-    items = _listed(value, "Cannot find initial on type %s")
+    """Return all elements except the last, or a nil list for an empty list."""
+    items = _require_list(value, "Cannot find initial on type %s")
     return list(items[:-1]) if items else _nil()
 
 
 def reverse(value: Any) -> Items:
-    """The list from its end."""
-    return list(reversed(_listed(value, "Cannot find reverse on type %s")))
+    """Return the elements in reverse order."""
+    return list(reversed(_require_list(value, "Cannot find reverse on type %s")))
 
 
 def compact(value: Any) -> Items:
     """The elements that are not empty."""
-    return list(filter(truth, _listed(value, "Cannot compact on type %s")))
+    return list(filter(truth, _require_list(value, "Cannot compact on type %s")))
 
 
 def uniq(budget: ExecutionBudget, value: Any) -> Items:
-    """The elements, each once."""
+    """Return the elements without duplicates."""
     found: Items = []
-    for item in _listed(value, "Cannot find uniq on type %s"):
+    for item in _require_list(value, "Cannot find uniq on type %s"):
         if not contained(budget, found, item):
             found.append(item)
     return found
 
 
 def without(budget: ExecutionBudget, value: Any, *omitted: Any) -> Items:
-    """The elements that are none of those."""
-    return [item for item in _listed(value, "Cannot find without on type %s") if not contained(budget, omitted, item)]
+    """Return the elements that are not in `omitted`."""
+    return [item for item in _require_list(value, "Cannot find without on type %s") if not contained(budget, omitted, item)]
 
 
 def has(budget: ExecutionBudget, needle: Any, value: Any) -> bool:
-    """Is it an element?"""
-    return value is not None and contained(budget, _listed(value, "Cannot find has on type %s"), needle)
+    """Return True if the list contains `needle`."""
+    return value is not None and contained(budget, _require_list(value, "Cannot find has on type %s"), needle)
 
 
 def part(value: Any, *bounds: Any) -> Any:
-    """The elements from the first bound on, before the second; nil of an empty list."""
-    items = _listed(value, "list should be type of slice or array but %s")
+    """Return the elements from the first index (inclusive) to the second (exclusive), or nil for an empty list."""
+    items = _require_list(value, "list should be type of slice or array but %s")
     if not items:
         return None
     start = to_integer(bounds[0]) if bounds else 0
@@ -100,15 +100,15 @@ def part(value: Any, *bounds: Any) -> Any:
 
 
 def concat(budget: ExecutionBudget, *values: Any) -> Items:
-    """The lists, one behind the other; a nil list when there is nothing in them."""
+    """Concatenate the lists. An empty result is a nil list."""
     budget.take(sum(len(value) for value in values if isinstance(value, list)))
-    joined = [item for value in values for item in _listed(value, "Cannot concat type %s as list")]
+    joined = [item for value in values for item in _require_list(value, "Cannot concat type %s as list")]
     return joined or _nil()
 
 
 def chunk(size: int, value: Any) -> Slice:
-    """The list in lists of so many elements."""
-    items = _listed(value, "Cannot chunk type %s")
+    """Split the list into lists of `size` elements."""
+    items = _require_list(value, "Cannot chunk type %s")
     count = math.floor((len(items) - 1) / size) + 1 if size else -1
     if size < -1 and count == len(items) == 1:
         size = 1
@@ -127,10 +127,10 @@ def _extending(name: str, function: Callable[[Any, Any], Items], *takes: str, re
     return TemplateFunction(name, call, takes, rest)
 
 
-def _each(
+def _with_must_variant(
     name: str, makes: Callable[..., TemplateFunction], call: Callable[..., Any], *takes: str, rest: str = ""
 ) -> list[TemplateFunction]:
-    """The function and its `must` twin: the one panics, the other answers an error, which reads the same."""
+    """Declare a function and its `must` variant. In Go, one panics and the other returns an error, with the same message."""
     must = f"must{name[0].upper()}{name[1:]}"
     return [makes(name, call, *takes, rest=rest), makes(must, call, *takes, rest=rest)]
 
@@ -140,20 +140,20 @@ FUNCTIONS: Functions = {
     for function in (
         instant("list", lambda *items: list(items), rest=ANY),
         instant("tuple", lambda *items: list(items), rest=ANY),
-        *_each("append", _extending, append, ANY, ANY),
-        *_each("push", _extending, append, ANY, ANY),
-        *_each("prepend", _extending, prepend, ANY, ANY),
-        *_each("first", instant, first, ANY),
-        *_each("last", instant, last, ANY),
-        *_each("rest", plain, rest, ANY),
-        *_each("initial", plain, initial, ANY),
-        *_each("reverse", plain, reverse, ANY),
-        *_each("compact", plain, compact, ANY),
-        *_each("uniq", growing, uniq, ANY),
-        *_each("without", growing, without, ANY, rest=ANY),
-        *_each("has", growing, has, ANY, ANY),
-        *_each("slice", plain, part, ANY, rest=ANY),
-        *_each("chunk", plain, chunk, INT, ANY),
+        *_with_must_variant("append", _extending, append, ANY, ANY),
+        *_with_must_variant("push", _extending, append, ANY, ANY),
+        *_with_must_variant("prepend", _extending, prepend, ANY, ANY),
+        *_with_must_variant("first", instant, first, ANY),
+        *_with_must_variant("last", instant, last, ANY),
+        *_with_must_variant("rest", plain, rest, ANY),
+        *_with_must_variant("initial", plain, initial, ANY),
+        *_with_must_variant("reverse", plain, reverse, ANY),
+        *_with_must_variant("compact", plain, compact, ANY),
+        *_with_must_variant("uniq", growing, uniq, ANY),
+        *_with_must_variant("without", growing, without, ANY, rest=ANY),
+        *_with_must_variant("has", growing, has, ANY, ANY),
+        *_with_must_variant("slice", plain, part, ANY, rest=ANY),
+        *_with_must_variant("chunk", plain, chunk, INT, ANY),
         growing("concat", concat, rest=ANY),
         growing("deepEqual", same, ANY, ANY),
     )

@@ -11,13 +11,13 @@ MONTHS = (
     "July", "August", "September", "October", "November", "December",
 )  # fmt: skip
 WEEKDAYS = ("Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday")
-_BEGINNING = 9_223_372_028_741_760_000  # seconds from where Go's calendar begins, with the year -292277022399, to 1970
-_EARLIEST, _LATEST = -62_135_596_800, 253_402_300_799  # seconds: the years that Python's calendar knows
+_BEGINNING = 9_223_372_028_741_760_000  # seconds from the start of Go's calendar (the year -292277022399) to 1970
+_EARLIEST, _LATEST = -62_135_596_800, 253_402_300_799  # the range of Python's datetime, in Unix seconds
 
 
 @dataclass(frozen=True, slots=True)
 class Civil:
-    """A date as people write it."""
+    """A calendar date."""
 
     year: int
     month: int
@@ -35,7 +35,7 @@ class Moment:
 
     @property
     def local(self) -> int:
-        """Seconds since 1970 on the clock of the zone; they come around where Go's 64 bits do."""
+        """The local time in seconds since 1970. It wraps around at 64 bits, as in Go."""
         return (self.seconds + self.offset + _BEGINNING) % (1 << 64) - _BEGINNING
 
     @property
@@ -51,12 +51,12 @@ class Moment:
 
     @property
     def weekday(self) -> int:
-        """Counted from Sunday, which is 0."""
+        """The day of the week, where Sunday is 0."""
         return (self.local // DAY + 4) % 7
 
     @property
     def yearday(self) -> int:
-        """Counted from 1."""
+        """The day of the year, starting at 1."""
         return self.local // DAY - days(self.date.year, 1, 1) + 1
 
     @property
@@ -65,19 +65,19 @@ class Moment:
         return self.seconds * 1_000_000_000 + self.nanos
 
     def moved(self, nanos: int) -> "Moment":
-        """So many nanoseconds later."""
+        """Return the time `nanos` nanoseconds later."""
         seconds, rest = divmod(self.total + nanos, 1_000_000_000)
         return Moment(seconds, rest, self.offset, self.zone)
 
     def later(self, years: int, months: int, days_: int) -> "Moment":
-        """The same time of day so many years, months and days later; days beyond the end of a month are of the next one."""
+        """Add years, months and days, keeping the time of day. Days beyond the end of a month carry over to the next month."""
         date = self.date
         more, month = divmod(date.month - 1 + months, 12)
         day = days(date.year + years + more, month + 1, date.day) + days_
         return Moment(day * DAY + self.local % DAY - self.offset, self.nanos, self.offset, self.zone)
 
     def within(self, zone: str) -> "Moment":
-        """The same point in a zone of the database; one that it does not know is UTC."""
+        """Return the same instant in a named time zone. An unknown zone means UTC."""
         known = _zone(zone)
         if known is None:
             return Moment(self.seconds, self.nanos)
@@ -87,42 +87,42 @@ class Moment:
 
 
 ZERO = Moment(_EARLIEST)
-"""What Go makes of a text that is no date: the first moment of the year 1."""
+"""Go's zero time, the start of the year 1. It is the result for an invalid date."""
 
 
-@lru_cache(maxsize=512)  # any text may be asked for; the database has some six hundred
-def _loaded(name: str) -> ZoneInfo | None:
+@lru_cache(maxsize=512)  # a template can pass any name; the database has about 600 zones
+def _load_zone(name: str) -> ZoneInfo | None:
     try:
         return ZoneInfo(name)
-    except (ZoneInfoNotFoundError, ValueError, OSError):  # OSError: the name of a directory of the database
+    except (ZoneInfoNotFoundError, ValueError, OSError):  # OSError: the name is a directory in the zone database
         return None
 
 
 def _zone(name: str) -> ZoneInfo | None:
-    # The process has no zone of its own: what Go calls local is UTC, the same on every host.
-    return None if name in ("", "UTC", "Local") or len(name) > 64 else _loaded(name)
+    # Go's "Local" is always UTC here, so that the result is the same on every host.
+    return None if name in ("", "UTC", "Local") or len(name) > 64 else _load_zone(name)
 
 
 def leap(year: int) -> bool:
-    """Has the year a 29th of February?"""
+    """Return True for a leap year."""
     return year % 4 == 0 and (year % 100 != 0 or year % 400 == 0)
 
 
 def length(year: int, month: int) -> int:
-    """Days of a month."""
+    """Return the number of days in a month."""
     return 29 if month == 2 and leap(year) else (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)[month - 1]
 
 
 def days(year: int, month: int, day: int) -> int:
-    """Days from 1970-01-01 to a date of the Gregorian calendar, which is taken to have held always."""
-    shifted = year - (month <= 2)  # years begin in March here, so the leap day is their last
+    """Return the days from 1970-01-01 to a date in the proleptic Gregorian calendar."""
+    shifted = year - (month <= 2)  # count years from March, so that the leap day comes last
     era, of_era = divmod(shifted, 400)
     of_year = (153 * ((month + 9) % 12) + 2) // 5 + day - 1
     return era * 146_097 + of_era * 365 + of_era // 4 - of_era // 100 + of_year - 719_468
 
 
 def civil(count: int) -> Civil:
-    """The date so many days after 1970-01-01."""
+    """Return the date `count` days after 1970-01-01."""
     era, of_era = divmod(count + 719_468, 146_097)
     year = (of_era - of_era // 1460 + of_era // 36_524 - of_era // 146_096) // 365
     of_year = of_era - (365 * year + year // 4 - year // 100)

@@ -19,7 +19,7 @@ from manager.render.gotemplate.value import ANY, Int64, Slice
 LARGEST: Final = (1 << 63) - 1
 SMALLEST: Final = -(1 << 63)
 _BITS: Final = 64
-_PRECISE: Final = 1 << 16  # bits of a decimal
+_PRECISE: Final = 1 << 16  # the maximum size of a decimal, in bits
 _LETTERS: Final = "0123456789abcdef"
 _BASES: Final = {"0x": 16, "0o": 8, "0b": 2}
 _NAMED: Final = re.compile(r"[+-]?(?:inf|infinity)|nan")
@@ -31,7 +31,7 @@ def wrapped(number: int) -> Int64:
 
 
 def to_integer(value: Any) -> int:
-    """The number that sprig makes of anything; 0 of what is none, as a span of time."""
+    """Convert any value to an integer as sprig does. A duration or a non-numeric value gives 0."""
     if isinstance(value, int) and not isinstance(value, GoDuration):  # bool, too
         return int(wrapped(int(value)))
     if isinstance(value, float):
@@ -41,7 +41,7 @@ def to_integer(value: Any) -> int:
 
 
 def _integer(text: str) -> int:
-    """A literal of Go, with base prefix and underscores; zeros behind a point are left out."""
+    """Parse a Go integer literal, with base prefix and underscores. A fraction of only zeros is ignored."""
     whole, point, fraction = text.rpartition(".")
     if point and fraction and not fraction.strip("0"):
         text = whole
@@ -50,12 +50,12 @@ def _integer(text: str) -> int:
 
 
 def parsed(text: str, base: int) -> int | None:
-    """The integer of this base; base 0 goes by the prefix and allows underscores. None when it is none, of any size otherwise."""
+    """Parse an integer, or return None. Base 0 uses the prefix and allows underscores. The range is not checked."""
     digits = text[1:] if text[:1] in ("+", "-") else text
     if base == 0:
         base = 10
         prefix = _BASES.get(digits[:2].lower())
-        if "_" in digits and not _spaced(digits, bool(prefix)):
+        if "_" in digits and not _has_valid_underscores(digits, bool(prefix)):
             return None
         if prefix:
             base, digits = prefix, digits[2:]
@@ -64,19 +64,19 @@ def parsed(text: str, base: int) -> int | None:
         digits = digits.replace("_", "")
     if not digits or digits.lower().strip(_LETTERS[:base]):
         return None
-    # A number of more digits than bits is too large whatever they are.
+    # A number with more than 64 digits is too large in any base, so the other digits can be dropped.
     number = int(digits.lstrip("0")[: _BITS + 1] or "0", base)
     return -number if text[0] == "-" else number
 
 
-def _spaced(digits: str, prefixed: bool) -> bool:
-    """Are underscores between digits only, or behind the prefix?"""
+def _has_valid_underscores(digits: str, prefixed: bool) -> bool:
+    """Return True if every underscore is between digits or directly after the prefix."""
     rest = digits[2:].removeprefix("_") if prefixed else digits
     return all(rest.split("_"))
 
 
 def to_float(value: Any) -> float:
-    """The float that sprig makes of anything; 0 of what is none, as a span of time."""
+    """Convert any value to a float as sprig does. A duration or a non-numeric value gives 0."""
     if isinstance(value, int) and not isinstance(value, GoDuration):
         return float(value)
     if isinstance(value, float):
@@ -134,12 +134,12 @@ def _decimal(value: Any) -> Fraction:
     return Fraction(repr(number))  # the shortest decimal, not the binary value
 
 
-def _folded(
+def _fold_decimals(
     budget: ExecutionBudget, combine: Callable[[Fraction, Fraction], Fraction], start: Any, values: Iterable[Any]
 ) -> float:
     total = _decimal(start)
     for value in values:
-        budget.step(12)  # about the time that a decimal takes
+        budget.step(12)  # about the time of one decimal operation
         total = combine(total, _decimal(value))
         if total.numerator.bit_length() + total.denominator.bit_length() > _PRECISE:
             raise Exceeded(f"a number would have more than {_PRECISE} bits")
@@ -167,7 +167,7 @@ def _extreme(choose: Callable[[float, float], float]) -> Callable[..., float]:
     return extreme
 
 
-def _whole(towards: Callable[[float], int]) -> Callable[[Any], float]:
+def _rounding_function(towards: Callable[[float], int]) -> Callable[[Any], float]:
     def whole(value: Any) -> float:
         number = to_float(value)
         return math.copysign(towards(number), number) if math.isfinite(number) else number
@@ -176,20 +176,20 @@ def _whole(towards: Callable[[float], int]) -> Callable[[Any], float]:
 
 
 def rounded(value: Any, places: int, *on: float) -> float:
-    """Rounded to so many decimal places: up from the fraction `on` (0.5), down below it."""
+    """Round to `places` decimal places. A fraction of at least `on` (0.5 by default) rounds up."""
     number, scale = to_float(value), _power(places)
     scaled = scale * number
     if not math.isfinite(scaled):
         return scaled / scale if math.isfinite(scale) else math.nan
     up = math.modf(scaled)[0] >= (on[0] if on else 0.5)
-    whole = _whole(math.ceil if up else math.floor)(scaled)
+    whole = _rounding_function(math.ceil if up else math.floor)(scaled)
     if scale == 0:
         return math.nan if whole == 0 else math.copysign(math.inf, whole)
     return whole / scale
 
 
 def _power(places: int) -> float:
-    """Ten to so many, multiplied out as Go does, which is not always the nearest float64."""
+    """Compute 10 to the power of `places` as Go does, which does not always give the nearest float64."""
     (made, up), (factor, twice), left = (1.0, 0), math.frexp(10.0), abs(places)
     while left:
         if left & 1:
@@ -203,7 +203,7 @@ def _power(places: int) -> float:
 
 
 def until_step(budget: ExecutionBudget, start: int, stop: int, step: int) -> Slice:
-    """The numbers from `start` on, before `stop`."""
+    """Return the numbers from `start` (inclusive) to `stop` (exclusive)."""
     if step == 0 or (stop < start) != (step < 0):
         return Slice(element=INT)
     numbers = range(start, stop, step)
@@ -217,7 +217,7 @@ def _until(budget: ExecutionBudget, count: int) -> Slice:
 
 
 def seq(budget: ExecutionBudget, *bounds: int) -> str:
-    """The numbers of the command `seq`, with spaces between."""
+    """Return the output of the `seq` command, separated by spaces."""
     if not 1 <= len(bounds) <= 3:
         return ""
     start, stop = (1, bounds[0]) if len(bounds) == 1 else (bounds[0], bounds[-1])
@@ -252,13 +252,13 @@ FUNCTIONS: Functions = {
         plain("min", _integral(min), ANY, rest=ANY),
         plain("maxf", _extreme(max), ANY, rest=ANY),
         plain("minf", _extreme(min), ANY, rest=ANY),
-        growing("add1f", lambda budget, value: _folded(budget, operator.add, value, (1,)), ANY),
-        growing("addf", lambda budget, *values: _folded(budget, operator.add, 0, values), rest=ANY),
-        growing("subf", lambda budget, first, *rest: _folded(budget, operator.sub, first, rest), ANY, rest=ANY),
-        growing("mulf", lambda budget, first, *rest: _folded(budget, operator.mul, first, rest), ANY, rest=ANY),
-        growing("divf", lambda budget, first, *rest: _folded(budget, _quotient, first, rest), ANY, rest=ANY),
-        plain("floor", _whole(math.floor), ANY),
-        plain("ceil", _whole(math.ceil), ANY),
+        growing("add1f", lambda budget, value: _fold_decimals(budget, operator.add, value, (1,)), ANY),
+        growing("addf", lambda budget, *values: _fold_decimals(budget, operator.add, 0, values), rest=ANY),
+        growing("subf", lambda budget, first, *rest: _fold_decimals(budget, operator.sub, first, rest), ANY, rest=ANY),
+        growing("mulf", lambda budget, first, *rest: _fold_decimals(budget, operator.mul, first, rest), ANY, rest=ANY),
+        growing("divf", lambda budget, first, *rest: _fold_decimals(budget, _quotient, first, rest), ANY, rest=ANY),
+        plain("floor", _rounding_function(math.floor), ANY),
+        plain("ceil", _rounding_function(math.ceil), ANY),
         plain("round", rounded, ANY, INT, rest=FLOAT),
         growing("until", _until, INT),
         growing("untilStep", until_step, INT, INT, INT),

@@ -7,8 +7,8 @@ from manager.render.gotemplate.value import Object
 
 
 class JsonObject(Object):
-    """An object that JSON can hold."""
+    """An object that can be encoded as JSON."""
 
     @abstractmethod
     def json(self) -> Any:
-        """What stands for it in JSON."""
+        """Return the JSON value of the object."""

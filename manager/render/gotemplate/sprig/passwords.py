@@ -9,7 +9,7 @@ from manager.render.gotemplate.value import encoded
 
 _COST: Final = b"10"
 _LONGEST: Final = 72  # bytes
-_HASHING: Final = 60_000  # steps: it takes as long as so many
+_HASHING: Final = 60_000  # steps that take about as long as one hash
 _ALPHABET: Final = bytes.maketrans(
     b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/",
     b"./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
@@ -17,8 +17,8 @@ _ALPHABET: Final = bytes.maketrans(
 
 
 def hashed(context: CallContext, password: str) -> str:
-    """The hash of a password under a random salt."""
-    import bcrypt  # with the first use: most templates have none
+    """Hash a password with a random salt."""
+    import bcrypt  # imported late, because most templates do not need it
 
     data = encoded(password)
     if len(data) > _LONGEST:

@@ -8,8 +8,8 @@ from manager.render.gotemplate.sprig.table import STRING, plain
 
 
 def clean(path: str) -> str:
-    """The shortest path to the same place; `.` for the empty one."""
-    # Two slashes in front mean something to POSIX, and nothing to Go.
+    """Return the shortest equivalent path, or `.` for an empty path."""
+    # POSIX keeps two leading slashes, but Go does not.
     return posixpath.normpath(re.sub("^/+", "/", path))
 
 
@@ -27,17 +27,17 @@ def directory(path: str) -> str:
 
 
 def extension(path: str) -> str:
-    """The last element from its last dot on."""
+    """Return the extension of the last element, including the dot."""
     _, dot, after = path.rpartition("/")[2].rpartition(".")
     return dot + after if dot else ""
 
 
 def absolute(path: str) -> bool:
-    """Does it begin with a slash?"""
+    """Return True if the path starts with a slash."""
     return path.startswith("/")
 
 
-# The ones for files of the system are the same: it is one with slashes.
+# The `os` variants are the same functions, because the path separator is always a slash.
 FUNCTIONS: Functions = {
     name: plain(name, call, STRING)
     for names, call in (

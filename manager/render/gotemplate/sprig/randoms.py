@@ -15,7 +15,7 @@ _ASCII: Final = "".join(map(chr, range(32, 127)))
 
 
 def below(context: CallContext, bound: int) -> int:
-    """A number from 0 on, below the bound; each is as likely as any other."""
+    """Return a uniformly distributed number from 0 to `bound - 1`."""
     size = (bound.bit_length() + 7) // 8
     fair = (1 << (8 * size)) // bound * bound
     while True:
@@ -25,7 +25,7 @@ def below(context: CallContext, bound: int) -> int:
             return number % bound
 
 
-def _drawn(alphabet: str) -> Callable[[CallContext, int], str]:
+def _random_string_function(alphabet: str) -> Callable[[CallContext, int], str]:
     def draw(context: CallContext, count: int) -> str:
         context.budget.take(max(count, 0))
         return "".join(alphabet[below(context, len(alphabet))] for _ in range(count))
@@ -39,7 +39,7 @@ def _integer(context: CallContext, least: int, bound: int) -> int:
     return least + below(context, bound - least)
 
 
-def _shuffled(context: CallContext, text: str) -> str:
+def _shuffle(context: CallContext, text: str) -> str:
     drawn = list(runes(text))
     for last in range(len(drawn) - 1, 0, -1):
         chosen = below(context, last + 1)
@@ -60,13 +60,13 @@ def _uuid(context: CallContext) -> str:
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        TemplateFunction("randAlpha", _drawn(string.ascii_letters), (INT,)),
-        TemplateFunction("randNumeric", _drawn(string.digits), (INT,)),
-        TemplateFunction("randAlphaNum", _drawn(string.ascii_letters + string.digits), (INT,)),
-        TemplateFunction("randAscii", _drawn(_ASCII), (INT,)),
+        TemplateFunction("randAlpha", _random_string_function(string.ascii_letters), (INT,)),
+        TemplateFunction("randNumeric", _random_string_function(string.digits), (INT,)),
+        TemplateFunction("randAlphaNum", _random_string_function(string.ascii_letters + string.digits), (INT,)),
+        TemplateFunction("randAscii", _random_string_function(_ASCII), (INT,)),
         TemplateFunction("randInt", _integer, (INT, INT)),
         TemplateFunction("randBytes", _bytes, (INT,)),
-        TemplateFunction("shuffle", _shuffled, (STRING,)),
+        TemplateFunction("shuffle", _shuffle, (STRING,)),
         TemplateFunction("uuidv4", _uuid, ()),
     )
 }

@@ -25,12 +25,12 @@ _FRACTION: Final = re.compile(r"[.,][0-9]+")
 
 
 class Unread(ValueError):
-    """A text that is no date of the layout, with Go's message."""
+    """The text does not match the layout. The message is Go's."""
 
 
 @dataclass(slots=True)
 class _Reading:
-    """What has been found in the text so far, and what is left of it."""
+    """The fields parsed so far, and the remaining text."""
 
     rest: str
     year: int = 0
@@ -47,7 +47,7 @@ class _Reading:
     abbreviation: str = ""
 
     def number(self, *, padded: bool) -> int:
-        """One or two digits; two when padded. Raises ValueError."""
+        """Consume one or two digits, or exactly two if `padded` is set. Raises ValueError."""
         found = re.match(r"[0-9]{2}" if padded else r"[0-9]{1,2}", self.rest)
         if found is None:
             raise ValueError
@@ -55,7 +55,7 @@ class _Reading:
         return int(found[0])
 
     def word(self, names: tuple[str, ...], length: int | None = None) -> int:
-        """The place of the name that the text begins with, in any case. Raises ValueError."""
+        """Consume one of the names, ignoring case, and return its index. Raises ValueError."""
         for place, name in enumerate(names):
             known = name[:length]
             if self.rest[: len(known)].lower() == known.lower():
@@ -64,7 +64,7 @@ class _Reading:
         raise ValueError
 
     def taken(self, pattern: re.Pattern[str]) -> re.Match[str]:
-        """What matches at this point. Raises ValueError."""
+        """Consume and return a match of the pattern. Raises ValueError."""
         found = pattern.match(self.rest)
         if found is None:
             raise ValueError
@@ -73,15 +73,15 @@ class _Reading:
 
 
 class _OutOfRange(ValueError):
-    """A number that names no month, day, hour, minute or second."""
+    """A month, day, hour, minute or second is out of range."""
 
 
 def read(layout: str, text: str) -> Moment:
-    """The moment; what the layout leaves open is the beginning of the year 0 in UTC. Raises Unread."""
+    """Parse a time. Fields that the layout lacks default to the start of the year 0 in UTC. Raises Unread."""
     reading = _Reading(text)
     parts = list(pieces(layout))
     for place, piece in enumerate(parts):
-        reading.rest = _skipped(piece.text, reading.rest, layout, text)
+        reading.rest = _skip_prefix(piece.text, reading.rest, layout, text)
         if not piece.element:
             break
         held = reading.rest
@@ -100,8 +100,8 @@ def _mismatch(layout: str, text: str, held: str, element: str) -> Unread:
     return Unread(f"parsing time {quoted(text)} as {quoted(layout)}: cannot parse {quoted(held)} as {quoted(element)}")
 
 
-def _skipped(prefix: str, rest: str, layout: str, text: str) -> str:
-    """What follows the prefix; a run of spaces stands for any number of them."""
+def _skip_prefix(prefix: str, rest: str, layout: str, text: str) -> str:
+    """Return `rest` without the literal prefix. A run of spaces matches any number of spaces."""
     whole = prefix
     while prefix:
         if prefix[0] == " ":
@@ -174,7 +174,7 @@ def _take_short_year(reading: _Reading) -> None:
 
 def _take_month(*, padded: bool) -> Callable[[_Reading], None]:
     def take(reading: _Reading) -> None:
-        reading.month = _within("month", reading.number(padded=padded), 1, 12)
+        reading.month = _check_range("month", reading.number(padded=padded), 1, 12)
 
     return take
 
@@ -199,7 +199,7 @@ def _take_day(*, padded: bool, spaced: bool = False) -> Callable[[_Reading], Non
             reading.rest = reading.rest.removeprefix(" ")
         reading.day = reading.number(padded=padded)
         if reading.day == 0:
-            reading.day = -1  # looked at when the month is known
+            reading.day = -1  # rejected later, when the month is known
 
     return take
 
@@ -213,21 +213,21 @@ def _take_yearday(pattern: str) -> Callable[[_Reading], None]:
 
 def _take_hour(*, padded: bool, most: int) -> Callable[[_Reading], None]:
     def take(reading: _Reading) -> None:
-        reading.hour = _within("hour", reading.number(padded=padded), 0, most)
+        reading.hour = _check_range("hour", reading.number(padded=padded), 0, most)
 
     return take
 
 
 def _take_minute(*, padded: bool) -> Callable[[_Reading], None]:
     def take(reading: _Reading) -> None:
-        reading.minute = _within("minute", reading.number(padded=padded), 0, 59)
+        reading.minute = _check_range("minute", reading.number(padded=padded), 0, 59)
 
     return take
 
 
 def _take_second(*, padded: bool) -> Callable[[_Reading], None]:
     def take(reading: _Reading) -> None:
-        reading.second = _within("second", reading.number(padded=padded), 0, 59)
+        reading.second = _check_range("second", reading.number(padded=padded), 0, 59)
 
     return take
 
@@ -239,7 +239,7 @@ def _take_half(*halves: str) -> Callable[[_Reading], None]:
     return take
 
 
-def _within(name: str, number: int, least: int, most: int) -> int:
+def _check_range(name: str, number: int, least: int, most: int) -> int:
     if not least <= number <= most:
         raise _OutOfRange(name)
     return number

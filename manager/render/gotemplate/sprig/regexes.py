@@ -14,28 +14,28 @@ from manager.render.gotemplate.sprig.table import INT, STRING, growing
 from manager.render.gotemplate.value import Slice, encoded, string, strings
 
 MEMORY: Final = 4 << 20  # bytes that one compiled pattern may take: `[\\pL\\pN]{1,63}` takes more than one MiB
-KEPT: Final = 32  # patterns that stay compiled
-REFUSED: Final = 20_000  # steps of a pattern that is none: to see that one is too large takes as long
-SOURCE: Final = 1024  # bytes of a pattern
-SMALL: Final = 64  # states of a pattern for which RE2 hardly ever needs more than a look at each byte
-STEPS: Final = 8192  # states of a small pattern times bytes of a text that count as one step
-STEPS_LARGE: Final = 512  # the same for a large one, which may take a look at each state for each byte
+KEPT: Final = 32  # the size of the pattern cache
+REFUSED: Final = 20_000  # steps for an invalid pattern; finding that one is too large takes this long
+SOURCE: Final = 1024  # the maximum length of a pattern
+SMALL: Final = 64  # up to this many states, RE2 almost always reads each byte only once
+STEPS: Final = 8192  # for a small pattern, the states times text bytes that cost one step
+STEPS_LARGE: Final = 512  # the same for a large pattern, which may visit each state for each byte
 _REFERENCE: Final = re.compile(r"\$(?:\$|\{(\w+)\}|(\w+))?")
 _SPECIAL: Final = frozenset(r"\.+*?()|[]{}^$")
 
 
 @dataclass(frozen=True, slots=True)
 class Pattern:
-    """A compiled pattern, of which `program` is what `re2` makes of it."""
+    """A pattern and its compiled `re2` program."""
 
     source: str
     program: Any
 
     def find(self, budget: ExecutionBudget, data: bytes) -> Iterator[Any]:
-        """The matches from the left; an empty one counts only where no other has just ended."""
+        """Yield the matches from left to right. An empty match directly after another match is skipped."""
         at, end, states = 0, -1, int(self.program.programsize)
         while at <= len(data):
-            # All that follows, although most searches stop at their match: there are patterns that have it look further.
+            # Charge for all remaining text, because some patterns read beyond their match.
             budget.step(1 + (len(data) - at) * states // (STEPS if states <= SMALL else STEPS_LARGE))
             found = self.program.search(data, at)
             if found is None:
@@ -47,7 +47,7 @@ class Pattern:
 
 
 def _width(data: bytes, at: int) -> int:
-    """Bytes of the character there; 1 for a byte that is none, and at the end."""
+    """Return the size in bytes of the character at `at`, or 1 for an invalid byte or the end."""
     length = next((size for size, least in ((4, 0xF0), (3, 0xE0), (2, 0xC0)) if data[at : at + 1] >= bytes([least])), 1)
     try:
         data[at : at + length].decode()
@@ -61,18 +61,18 @@ def pattern(budget: ExecutionBudget, source: str) -> Pattern:
     budget.step(len(source))
     if len(source) > SOURCE:
         raise CallError(f"error parsing regexp: a pattern has at most {SOURCE} characters")
-    made = _compiled(source)
+    made = _compile(source)
     if isinstance(made, str):
         budget.step(REFUSED)
         raise CallError(f"error parsing regexp: {made}")
-    budget.step(int(made.program.programsize) >> 3)  # it may have had to be compiled
+    budget.step(int(made.program.programsize) >> 3)  # charge for compiling, even if it was cached
     return made
 
 
 @lru_cache(maxsize=KEPT)
-def _compiled(source: str) -> Pattern | str:
-    """The compiled pattern, or what is wrong with it."""
-    import re2  # type: ignore[import-untyped]  # with the first pattern: most templates have none
+def _compile(source: str) -> Pattern | str:
+    """Return the compiled pattern, or an error message."""
+    import re2  # type: ignore[import-untyped]  # imported late, because most templates have no pattern
 
     whole = encoded(source)
     try:
@@ -93,7 +93,7 @@ def _compiled(source: str) -> Pattern | str:
 
 
 def _any_byte(source: str) -> bool:
-    """Is there a `\\C`, which stands for half a character?"""
+    """Return True if the pattern contains the escape that matches a single byte, which could split a character."""
     return "\\C" in source.replace("\\\\", "")
 
 
@@ -110,25 +110,25 @@ _WORDS: Final = {
 
 
 def _reason(said: str) -> str:
-    """RE2's words as Go puts them: `missing ): (` as ``missing closing ): `(` ``."""
+    """Convert RE2's error message to Go's, such as `missing )` to `missing closing )`."""
     what, _, where = said.partition(": ")
     return f"{_WORDS.get(what, what)}: `{where}`"
 
 
-def _must(budget: ExecutionBudget, source: str) -> Pattern:
-    """The pattern, with what Go panics with where there is none."""
+def _must_compile(budget: ExecutionBudget, source: str) -> Pattern:
+    """Compile the pattern. For an invalid one, raise the panic message of Go's `MustCompile`."""
     try:
         return pattern(budget, source)
     except CallError as error:
-        raise CallError(f"regexp: Compile({_shown(source)}): {error.message}") from None
+        raise CallError(f"regexp: Compile({_quote_pattern(source)}): {error.message}") from None
 
 
-def _shown(source: str) -> str:
+def _quote_pattern(source: str) -> str:
     return f"`{source}`" if raw_quotable(source) else quote(source)
 
 
-def _failing(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
-    """A function that answers an error over a pattern that is none."""
+def _must_variant(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
+    """Declare a function that returns an error in Go for an invalid pattern."""
 
     def failing(budget: ExecutionBudget, source: str, *arguments: Any) -> Any:
         return call(budget, pattern(budget, source), *arguments)
@@ -136,20 +136,20 @@ def _failing(name: str, call: Callable[..., Any], *takes: str) -> TemplateFuncti
     return growing(name, failing, *takes)
 
 
-def _twins(name: str, call: Callable[..., Any], *takes: str) -> tuple[TemplateFunction, TemplateFunction]:
-    """The function that panics over a pattern that is none, and the one that answers an error."""
+def _with_must_variant(name: str, call: Callable[..., Any], *takes: str) -> tuple[TemplateFunction, TemplateFunction]:
+    """Declare a function that panics in Go for an invalid pattern, and its `must` variant that returns an error."""
 
     def panicking(budget: ExecutionBudget, source: str, *arguments: Any) -> Any:
-        return call(budget, _must(budget, source), *arguments)
+        return call(budget, _must_compile(budget, source), *arguments)
 
-    return growing(name, panicking, *takes), _failing(f"must{name[0].upper()}{name[1:]}", call, *takes)
+    return growing(name, panicking, *takes), _must_variant(f"must{name[0].upper()}{name[1:]}", call, *takes)
 
 
 def _match(budget: ExecutionBudget, regex: Pattern, text: str) -> bool:
     return next(regex.find(budget, encoded(text)), None) is not None
 
 
-def _match_quietly(budget: ExecutionBudget, source: str, text: str) -> bool:
+def _match_or_false(budget: ExecutionBudget, source: str, text: str) -> bool:
     try:
         regex = pattern(budget, source)
     except CallError:
@@ -196,15 +196,15 @@ def _split(budget: ExecutionBudget, regex: Pattern, text: str, most: int) -> Sli
 
 
 def _replace_literally(budget: ExecutionBudget, regex: Pattern, text: str, replacement: str) -> str:
-    return _filled(budget, regex, text, [encoded(replacement)])
+    return _substitute(budget, regex, text, [encoded(replacement)])
 
 
 def _replace(budget: ExecutionBudget, regex: Pattern, text: str, replacement: str) -> str:
-    return _filled(budget, regex, text, _template(replacement))
+    return _substitute(budget, regex, text, _template(replacement))
 
 
-def _filled(budget: ExecutionBudget, regex: Pattern, text: str, parts: list[bytes | str]) -> str:
-    """The text with the parts for each match: bytes as they are, strings as names of groups."""
+def _substitute(budget: ExecutionBudget, regex: Pattern, text: str, parts: list[bytes | str]) -> str:
+    """Replace each match with `parts`, in which bytes are literal text and strings are group names."""
     groups = dict(regex.program.groupindex)
     data = encoded(text)
     pieces: list[bytes] = []
@@ -229,7 +229,7 @@ def _group(found: Any, groups: dict[Any, int], name: str) -> bytes:
 
 
 def _template(text: str) -> list[bytes | str]:
-    """A replacement taken apart: text as bytes, names of groups (`$1`, `${name}`) as strings."""
+    """Split a replacement into literal text (bytes) and the names of groups such as `$1` or `${name}` (strings)."""
     parts: list[bytes | str] = []
     last = 0
     for found in _REFERENCE.finditer(text):
@@ -240,7 +240,7 @@ def _template(text: str) -> list[bytes | str]:
     return [*parts, encoded(text[last:])]
 
 
-def _quoted(budget: ExecutionBudget, text: str) -> str:
+def _quote_meta(budget: ExecutionBudget, text: str) -> str:
     budget.take(2 * len(text))
     budget.step(len(text))
     return "".join(f"\\{character}" if character in _SPECIAL else character for character in text)
@@ -249,13 +249,13 @@ def _quoted(budget: ExecutionBudget, text: str) -> str:
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        growing("regexMatch", _match_quietly, STRING, STRING),
-        _failing("mustRegexMatch", _match, STRING, STRING),
-        *_twins("regexFind", _first, STRING, STRING),
-        *_twins("regexFindAll", _all, STRING, STRING, INT),
-        *_twins("regexReplaceAll", _replace, STRING, STRING, STRING),
-        *_twins("regexReplaceAllLiteral", _replace_literally, STRING, STRING, STRING),
-        *_twins("regexSplit", _split, STRING, STRING, INT),
-        growing("regexQuoteMeta", _quoted, STRING),
+        growing("regexMatch", _match_or_false, STRING, STRING),
+        _must_variant("mustRegexMatch", _match, STRING, STRING),
+        *_with_must_variant("regexFind", _first, STRING, STRING),
+        *_with_must_variant("regexFindAll", _all, STRING, STRING, INT),
+        *_with_must_variant("regexReplaceAll", _replace, STRING, STRING, STRING),
+        *_with_must_variant("regexReplaceAllLiteral", _replace_literally, STRING, STRING, STRING),
+        *_with_must_variant("regexSplit", _split, STRING, STRING, INT),
+        growing("regexQuoteMeta", _quote_meta, STRING),
     )
 }

@@ -13,25 +13,25 @@ from manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing, 
 from manager.render.gotemplate.sprig.versions import Version
 from manager.render.gotemplate.value import Uint64
 
-LONGEST = 1024  # characters of a version or a constraint
+LONGEST = 1024  # the maximum length of a version or a constraint
 _POINTER: Final = "*semver.Version"
-_READ: Final = 16  # steps, about the time that a short version takes; a constraint takes as much for each of its characters
+_READ: Final = 16  # steps for parsing a short version, or one character of a constraint
 
 
 @dataclass(frozen=True, slots=True)
 class Changed(JsonObject):
-    """A `semver.Version`, as the methods answer it that change one."""
+    """A `semver.Version` value, as returned by methods such as `IncMajor`."""
 
     version: Version
 
     gotype: ClassVar[str] = "semver.Version"
 
     def text(self) -> str:
-        """The version, complete."""
+        """The full version string."""
         return str(self.version)
 
     def json(self) -> str:
-        """The same text."""
+        """The full version string."""
         return str(self.version)
 
 
@@ -43,12 +43,12 @@ class SemVer(Changed):
     kind: ClassVar[str] = "ptr"
 
 
-def _of(call: Callable[[Version], Any]) -> Callable[[Changed], Any]:
+def _getter(call: Callable[[Version], Any]) -> Callable[[Changed], Any]:
     return lambda value: call(value.version)
 
 
-def _compared(name: str, answer: Callable[[int], Any]) -> TemplateFunction:
-    """A method over the order of two versions."""
+def _comparison_method(name: str, answer: Callable[[int], Any]) -> TemplateFunction:
+    """Declare a method that compares two versions."""
 
     def compare(value: SemVer, other: SemVer | None) -> Any:
         if other is None:
@@ -58,7 +58,7 @@ def _compared(name: str, answer: Callable[[int], Any]) -> TemplateFunction:
     return method(name, compare, _POINTER)
 
 
-def _changing(change: Callable[..., Version]) -> Callable[..., Changed]:
+def _modifier(change: Callable[..., Version]) -> Callable[..., Changed]:
     def changed(value: Changed, *arguments: str) -> Changed:
         try:
             return Changed(change(value.version, *arguments))
@@ -71,17 +71,17 @@ def _changing(change: Callable[..., Version]) -> Callable[..., Changed]:
 Changed.methods = {
     each.name: each
     for each in (
-        method("Major", _of(lambda version: Uint64(version.major))),
-        method("Minor", _of(lambda version: Uint64(version.minor))),
-        method("Patch", _of(lambda version: Uint64(version.patch))),
-        method("Prerelease", _of(lambda version: version.pre)),
-        method("Metadata", _of(lambda version: version.metadata)),
-        method("String", _of(str)),
-        method("IncMajor", _changing(versions.next_major)),
-        method("IncMinor", _changing(versions.next_minor)),
-        method("IncPatch", _changing(versions.next_patch)),
-        method("SetPrerelease", _changing(versions.with_pre), STRING),
-        method("SetMetadata", _changing(versions.with_metadata), STRING),
+        method("Major", _getter(lambda version: Uint64(version.major))),
+        method("Minor", _getter(lambda version: Uint64(version.minor))),
+        method("Patch", _getter(lambda version: Uint64(version.patch))),
+        method("Prerelease", _getter(lambda version: version.pre)),
+        method("Metadata", _getter(lambda version: version.metadata)),
+        method("String", _getter(str)),
+        method("IncMajor", _modifier(versions.next_major)),
+        method("IncMinor", _modifier(versions.next_minor)),
+        method("IncPatch", _modifier(versions.next_patch)),
+        method("SetPrerelease", _modifier(versions.with_pre), STRING),
+        method("SetMetadata", _modifier(versions.with_metadata), STRING),
     )
 }
 SemVer.methods = {
@@ -89,21 +89,21 @@ SemVer.methods = {
     **{
         each.name: each
         for each in (
-            method("Original", _of(lambda version: version.original)),
-            _compared("Compare", int),
-            _compared("Equal", lambda order: order == 0),
-            _compared("LessThan", lambda order: order < 0),
-            _compared("LessThanEqual", lambda order: order <= 0),
-            _compared("GreaterThan", lambda order: order > 0),
-            _compared("GreaterThanEqual", lambda order: order >= 0),
+            method("Original", _getter(lambda version: version.original)),
+            _comparison_method("Compare", int),
+            _comparison_method("Equal", lambda order: order == 0),
+            _comparison_method("LessThan", lambda order: order < 0),
+            _comparison_method("LessThanEqual", lambda order: order <= 0),
+            _comparison_method("GreaterThan", lambda order: order > 0),
+            _comparison_method("GreaterThanEqual", lambda order: order >= 0),
         )
     },
 }
 
 
 def semver(budget: ExecutionBudget, text: str) -> SemVer:
-    """The version."""
-    _short(text)
+    """Parse a version."""
+    _check_length(text)
     budget.step(_READ)
     try:
         return SemVer(versions.version(text))
@@ -112,8 +112,8 @@ def semver(budget: ExecutionBudget, text: str) -> SemVer:
 
 
 def semver_compare(budget: ExecutionBudget, constraint: str, text: str) -> bool:
-    """Does the version satisfy the constraint?"""
-    _short(constraint, text)
+    """Return True if the version satisfies the constraint."""
+    _check_length(constraint, text)
     budget.step(_READ * (1 + len(constraint)))
     try:
         return versions.holds(versions.constraints(constraint), versions.version(text))
@@ -121,7 +121,7 @@ def semver_compare(budget: ExecutionBudget, constraint: str, text: str) -> bool:
         raise CallError(str(error)) from None
 
 
-def _short(*texts: str) -> None:
+def _check_length(*texts: str) -> None:
     if max(map(len, texts)) > LONGEST:
         raise Exceeded(f"a version and a constraint have at most {LONGEST} characters")
 

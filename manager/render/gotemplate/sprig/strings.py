@@ -13,7 +13,7 @@ from manager.render.gotemplate.value import ANY, STRINGS, Map, Slice, encoded, g
 
 
 def title(text: str) -> str:
-    """The first letter of each word as it begins a title; words end at ASCII punctuation and at spaces."""
+    """Convert the first letter of each word to title case. Words end at ASCII punctuation and at spaces."""
     made, before = [], " "
     for character in letters.runes(text):
         made.append(letters.title_one(character) if _separates(before) else character)
@@ -38,7 +38,7 @@ def untitle(text: str) -> str:
 
 
 def trunc(length: int, text: str) -> str:
-    """The first bytes; the last ones where the length is negative."""
+    """Return the first `length` bytes, or the last ones if `length` is negative."""
     data = encoded(text)
     if length < 0:
         return string(data[length:]) if len(data) + length > 0 else text
@@ -46,7 +46,7 @@ def trunc(length: int, text: str) -> str:
 
 
 def substr(start: int, end: int, text: str) -> str:
-    """The bytes from `start` to before `end`; from the beginning or to the end where one of them is negative."""
+    """Return the bytes from `start` to before `end`. A negative `start` means the beginning, and a negative `end` the end."""
     data = encoded(text)
     size = len(data)
     if start < 0:
@@ -69,13 +69,13 @@ def repeat(budget: ExecutionBudget, count: int, text: str) -> str:
 
 
 def replace(budget: ExecutionBudget, old: str, new: str, text: str) -> str:
-    """The text with another word for each `old`."""
+    """Replace each `old` with `new`."""
     budget.take(len(text) + (text.count(old)) * len(new))
     return text.replace(old, new)
 
 
 def indent(budget: ExecutionBudget, spaces: int, text: str) -> str:
-    """Each line behind so many spaces."""
+    """Indent each line by `spaces`."""
     if spaces < 0:
         raise CallError("strings: negative Repeat count")
     budget.take(len(text) + (text.count("\n") + 1) * spaces)
@@ -83,12 +83,12 @@ def indent(budget: ExecutionBudget, spaces: int, text: str) -> str:
 
 
 def nindent(budget: ExecutionBudget, spaces: int, text: str) -> str:
-    """The same, on a new line."""
+    """Like `indent`, with a newline first."""
     return "\n" + indent(budget, spaces, text)
 
 
 def plural(one: str, many: str, count: int) -> str:
-    """One of two words by the count."""
+    """Return `one` if the count is 1, and `many` otherwise."""
     return one if count == 1 else many
 
 
@@ -96,23 +96,23 @@ def quote(budget: ExecutionBudget, *values: Any) -> str:
     """Each value that is not nil in double quotes, as Go writes them."""
     texts = [words(value, budget) for value in values if value is not None]
     budget.step(sum(map(len, texts)))
-    return _joined(budget, " ", list(map(literal, texts)))
+    return _join(budget, " ", list(map(literal, texts)))
 
 
 def squote(budget: ExecutionBudget, *values: Any) -> str:
     """Each value that is not nil in single quotes, as it is."""
-    return _joined(budget, " ", [f"'{words(value, budget)}'" for value in values if value is not None])
+    return _join(budget, " ", [f"'{words(value, budget)}'" for value in values if value is not None])
 
 
 def cat(budget: ExecutionBudget, *values: Any) -> str:
     """The values that are not nil, with spaces between."""
-    return _joined(budget, " ", [words(value, budget) for value in values if value is not None])
+    return _join(budget, " ", [words(value, budget) for value in values if value is not None])
 
 
 def to_strings(budget: ExecutionBudget, value: Any) -> Slice:
-    """The elements that are not nil, as strings; a []string as it is; of anything else a list of one, of nil an empty one."""
+    """Convert a value to a []string. Nil elements are omitted, nil gives an empty list, and a scalar gives a list of one."""
     if gotype(value) == STRINGS:
-        return value  # type: ignore[no-any-return]  # what is of this type is a Slice
+        return value  # type: ignore[no-any-return]  # a value of this type is a Slice
     if isinstance(value, list):
         return strings(words(item, budget) for item in value if item is not None)
     return strings([] if value is None else [words(value, budget)])
@@ -120,16 +120,16 @@ def to_strings(budget: ExecutionBudget, value: Any) -> Slice:
 
 def join(budget: ExecutionBudget, separator: str, value: Any) -> str:
     """The elements as strings, with a separator between."""
-    return _joined(budget, separator, to_strings(budget, value))
+    return _join(budget, separator, to_strings(budget, value))
 
 
-def _joined(budget: ExecutionBudget, separator: str, parts: list[str]) -> str:
+def _join(budget: ExecutionBudget, separator: str, parts: list[str]) -> str:
     budget.take(sum(map(len, parts)) + len(separator) * len(parts))
     return separator.join(parts)
 
 
 def sort_alpha(budget: ExecutionBudget, value: Any) -> Slice:
-    """The elements as strings, sorted by their bytes; a []string is sorted in place, as in the original."""
+    """Return the elements as strings, sorted by their bytes. As in sprig, a []string is sorted in place."""
     if not isinstance(value, list):
         return strings([words(value, budget)])
     budget.step(len(value))
@@ -144,12 +144,12 @@ def split_list(budget: ExecutionBudget, separator: str, text: str) -> Slice:
 
 
 def split(budget: ExecutionBudget, separator: str, text: str) -> Map:
-    """The same as a map, with the keys `_0`, `_1`, ..."""
+    """Split the text into a map with the keys `_0`, `_1`, ..."""
     return splitn(budget, separator, -1, text)
 
 
 def splitn(budget: ExecutionBudget, separator: str, most: int, text: str) -> Map:
-    """The same with at most so many parts."""
+    """Like `split`, with at most `most` parts."""
     return Map(((f"_{number}", part) for number, part in enumerate(_parts(budget, separator, text, most))), STRING)
 
 
@@ -164,7 +164,7 @@ def _parts(budget: ExecutionBudget, separator: str, text: str, most: int) -> lis
     return [*text[: most - 1], text[most - 1 :]] if text else []
 
 
-def _trimmed(text: str) -> str:
+def _trim(text: str) -> str:
     return text.strip(letters.SPACES)
 
 
@@ -181,7 +181,7 @@ FUNCTIONS: Functions = {
         plain("lower", letters.lower, STRING),
         slow("title", title, STRING),
         slow("untitle", untitle, STRING),
-        plain("trim", _trimmed, STRING),
+        plain("trim", _trim, STRING),
         plain("trimAll", _trim_all, STRING, STRING),
         plain("trimall", _trim_all, STRING, STRING),
         plain("trimPrefix", lambda prefix, text: text.removeprefix(prefix), STRING, STRING),

@@ -18,11 +18,11 @@ TIME: Final = "time.Time"
 _SIZED: Final = (str, list, dict)
 
 NIL_POINTER: Final = "runtime error: invalid memory address or nil pointer dereference"
-"""What Go says of the type of nil."""
+"""Go's panic message for asking the type of nil."""
 
 
 def plain(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> TemplateFunction:
-    """A function of its arguments alone. It is charged for the size of what it gets; what it makes is no larger."""
+    """Declare a function whose result is no larger than its arguments. It is charged for the size of the arguments."""
 
     def call(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(1 + (_sizes(arguments) >> 4))
@@ -37,7 +37,7 @@ def instant(name: str, function: Callable[..., Any], *takes: str, rest: str = ""
 
 
 def slow(name: str, function: Callable[..., Any], *takes: str) -> TemplateFunction:
-    """The same for a function that looks at each character: it is charged for each."""
+    """Declare a function that processes each character separately. It is charged one step per character."""
 
     def call(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(_sizes(arguments))
@@ -47,7 +47,7 @@ def slow(name: str, function: Callable[..., Any], *takes: str) -> TemplateFuncti
 
 
 def growing(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> TemplateFunction:
-    """A function of a budget and its arguments, which may make more than it gets or look at what is nested."""
+    """Declare a function that also receives the budget, because it can return a larger value or read nested values."""
 
     def call(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(1 + (_sizes(arguments) >> 4))
@@ -57,7 +57,7 @@ def growing(name: str, function: Callable[..., Any], *takes: str, rest: str = ""
 
 
 def method(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
-    """A method: a function of its value and its arguments."""
+    """Declare a method. `call` receives the value and the arguments."""
     return TemplateFunction(name, lambda _, value, *arguments: call(value, *arguments), takes)
 
 
@@ -70,5 +70,5 @@ def _sizes(values: tuple[Any, ...]) -> int:
 
 
 def words(value: Any, budget: ExecutionBudget) -> str:
-    """A value as sprig makes a string of it."""
+    """Convert a value to a string as sprig does."""
     return value.text() if isinstance(value, Named) else printed(value, budget)

@@ -73,8 +73,8 @@ def _text(name: str) -> TemplateFunction:
     return method(name, lambda value: value.text())
 
 
-def _of(call: Callable[..., Any]) -> Callable[..., Any]:
-    """The same of what times hold."""
+def _on_moments(call: Callable[..., Any]) -> Callable[..., Any]:
+    """Adapt a function of Moments to a function of Times."""
     return lambda time, *others: call(time.moment, *(other.moment for other in others))
 
 
@@ -85,37 +85,37 @@ def _format(context: CallContext, time: Time, layout: str) -> str:
     return made
 
 
-def _cut(size: int, unit: int) -> int:
-    """So many whole units, towards zero."""
+def _whole_units(size: int, unit: int) -> int:
+    """Divide by `unit`, rounding toward zero."""
     return abs(size) // unit * (-1 if size < 0 else 1)
 
 
-def _parts(unit: int) -> Callable[[GoDuration], float]:
-    """The span in units of so many seconds."""
+def _in_units(unit: int) -> Callable[[GoDuration], float]:
+    """Build the method that returns a duration in units of `unit` seconds."""
 
     def parts(span: GoDuration) -> float:
-        whole = _cut(span, unit * _SECOND)
+        whole = _whole_units(span, unit * _SECOND)
         return whole + (int(span) - whole * unit * _SECOND) / (unit * _SECOND)
 
     return parts
 
 
-def _held(size: int) -> GoDuration:
+def _clamp_duration(size: int) -> GoDuration:
     return GoDuration(min(max(size, -_LONGEST - 1), _LONGEST))
 
 
-def _rounded(size: int, unit: int) -> int:
-    """To the next unit, halves up."""
+def _round_to_unit(size: int, unit: int) -> int:
+    """Round to the nearest multiple of `unit`, with halves rounded up."""
     rest = size % unit
     return size - rest + (unit if 2 * rest >= unit else 0)
 
 
 def _truncate_span(span: GoDuration, unit: int) -> GoDuration:
-    return GoDuration(_cut(span, unit) * unit) if unit > 0 else span
+    return GoDuration(_whole_units(span, unit) * unit) if unit > 0 else span
 
 
 def _round_span(span: GoDuration, unit: int) -> GoDuration:
-    return _held(_rounded(abs(span), unit) * (-1 if span < 0 else 1)) if unit > 0 else span
+    return _clamp_duration(_round_to_unit(abs(span), unit) * (-1 if span < 0 else 1)) if unit > 0 else span
 
 
 def _truncate(time: Time, unit: int) -> Time:
@@ -124,58 +124,58 @@ def _truncate(time: Time, unit: int) -> Time:
 
 def _round(time: Time, unit: int) -> Time:
     since = time.moment.total - ZERO.total
-    return Time(time.moment.moved(_rounded(since, unit) - since)) if unit > 0 else time
+    return Time(time.moment.moved(_round_to_unit(since, unit) - since)) if unit > 0 else time
 
 
-def _compared(one: Moment, other: Moment) -> int:
+def _compare(one: Moment, other: Moment) -> int:
     return (one.total > other.total) - (one.total < other.total)
 
 
-def _named(*methods: TemplateFunction) -> Functions:
+def _by_name(*methods: TemplateFunction) -> Functions:
     return {each.name: each for each in methods}
 
 
-Month.methods = Weekday.methods = _named(_text("String"))
+Month.methods = Weekday.methods = _by_name(_text("String"))
 
-GoDuration.methods = _named(
+GoDuration.methods = _by_name(
     _text("String"),
-    method("Hours", _parts(3600)),
-    method("Minutes", _parts(60)),
-    method("Seconds", _parts(1)),
-    method("Milliseconds", lambda span: Int64(_cut(span, 1_000_000))),
-    method("Microseconds", lambda span: Int64(_cut(span, 1000))),
+    method("Hours", _in_units(3600)),
+    method("Minutes", _in_units(60)),
+    method("Seconds", _in_units(1)),
+    method("Milliseconds", lambda span: Int64(_whole_units(span, 1_000_000))),
+    method("Microseconds", lambda span: Int64(_whole_units(span, 1000))),
     method("Nanoseconds", Int64),
-    method("Abs", lambda span: _held(abs(span))),
+    method("Abs", lambda span: _clamp_duration(abs(span))),
     method("Round", _round_span, SPAN),
     method("Truncate", _truncate_span, SPAN),
 )
 
-Time.methods = _named(
+Time.methods = _by_name(
     _text("String"),
-    method("Year", _of(lambda moment: moment.date.year)),
-    method("Month", _of(lambda moment: Month(moment.date.month))),
-    method("Day", _of(lambda moment: moment.date.day)),
-    method("Weekday", _of(lambda moment: Weekday(moment.weekday))),
-    method("YearDay", _of(lambda moment: moment.yearday)),
-    method("Hour", _of(lambda moment: moment.clock[0])),
-    method("Minute", _of(lambda moment: moment.clock[1])),
-    method("Second", _of(lambda moment: moment.clock[2])),
-    method("Nanosecond", _of(lambda moment: moment.nanos)),
-    method("Unix", _of(lambda moment: Int64(moment.seconds))),
-    method("UnixMilli", _of(lambda moment: Int64(moment.total // 1_000_000))),
-    method("UnixMicro", _of(lambda moment: Int64(moment.total // 1000))),
-    method("UnixNano", _of(lambda moment: Int64(moment.total))),
-    method("UTC", _of(lambda moment: Time(Moment(moment.seconds, moment.nanos)))),
-    method("Local", _of(lambda moment: Time(Moment(moment.seconds, moment.nanos)))),
-    method("IsZero", _of(lambda moment: moment.total == ZERO.total)),
+    method("Year", _on_moments(lambda moment: moment.date.year)),
+    method("Month", _on_moments(lambda moment: Month(moment.date.month))),
+    method("Day", _on_moments(lambda moment: moment.date.day)),
+    method("Weekday", _on_moments(lambda moment: Weekday(moment.weekday))),
+    method("YearDay", _on_moments(lambda moment: moment.yearday)),
+    method("Hour", _on_moments(lambda moment: moment.clock[0])),
+    method("Minute", _on_moments(lambda moment: moment.clock[1])),
+    method("Second", _on_moments(lambda moment: moment.clock[2])),
+    method("Nanosecond", _on_moments(lambda moment: moment.nanos)),
+    method("Unix", _on_moments(lambda moment: Int64(moment.seconds))),
+    method("UnixMilli", _on_moments(lambda moment: Int64(moment.total // 1_000_000))),
+    method("UnixMicro", _on_moments(lambda moment: Int64(moment.total // 1000))),
+    method("UnixNano", _on_moments(lambda moment: Int64(moment.total))),
+    method("UTC", _on_moments(lambda moment: Time(Moment(moment.seconds, moment.nanos)))),
+    method("Local", _on_moments(lambda moment: Time(Moment(moment.seconds, moment.nanos)))),
+    method("IsZero", _on_moments(lambda moment: moment.total == ZERO.total)),
     TemplateFunction("Format", _format, (STRING,)),
     method("Add", lambda time, span: Time(time.moment.moved(span)), SPAN),
     method("AddDate", lambda time, *count: Time(time.moment.later(*count)), INT, INT, INT),
-    method("Sub", _of(lambda moment, other: _held(moment.total - other.total)), TIME),
-    method("Before", _of(lambda moment, other: moment.total < other.total), TIME),
-    method("After", _of(lambda moment, other: moment.total > other.total), TIME),
-    method("Equal", _of(lambda moment, other: moment.total == other.total), TIME),
-    method("Compare", _of(_compared), TIME),
+    method("Sub", _on_moments(lambda moment, other: _clamp_duration(moment.total - other.total)), TIME),
+    method("Before", _on_moments(lambda moment, other: moment.total < other.total), TIME),
+    method("After", _on_moments(lambda moment, other: moment.total > other.total), TIME),
+    method("Equal", _on_moments(lambda moment, other: moment.total == other.total), TIME),
+    method("Compare", _on_moments(_compare), TIME),
     method("Round", _round, SPAN),
     method("Truncate", _truncate, SPAN),
 )

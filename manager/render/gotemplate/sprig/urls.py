@@ -53,7 +53,7 @@ def _part(parts: Mapping[str, Any], name: str) -> str:
     raise CallError(f"unable to parse {name} key, must be of type string, but {kind(value)} found")
 
 
-def _joined(budget: ExecutionBudget, parts: dict[str, Any]) -> str:
+def _join(budget: ExecutionBudget, parts: dict[str, Any]) -> str:
     names = ("scheme", "host", "path", "query", "opaque", "fragment", "userinfo")
     scheme, host, path, query, opaque, fragment, user = (_part(parts, name) for name in names)
     size = sum(len(encoded(part)) for part in (scheme, host, path, query, opaque, fragment, user))
@@ -69,5 +69,5 @@ def _joined(budget: ExecutionBudget, parts: dict[str, Any]) -> str:
 
 
 FUNCTIONS: Functions = {
-    function.name: function for function in (growing("urlParse", _as_dict, STRING), growing("urlJoin", _joined, DICT))
+    function.name: function for function in (growing("urlParse", _as_dict, STRING), growing("urlJoin", _join, DICT))
 }

@@ -18,7 +18,7 @@ _SEGMENT = re2.compile(r"[0-9A-Za-z\-]*")
 
 
 class Improper(ValueError):
-    """A text that is no version or no constraint."""
+    """An invalid version or constraint."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Version:
 
 
 def version(text: str) -> Version:
-    """A version, `1` and `v1.2` among them. Raises Improper."""
+    """Parse a version. Short forms such as `1` and `v1.2` are accepted. Raises Improper."""
     found = _VERSION.fullmatch(text) if text.isascii() else None
     if found is None:
         raise Improper("Invalid Semantic Version")
@@ -59,18 +59,18 @@ def next_minor(of: Version) -> Version:
 
 
 def next_patch(of: Version) -> Version:
-    """The next patch; of a pre-release, what it comes before."""
+    """The next patch version. For a pre-release, this is the release with the same numbers."""
     return Version(of.major, of.minor, of.patch if of.pre else of.patch + 1 & LARGEST)
 
 
 def with_pre(of: Version, pre: str) -> Version:
-    """The same with another pre-release. Raises Improper."""
+    """Return the version with another pre-release. Raises Improper."""
     _check_pre(pre)
     return replace(of, pre=pre)
 
 
 def with_metadata(of: Version, metadata: str) -> Version:
-    """The same with other metadata. Raises Improper."""
+    """Return the version with other metadata. Raises Improper."""
     if not all(map(_SEGMENT.fullmatch, metadata.split("."))):
         raise Improper("Invalid Metadata string")
     return replace(of, metadata=metadata)
@@ -95,7 +95,7 @@ def _fits(digits: str) -> bool:
 
 
 def compare(left: Version, right: Version) -> int:
-    """-1, 0 or 1 by the order of SemVer; metadata does not count."""
+    """Return -1, 0 or 1 by SemVer precedence, which ignores metadata."""
     ours, theirs = (left.major, left.minor, left.patch), (right.major, right.minor, right.patch)
     if ours != theirs:
         return 1 if ours > theirs else -1
@@ -117,7 +117,7 @@ def _compare_pre(left: str, right: str) -> int:
 
 
 def _rank(part: str) -> tuple[int, int, str]:
-    """Nothing before numbers before words."""
+    """Return the sort key of a pre-release part: a missing part first, then numbers, then words."""
     if part.isdigit() and _fits(part):
         return (1, int(part), "")
     return (2 if part else 0, 0, part)
@@ -125,7 +125,7 @@ def _rank(part: str) -> tuple[int, int, str]:
 
 @dataclass(frozen=True, slots=True)
 class Constraint:
-    """One comparison. `open_minor` and `open_patch` are true where the text has `x` or nothing, `open` for any of them."""
+    """One comparison. `open_minor` and `open_patch` mark a part that is `x` or missing, and `open` is set if any part is."""
 
     operator: str
     bound: Version
@@ -135,7 +135,7 @@ class Constraint:
 
 
 def constraints(text: str) -> list[list[Constraint]]:
-    """Alternatives, each a list of which all must hold. Raises Improper."""
+    """Parse a constraint into alternatives, each a list of comparisons that must all be true. Raises Improper."""
     for found in _RANGE.finditer(text) if text.isascii() else ():
         text = text.replace(found[0], f">= {found[1]}, <= {found[9]} ", 1)
     return [_alternative(part) for part in text.split("||")]
@@ -154,28 +154,28 @@ def _constraint(text: str) -> Constraint:
     operator, major, minor, patch = (found[group] for group in (1, 2, 3, 4))
     pre = found[5] or ""
     try:
-        if _any(major):
+        if _is_wildcard(major):
             return Constraint(operator, version(f"0.0.0{pre}"), open=True)
-        if _any(minor):
+        if _is_wildcard(minor):
             return Constraint(operator, version(f"{major}.0.0{pre}"), open=True, open_minor=True)
-        if _any(patch):
+        if _is_wildcard(patch):
             return Constraint(operator, version(f"{major}{minor}.0{pre}"), open=True, open_patch=True)
         return Constraint(operator, version(f"{major}{minor}{patch}{pre}"))
     except Improper:
         raise Improper("constraint Parser Error") from None
 
 
-def _any(part: str | None) -> bool:
+def _is_wildcard(part: str | None) -> bool:
     return part is None or part.removeprefix(".") in ("", "x", "X", "*")
 
 
 def holds(alternatives: list[list[Constraint]], of: Version) -> bool:
-    """Does a version satisfy one of the alternatives?"""
+    """Return True if the version satisfies one of the alternatives."""
     return any(all(_check(each, of) for each in alternative) for alternative in alternatives)
 
 
 def holds_for_helm(alternatives: list[list[Constraint]], of: Version) -> bool:
-    """The same in v3.5, which helm uses: an alternative accepts pre-releases only if one of its bounds is a pre-release."""
+    """Like `holds`, with the rules of v3.5, which helm uses: an alternative accepts pre-releases only if it names one."""
     open_to_it = (each for each in alternatives if not of.pre or any(constraint.bound.pre for constraint in each))
     return any(all(_CHECKS[each.operator](each, of) for each in alternative) for alternative in open_to_it)
 

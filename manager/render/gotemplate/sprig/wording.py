@@ -10,19 +10,19 @@ from manager.render.gotemplate.value import encoded, string
 
 
 def camelcase(text: str) -> str:
-    """`some_words` as `SomeWords`: a letter after connectors in upper case, words of upper case only in lower."""
+    """Convert `some_words` to `SomeWords`. A word in all capitals keeps only its first capital."""
     text = letters.runes(text)
-    start = next((index for index, character in enumerate(text) if not _connects(character)), len(text))
+    start = next((index for index, character in enumerate(text) if not _is_connector(character)), len(text))
     if start == len(text):
-        return text + text[-1:]  # as the original: the last connector stands twice
+        return text + text[-1:]  # as in sprig, the last connector is doubled
     made = [text[:start]]
     before, shouting = letters.upper_one(text[start]), letters.is_upper(text[start])
     for character in text[start + 1 :]:
         after = character
-        if _connects(before) and not _connects(character):
+        if _is_connector(before) and not _is_connector(character):
             shouting, after = letters.is_upper(character), letters.upper_one(character)
         else:
-            if not _connects(before) and shouting:
+            if not _is_connector(before) and shouting:
                 shouting = letters.is_upper(character)
                 after = letters.lower_one(character) if shouting else character
             made.append(before)
@@ -30,22 +30,22 @@ def camelcase(text: str) -> str:
     return "".join([*made, before])
 
 
-def _connects(character: str) -> bool:
+def _is_connector(character: str) -> bool:
     return character in "-_" or character in letters.SPACES
 
 
 def snakecase(text: str) -> str:
     """`FirstName` as `first_name`."""
-    return _connected(text, "_")
+    return _join_words(text, "_")
 
 
 def kebabcase(text: str) -> str:
     """`FirstName` as `first-name`."""
-    return _connected(text, "-")
+    return _join_words(text, "-")
 
 
-# A letter per character says what it is; words are found in those letters. C connects, D connects and is punctuation, P is
-# other punctuation, U an upper-case letter, A another one, N a number, O all else.
+# Each character is mapped to a class letter, and words are matched in those letters: C is a space, D is `-` or `_`, P is other
+# punctuation, U is an upper-case letter, A is any other letter, N is a number, and O is anything else.
 _WORDS = re.compile(
     r"(?P<connector>[CD]+)|(?P<mark>P[PD]*)|(?P<upper>U+(?=UA)|UU+|UA*)|(?P<letter>A+)|(?P<number>N+)|(?P<other>O+)"
 )
@@ -55,7 +55,7 @@ _END: Word = ("", "")
 
 
 def _class(character: str) -> str:
-    if _connects(character):
+    if _is_connector(character):
         return "C" if character in letters.SPACES else "D"
     for letter, test in (("P", letters.is_punctuation), ("U", letters.is_upper), ("A", _alphabetic), ("N", letters.is_number)):
         if test(character):
@@ -64,7 +64,7 @@ def _class(character: str) -> str:
 
 
 def _alphabetic(character: str) -> bool:
-    """A letter of a script that has words: ideographs are none."""
+    """Return True for a letter that is not an ideograph."""
     if not letters.is_letter(character):
         return False
     return not any(first <= ord(character) <= last for first, last in _WORDLESS)
@@ -78,15 +78,15 @@ def _split(text: str) -> list[Word]:
     return [(found.lastgroup or "", text[found.start() : found.end()]) for found in _WORDS.finditer(classes)]
 
 
-def _connected(text: str, connector: str) -> str:
-    """The words in lower case with connectors between; a number belongs to the word before unless letters follow it."""
+def _join_words(text: str, connector: str) -> str:
+    """Join the words in lower case with the connector. A number belongs to the previous word unless letters follow it."""
     found = [*_split(text), _END]
     made: list[str] = []
     at = 0
 
     def put() -> None:
         nonlocal at
-        made.append(_lowered(found[at], connector))
+        made.append(_lower_word(found[at], connector))
         at += 1
 
     def connect(*without: str) -> None:
@@ -113,10 +113,10 @@ def _connected(text: str, connector: str) -> str:
                 else:
                     put()
                     connect()
-    return "".join([*made, *(_lowered(word, connector) for word in found[at:])])
+    return "".join([*made, *(_lower_word(word, connector) for word in found[at:])])
 
 
-def _lowered(word: Word, connector: str) -> str:
+def _lower_word(word: Word, connector: str) -> str:
     kind, text = word
     if kind == "connector":
         return connector * len(text)
@@ -126,7 +126,7 @@ def _lowered(word: Word, connector: str) -> str:
 
 
 def swapcase(text: str) -> str:
-    """Upper case to lower and back; a lower-case letter that begins a word becomes as in a title."""
+    """Swap upper and lower case. A lower-case letter at the start of a word becomes title case."""
     made, first = [], True
     for character in letters.runes(text):
         if letters.is_upper(character) or letters.is_title(character):
@@ -142,7 +142,7 @@ def swapcase(text: str) -> str:
 
 
 def nospace(budget: ExecutionBudget, text: str) -> str:
-    """The text without spaces. Where it has some, each byte counts as a character of Latin-1, as in the original."""
+    """Remove white space. As in sprig, if the text contains any, each byte is treated as a Latin-1 character."""
     each = encoded(text).decode("latin-1")
     kept = each.translate(_NO_SPACES)
     budget.take(2 * len(each))
@@ -160,16 +160,16 @@ def initials(text: str) -> str:
 
 
 def abbrev(width: int, text: str) -> str:
-    """At most `width` bytes, the last three of them dots where something was cut off."""
-    return text if width < 4 else _abbreviated(text, 0, width)
+    """Shorten the text to at most `width` bytes, ending in three dots if it was cut."""
+    return text if width < 4 else _abbreviate(text, 0, width)
 
 
 def abbrevboth(left: int, right: int, text: str) -> str:
-    """At most `right` bytes from about the byte `left` on, with dots on the sides where something was cut off."""
-    return text if right < 4 or (left > 0 and right < 7) else _abbreviated(text, left, right)
+    """Shorten the text to at most `right` bytes, starting near offset `left`. Three dots mark each side that was cut."""
+    return text if right < 4 or (left > 0 and right < 7) else _abbreviate(text, left, right)
 
 
-def _abbreviated(text: str, offset: int, width: int) -> str:
+def _abbreviate(text: str, offset: int, width: int) -> str:
     data = encoded(text)
     if len(data) <= width:
         return text
@@ -182,20 +182,20 @@ def _abbreviated(text: str, offset: int, width: int) -> str:
     if offset + kept >= len(data):
         return string(b"..." + data[-kept:])
     rest = string(data[offset:])
-    return "..." + (_abbreviated(rest, 0, kept) if kept >= 4 else "")
+    return "..." + (_abbreviate(rest, 0, kept) if kept >= 4 else "")
 
 
 def wrap(budget: ExecutionBudget, width: int, text: str) -> str:
-    """Lines of at most `width` bytes; words that are longer stay whole."""
-    return _wrapped(budget, text, width, "\n", whole=True)
+    """Wrap the text at `width` bytes. Longer words are not split."""
+    return _wrap(budget, text, width, "\n", whole=True)
 
 
 def wrap_with(budget: ExecutionBudget, width: int, newline: str, text: str) -> str:
-    """The same with `newline` between the lines; longer words are cut."""
-    return _wrapped(budget, text, width, newline or "\n", whole=False)
+    """Wrap the text at `width` bytes, with `newline` between the lines. Longer words are split."""
+    return _wrap(budget, text, width, newline or "\n", whole=False)
 
 
-def _wrapped(budget: ExecutionBudget, text: str, width: int, newline: str, *, whole: bool) -> str:
+def _wrap(budget: ExecutionBudget, text: str, width: int, newline: str, *, whole: bool) -> str:
     data, end = encoded(text), encoded(newline)
     width = max(width, 1)
     lines: list[bytes] = []

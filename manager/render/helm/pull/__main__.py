@@ -17,7 +17,7 @@ from manager.render.helm.pull.web import AddressFilter, Web
 
 
 def pull(job: PullJob) -> Pulled:
-    """Pull, look through it, write it. Raises Failure; OSError when it cannot be written."""
+    """Pull the chart, inspect it, and write it to its file. Raises PullError, and OSError if it cannot be written."""
     web = Web(AddressFilter(job.allowed, job.servers), job.limits)
     archive, mismatch = (registry.pull(web, job), False) if registry.speaks(job.url) else repository.fetch(web, job)
     found = Pulled(sha256(archive).hexdigest(), len(archive), leaves(archive, job.limits), mismatch)
@@ -27,7 +27,7 @@ def pull(job: PullJob) -> Pulled:
 
 
 def answer(job: PullJob) -> dict[str, Any]:
-    """What goes to stdout."""
+    """Run the pull, and return the JSON answer for stdout."""
     try:
         return {"pulled": asdict(pull(job))}
     except PullError as failure:
@@ -45,7 +45,7 @@ def confine(limits: PullLimits, parent: int) -> None:
 
 
 def main() -> None:
-    """One job."""
+    """Run the job from stdin."""
     given = json.load(sys.stdin.buffer)
     job = PullJob(
         **{**given, "limits": PullLimits(**given["limits"]), **{name: tuple(given[name]) for name in ("allowed", "servers")}}

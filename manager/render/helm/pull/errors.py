@@ -2,12 +2,12 @@
 
 
 class PullError(Exception):
-    """No archive came of it."""
+    """A pull failed."""
 
 
 class Unreachable(PullError):
-    """The repository, or what it should have: another try may succeed."""
+    """The repository is unreachable or lacks the chart. A retry may succeed."""
 
 
 class InvalidChart(PullError):
-    """What was asked for, or what came, is wrong: another try gives the same."""
+    """The request or the received chart is invalid. A retry would fail in the same way."""

@@ -93,7 +93,7 @@ class _Reader:
             if key == path[0]:
                 return self.find(path[1:])
             if key == "<<":
-                merged |= self._merged()
+                merged |= self._read_merge()
             else:
                 self._skip()
         return _follow(merged, path)
@@ -128,14 +128,14 @@ class _Reader:
         while not isinstance(event := self._events.get_event(), yaml.MappingEndEvent):
             key = self._value(event)
             if key == "<<":
-                merged |= self._merged()
+                merged |= self._read_merge()
             elif isinstance(key, str) and key in self._keys:
                 own[key] = self._value(self._events.get_event())
             else:
                 self._skip()
         return merged | own
 
-    def _merged(self) -> dict[str, Any]:
+    def _read_merge(self) -> dict[str, Any]:
         """The value of a merge key: a mapping, or a list of mappings in which the first wins. Helm refuses an alias of a list."""
         event = self._events.get_event()
         value = self._value(event)

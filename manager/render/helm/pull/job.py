@@ -8,15 +8,15 @@ MIB: Final = 1 << 20
 
 @dataclass(frozen=True, slots=True)
 class PullLimits:
-    """The bounds of one pull. Sizes are in bytes, times in seconds."""
+    """The limits of one pull. Sizes are in bytes, times in seconds."""
 
-    wall: float = 30.0  # the whole pull; the parent kills
-    cpu: int = 30  # the kernel kills, should the parent be gone
-    connection: float = 10.0  # one connect, and one silence
+    wall: float = 30.0  # the whole pull; the parent process enforces it
+    cpu: int = 30  # the kernel enforces this, even if the parent process has exited
+    connection: float = 10.0  # the timeout for connecting, and for each read
     memory: int = 256 * MIB  # address space: enough for the largest index together with the largest archive
     archive: int = 32 * MIB
     unpacked: int = 64 * MIB  # all files of a chart and of the charts in it
-    entries: int = 20_000  # of those
+    entries: int = 20_000  # the number of those files
     index: int = 64 * MIB
     document: int = 4 * MIB  # a manifest, a token, a list of tags
     redirects: int = 5
@@ -24,8 +24,10 @@ class PullLimits:
 
 @dataclass(frozen=True, slots=True)
 class PullJob:
-    """One pull. `allowed` are networks that may be reached although they are refused by default; `servers` are hosts of API
-    servers; `into` is the file to write.
+    """One pull.
+
+    `allowed` are networks that may be reached although they are blocked by default. `servers` are the hosts of API servers.
+    `into` is the file to write.
     """
 
     url: str
@@ -43,7 +45,7 @@ class PullJob:
 
 @dataclass(frozen=True, slots=True)
 class Pulled:
-    """What came of it. `remote_schema`: the chart's schema of values refers to something outside of the chart."""
+    """The result of a pull. `remote_schema` is set if the chart's values schema has an external reference."""
 
     digest: str
     size: int

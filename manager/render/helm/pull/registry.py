@@ -29,12 +29,12 @@ _PARAMETER = re.compile(r'(\w+)=(?:"([^"]*)"|([^\s",]+))')
 
 
 def speaks(url: str) -> bool:
-    """Does the URL name a registry?"""
+    """Return True if the URL names an OCI registry."""
     return url.startswith(SCHEME)
 
 
 def pull(web: Web, job: PullJob) -> bytes:
-    """The archive of the job's chart: `<url>/<name>`, or `<url>` where that ends with the name already. Raises Failure."""
+    """Pull the job's chart from `<url>/<name>`. If that fails and `<url>` ends with the name, try `<url>`. Raises PullError."""
     whole = job.url.rstrip("/")
     try:
         return fetch(web, job, f"{whole}/{job.name}".rstrip("/"))
@@ -45,13 +45,13 @@ def pull(web: Web, job: PullJob) -> bytes:
 
 
 def fetch(web: Web, job: PullJob, reference: str) -> bytes:
-    """The archive of a reference, in the version of its tag, or that of the job. Raises Failure."""
-    session = _Session(web, job, _place(reference))
+    """Pull a reference. Its tag selects the version, or else the job's version does. Raises PullError."""
+    session = _Session(web, job, _parse_reference(reference))
     return session.archive(session.place.tag or _tag(session, job.version))
 
 
 @dataclass(frozen=True, slots=True)
-class _Place:
+class _Reference:
     host: str  # with its port
     repository: str
     tag: str
@@ -61,35 +61,35 @@ class _Place:
         return f"https://{self.host}/v2/{self.repository}"
 
 
-def _place(reference: str) -> _Place:
+def _parse_reference(reference: str) -> _Reference:
     found = _REFERENCE.fullmatch(reference)
     if found is None:
         raise InvalidChart(
             "the reference is not of the form oci://HOST/PATH, with a path of lower-case letters, digits, '.', '_' and '-'"
         )
     host, port, path, tag = (found[group] or "" for group in (1, 2, 3, 4))
-    return _Place(ALIASES.get(host, host) + port, path.removeprefix("/"), tag)
+    return _Reference(ALIASES.get(host, host) + port, path.removeprefix("/"), tag)
 
 
 def _tag(session: "_Session", wanted: str) -> str:
-    """The tag of a version: tags have no `+`, so that helm writes `_` for it."""
+    """Return the tag for a version or constraint. A tag cannot contain `+`, so helm writes `_` instead."""
     if _EXACT.fullmatch(wanted):
         return wanted.replace("+", "_")
     versions = (tag.replace("_", "+") for tag in session.tags())
-    version = choose(wanted, filter(_STRICT.fullmatch, versions))  # helm takes no others for versions: no `v1.2.3`
+    version = choose(wanted, filter(_STRICT.fullmatch, versions))  # helm ignores other tags, such as `v1.2.3`
     if version is None:
         raise Unreachable(f"the registry has no version {wanted or 'that is not a pre-release'!r} of it")
     return version.replace("+", "_")
 
 
 class _Session:
-    """What is asked of one repository of a registry, with the authorization that it came to want."""
+    """Sends the requests for one repository of a registry, and authenticates when the registry requires it."""
 
-    def __init__(self, web: Web, job: PullJob, place: _Place) -> None:
+    def __init__(self, web: Web, job: PullJob, place: _Reference) -> None:
         self.place = place
         self._web = web
         self._limits = job.limits
-        self._login = basic(job.username, job.password) or _configured(job.docker_config, place)
+        self._login = basic(job.username, job.password) or _docker_config_login(job.docker_config, place)
         self._authorization = ""
 
     def archive(self, tag: str) -> bytes:
@@ -124,10 +124,10 @@ class _Session:
         raise InvalidChart("the chart has too many tags; name an exact version")
 
     def _get(self, url: str, bound: int, **headers: str) -> HttpAnswer:
-        answer = self._ask(url, bound, headers)
+        answer = self._send(url, bound, headers)
         if answer.status == 401 and not self._authorization:
-            self._authorization = self._granted(answer.headers.get("www-authenticate", ""))
-            answer = self._ask(url, bound, headers)
+            self._authorization = self._answer_challenge(answer.headers.get("www-authenticate", ""))
+            answer = self._send(url, bound, headers)
         if answer.status in REFUSED:
             raise unauthorized(answer.status, given=bool(self._login))
         if answer.status == 404:
@@ -136,13 +136,13 @@ class _Session:
             raise Unreachable(f"the registry answers with {answer.status}")
         return answer
 
-    def _ask(self, url: str, bound: int, headers: Mapping[str, str]) -> HttpAnswer:
+    def _send(self, url: str, bound: int, headers: Mapping[str, str]) -> HttpAnswer:
         _, origin = split(self.place.base)
         given = (origin, self._authorization) if self._authorization else None
         return self._web.get(url, bound, headers=headers, authorization=given)
 
-    def _granted(self, challenge: str) -> str:
-        """The header that a challenge asks for: the credentials, or the token that is given for them."""
+    def _answer_challenge(self, challenge: str) -> str:
+        """Return the Authorization header for a challenge: the credentials, or a token that is obtained with them."""
         kind, _, rest = challenge.partition(" ")
         if kind.lower() == "basic" and self._login:
             return self._login
@@ -153,7 +153,7 @@ class _Session:
 
     def _token(self, parameters: Mapping[str, str]) -> str:
         realm = parameters.get("realm", "")
-        if not realm.startswith("https://"):  # the credentials go there
+        if not realm.startswith("https://"):  # the credentials are sent to this URL
             raise Unreachable("the registry has no HTTPS token endpoint")
         query = {name: parameters[name] for name in ("service", "scope") if name in parameters}
         query.setdefault("scope", f"repository:{self.place.repository}:pull")
@@ -181,8 +181,8 @@ def _json(answer: HttpAnswer) -> dict[str, Any]:
     return found
 
 
-def _configured(docker_config: str, place: _Place) -> str:
-    """The login for a registry in a `.dockerconfigjson`, the one of the longest path; empty when there is none."""
+def _docker_config_login(docker_config: str, place: _Reference) -> str:
+    """Return the login from a `.dockerconfigjson` entry with the longest matching path, or "" if none matches."""
     if not docker_config:
         return ""
     try:
@@ -195,7 +195,7 @@ def _configured(docker_config: str, place: _Place) -> str:
 
 
 def _scope(key: str) -> str:
-    """`https://index.docker.io/v1/` -> `registry-1.docker.io`; `ghcr.io/team` as it is."""
+    """Normalize a key of `auths`: `https://index.docker.io/v1/` becomes `registry-1.docker.io`."""
     bare = re.sub(r"^https?://", "", key).rstrip("/")
     host, slash, path = re.sub(r"/v[12]$", "", bare).partition("/")
     return ALIASES.get(host, host) + slash + path

@@ -19,10 +19,10 @@ def pull(web: Web, job: PullJob) -> bytes:
 
 def fetch(web: Web, job: PullJob) -> tuple[bytes, bool]:
     """The archive, and whether it differs from the digest in the index. Raises PullError, also for a difference by default."""
-    index = _get(web, job, _at(job.url, "index.yaml"), job.limits.index)
+    index = _get(web, job, _resolve_url(job.url, "index.yaml"), job.limits.index)
     entry = _choose(job, entries(index, job.name))
-    url = _at(job.url, entry.url)
-    # Some repositories are an index of what is in a registry.
+    url = _resolve_url(job.url, entry.url)
+    # The index of some repositories points to an OCI registry.
     archive = _from_registry(web, job, url) if registry.speaks(url) else _get(web, job, url, job.limits.archive)
     mismatch = entry.digest not in ("", sha256(archive).hexdigest())
     if mismatch and not job.allow_digest_mismatch:
@@ -33,9 +33,10 @@ def fetch(web: Web, job: PullJob) -> tuple[bytes, bool]:
     return archive, mismatch
 
 
-def _at(repository: str, name: str) -> str:
-    """Where something of a repository is. What is named without a host is asked for with the repository's query, as helm does:
-    some have their token in it.
+def _resolve_url(repository: str, name: str) -> str:
+    """Resolve a name against the repository's URL.
+
+    As in helm, a relative name inherits the repository's query, because some repositories put a token there.
     """
     parts, _ = split(repository)
     found = join_url(urlunsplit((parts.scheme, parts.netloc, parts.path.rstrip("/") + "/", "", "")), name)
@@ -46,7 +47,7 @@ def _at(repository: str, name: str) -> str:
 
 
 def _from_registry(web: Web, job: PullJob, url: str) -> bytes:
-    """The user name and password are for the repository's host, and for no other that its index names."""
+    """Pull from a registry. The user name and password are sent only if it is on the repository's host."""
     same = urlsplit(url).hostname == urlsplit(job.url).hostname
     return registry.fetch(web, job if same else replace(job, username="", password=""), url)
 

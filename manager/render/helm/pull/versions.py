@@ -8,8 +8,10 @@ from manager.render.helm.pull.errors import InvalidChart
 
 
 def choose(wanted: str, offered: Iterable[str]) -> str | None:
-    """The text itself if it is offered, else the highest version that satisfies it; an empty one is satisfied by all that are
-    no pre-releases. None: there is no such version. Raises Unfit when it is neither a version nor a constraint.
+    """Return `wanted` if it is offered, or else the highest version that satisfies it, or None.
+
+    An empty `wanted` matches every version that is not a pre-release. Raises InvalidChart if `wanted` is neither a version nor a
+    constraint.
     """
     texts = list(offered)
     if wanted and wanted in texts:
@@ -31,5 +33,5 @@ def choose(wanted: str, offered: Iterable[str]) -> str | None:
 def _version(text: str) -> Version | None:
     try:
         return versions.version(text) if len(text) <= 256 else None
-    except Improper:  # one of many: the others are looked at
+    except Improper:  # skip an invalid version; the others may be valid
         return None

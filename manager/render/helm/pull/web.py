@@ -25,7 +25,7 @@ PORTS: Final = {"http": 80, "https": 443}
 REDIRECTS: Final = frozenset({301, 302, 303, 307, 308})
 REFUSED: Final = frozenset({401, 403})
 AS_WRITTEN: Final = "%/?:@!$&'()*+,;="
-"""What stands in a path or query as it is, beside letters, digits and `_.-~` (RFC 3986); the rest is escaped, as Go does."""
+"""The characters that are not escaped in a path or query, besides letters, digits and `_.-~` (RFC 3986), as in Go."""
 
 NO_URL: Final = "the URL of the repository, or one that it names, is invalid"
 Origin: TypeAlias = tuple[str, str, int]
@@ -33,7 +33,7 @@ Origin: TypeAlias = tuple[str, str, int]
 
 @dataclass(frozen=True, slots=True)
 class HttpAnswer:
-    """A whole answer; header names are lower case."""
+    """A complete HTTP response. Header names are in lower case."""
 
     status: int
     headers: Mapping[str, str]
@@ -41,14 +41,14 @@ class HttpAnswer:
 
 
 class AddressFilter:
-    """Where connections may go."""
+    """Allows connections only to permitted addresses."""
 
     def __init__(self, allowed: tuple[str, ...], servers: tuple[str, ...]) -> None:
         self._allowed: list[Network] = [ip_network(network) for network in allowed]
-        self._servers = {address for host in servers for address in _quietly(host)}
+        self._servers = {address for host in servers for address in _addresses_or_empty(host)}
 
     def connect(self, host: str, port: int, timeout: float) -> socket.socket:
-        """A connection to one of the host's addresses that may be reached. Raises OSError, Unreachable."""
+        """Connect to one of the host's permitted addresses. Raises OSError and Unreachable."""
         refused = ""
         failed: OSError | None = None
         for address in _addresses(host, port):
@@ -70,15 +70,15 @@ def _addresses(host: str, port: int) -> list[Address]:
     return [ip_address(entry[4][0]) for entry in found]
 
 
-def _quietly(host: str) -> list[Address]:
+def _addresses_or_empty(host: str) -> list[Address]:
     try:
         return _addresses(host, 443)
-    except OSError:  # a server that has no address here is not reached by it either
+    except OSError:  # a server whose name does not resolve has no address to block
         return []
 
 
 class Web:
-    """GET and POST over connections that `reach` lets through."""
+    """Sends GET requests over the connections that `reach` allows."""
 
     def __init__(self, reach: AddressFilter, limits: PullLimits) -> None:
         self._reach = reach
@@ -87,13 +87,13 @@ class Web:
     def get(
         self, url: str, bound: int, *, headers: Mapping[str, str] | None = None, authorization: tuple[Origin, str] | None = None
     ) -> HttpAnswer:
-        """The answer, of at most `bound` bytes, after redirects; `authorization` is for that origin alone. Raises Failure."""
+        """GET at most `bound` bytes, following redirects. `authorization` is sent only to its origin. Raises PullError."""
         for _ in range(self._limits.redirects + 1):
             parts, place = split(url)
             sent = dict(headers or {})
-            if authorization is not None and _is_told(authorization[0], place):
+            if authorization is not None and _may_send_credentials(authorization[0], place):
                 sent["Authorization"] = authorization[1]
-            answer = self._once(parts, place, sent, bound)
+            answer = self._request(parts, place, sent, bound)
             if answer.status not in REDIRECTS or "location" not in answer.headers:
                 return answer
             url = join_url(url, answer.headers["location"])
@@ -101,7 +101,7 @@ class Web:
                 raise Unreachable(f"the host {place[1]} redirects from HTTPS to something else")
         raise Unreachable(f"more than {self._limits.redirects} redirects")
 
-    def _once(self, parts: SplitResult, place: Origin, headers: Mapping[str, str], bound: int) -> HttpAnswer:
+    def _request(self, parts: SplitResult, place: Origin, headers: Mapping[str, str], bound: int) -> HttpAnswer:
         scheme, host, port = place
         target = quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), safe=AS_WRITTEN)
         connection = _KINDS[scheme](host, port, self._reach, self._limits.connection)
@@ -121,29 +121,29 @@ class Web:
             connection.close()
 
 
-def _is_told(origin: Origin, place: Origin) -> bool:
-    """Does what is meant for an origin go to a place? To itself, and to the same host where that is asked over TLS instead."""
+def _may_send_credentials(origin: Origin, place: Origin) -> bool:
+    """Return True if credentials for `origin` may be sent to `place`: the same origin, or an HTTPS upgrade on the same host."""
     return place == origin or (place[1] == origin[1] and (origin[0], place[0]) == ("http", "https"))
 
 
 class _Plain(HTTPConnection):
     def __init__(self, host: str, port: int, reach: AddressFilter, timeout: float) -> None:
         super().__init__(host, port, timeout=timeout)
-        self._reach, self._patience = reach, timeout
+        self._reach, self._connect_timeout = reach, timeout
 
     def connect(self) -> None:
-        self.sock = self._reach.connect(self.host, self.port, self._patience)
+        self.sock = self._reach.connect(self.host, self.port, self._connect_timeout)
 
 
 class _Secure(HTTPSConnection):
     def __init__(self, host: str, port: int, reach: AddressFilter, timeout: float) -> None:
-        super().__init__(host, port, timeout=timeout, context=_trust())
-        self._reach, self._patience = reach, timeout
+        super().__init__(host, port, timeout=timeout, context=_tls_context())
+        self._reach, self._connect_timeout = reach, timeout
 
     def connect(self) -> None:
-        bare = self._reach.connect(self.host, self.port, self._patience)
+        bare = self._reach.connect(self.host, self.port, self._connect_timeout)
         try:
-            self.sock = _trust().wrap_socket(bare, server_hostname=self.host)
+            self.sock = _tls_context().wrap_socket(bare, server_hostname=self.host)
         except BaseException:
             bare.close()
             raise
@@ -153,8 +153,8 @@ _KINDS: Final[Mapping[str, Callable[[str, int, AddressFilter, float], HTTPConnec
 
 
 @cache
-def _trust() -> ssl.SSLContext:
-    """The system's authorities, or those that SSL_CERT_FILE and SSL_CERT_DIR name."""
+def _tls_context() -> ssl.SSLContext:
+    """Return a TLS context with the system's CAs, or those that SSL_CERT_FILE and SSL_CERT_DIR name."""
     return client_context()
 
 
@@ -162,14 +162,14 @@ def _read(response: HTTPResponse, host: str, bound: int) -> HttpAnswer:
     body = response.read(bound + 1)
     if len(body) > bound:
         raise InvalidChart(f"the host {host} sends more than {bound} bytes")
-    if response.length:  # what is missing of the length that was told; http.client itself says nothing
+    if response.length:  # the body is shorter than its Content-Length, which http.client does not report
         raise Unreachable(f"the host {host} closed the connection during its response")
-    # Of a header that comes twice the first counts, as in Go: registries offer several ways to log in.
+    # As in Go, the first of duplicate headers counts. Registries offer several ways to log in.
     return HttpAnswer(response.status, {name.lower(): value for name, value in reversed(response.getheaders())}, body)
 
 
 def join_url(base: str, url: str) -> str:
-    """A URL as seen from another one. Raises Unfit."""
+    """Resolve a URL against a base URL. Raises InvalidChart."""
     try:
         return urljoin(base, url)
     except ValueError:
@@ -177,7 +177,7 @@ def join_url(base: str, url: str) -> str:
 
 
 def split(url: str) -> tuple[SplitResult, Origin]:
-    """The parts of a URL, and its origin. Raises Unfit."""
+    """Return the parts of a URL, and its origin. Raises InvalidChart."""
     try:
         parts = urlsplit(url)
         port = parts.port
@@ -195,12 +195,12 @@ def split(url: str) -> tuple[SplitResult, Origin]:
 
 
 def basic(username: str, password: str) -> str:
-    """The header of credentials; empty when there are none."""
+    """Return the Authorization header for basic authentication, or "" without credentials."""
     return f"Basic {b64encode(f'{username}:{password}'.encode()).decode()}" if username or password else ""
 
 
 def unauthorized(status: int, *, given: bool) -> Unreachable:
-    """What to say of a 401 or 403."""
+    """Build the error for a 401 or 403 response."""
     remedy = (
         "the repository refuses the credentials; check the user name and the password"
         if given
