@@ -36,8 +36,8 @@ _GREATEST_FLOAT32 = 3.4028234663852886e38
 
 
 @dataclass(slots=True)
-class _Found:
-    """What a check found: causes by what they say, as the library says nothing twice, and how many checks passed."""
+class _Result:
+    """The result of a check: the causes by message, because kube-openapi reports each once, and the number of passed checks."""
 
     causes: dict[str, Cause] = field(default_factory=dict)
     passed: int = 0
@@ -45,7 +45,7 @@ class _Found:
     def add(self, said: str, cause: Cause) -> None:
         self.causes.setdefault(said, cause)
 
-    def take(self, other: "_Found") -> None:
+    def take(self, other: "_Result") -> None:
         for said, cause in other.causes.items():
             self.causes.setdefault(said, cause)
         self.passed += other.passed
@@ -53,10 +53,10 @@ class _Found:
 
 @dataclass(frozen=True, slots=True)
 class _Place:
-    """Where a value stands: its name as the library builds it, what that is below, and the old value if there is one.
+    """The position of a value: its name as kube-openapi builds it, the base path, and its old value if there is one.
 
-    Below `allOf`, `anyOf`, `oneOf` and `not` no old value is known: what is restricted there is not let pass. `counted` is set
-    below `anyOf` and `oneOf`: there it matters how many checks passed.
+    Below `allOf`, `anyOf`, `oneOf` and `not` there is no old value, so ratcheting does not apply. `counted` is set below `anyOf`
+    and `oneOf`, where the number of passed checks matters.
     """
 
     name: str
@@ -66,7 +66,7 @@ class _Place:
 
     @property
     def field(self) -> str:
-        """The field as a cause names it."""
+        """The field path for a cause."""
         below = self.name.removeprefix(".")
         if not below:
             return self.base or NOWHERE
@@ -83,33 +83,33 @@ class _Place:
         return replace(self, name=f"{self.name}[{place}]", known=self.known.index(place) if self.known else None)
 
     def _type_meta(self, name: str) -> bool:
-        # Both sides were converted to this version: a change of it is not seen.
+        # Both objects were converted to this version, so a change of these fields is not visible.
         return not self.name and name in ("apiVersion", "kind")
 
 
 def check(schema: Schema, value: Any, known: Correlation | None = None, *, base: str = "") -> list[Cause]:
-    """Why the value does not fit; what has not changed since `known.old` is let pass."""
+    """Validate the value. Errors in parts that are unchanged since `known.old` are ignored (ratcheting)."""
     if fits(schema)(value):
         return []
-    return list(_checked(schema, value, _Place("", base, known)).causes.values())
+    return list(_check_with_ratcheting(schema, value, _Place("", base, known)).causes.values())
 
 
 def check_closely(schema: Schema, value: Any) -> list[Cause]:
-    """The same, without the way past what surely fits."""
-    return list(_checked(schema, value, _Place("", "", None, counted=True)).causes.values())
+    """Validate the value without the fast path for valid values."""
+    return list(_check_with_ratcheting(schema, value, _Place("", "", None, counted=True)).causes.values())
 
 
-def _checked(schema: Schema, value: Any, place: _Place) -> _Found:
+def _check_with_ratcheting(schema: Schema, value: Any, place: _Place) -> _Result:
     if not place.counted and value is not None and fits(schema)(value):
-        return _Found()
+        return _Result()
     found = _check(schema, value, place)
     if found.causes and place.known is not None and place.known.unchanged():
-        return _Found(passed=found.passed)
+        return _Result(passed=found.passed)
     return found
 
 
-def _check(schema: Schema, value: Any, place: _Place) -> _Found:
-    found = _Found()
+def _check(schema: Schema, value: Any, place: _Place) -> _Result:
+    found = _Result()
     if value is None:
         _type(schema, value, place, found)
         _enum(schema, value, place, found)
@@ -128,7 +128,7 @@ def _types(schema: Schema) -> tuple[str, ...]:
 
 
 def _format(schema: Schema) -> str:
-    """The format, if it is one for this type; others are ignored."""
+    """Return the schema's format if it applies to the schema's type, and otherwise ""."""
     given = schema.format
     match _types(schema):
         case () | ("string",) | (_, _):
@@ -141,7 +141,7 @@ def _format(schema: Schema) -> str:
 
 
 def _kind(value: Any) -> tuple[str, str]:
-    """The type of a value in JSON, and the format that Go's type for it has."""
+    """Return the JSON type of a value, and the format of its Go type."""
     match value:
         case bool():
             return "boolean", ""
@@ -156,12 +156,12 @@ def _kind(value: Any) -> tuple[str, str]:
     return "object", ""
 
 
-def _whole(value: Any) -> bool:
-    """A float that JSON calls an integer."""
+def _is_whole(value: Any) -> bool:
+    """Return True for a float that JSON treats as an integer."""
     return isinstance(value, float) and value.is_integer() and abs(value) <= 2**53 - 1
 
 
-def _type(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _type(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     types, wanted = _types(schema), _format(schema)
     if not types and not wanted:
         return False
@@ -170,12 +170,12 @@ def _type(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
             _wrong_type(place, ",".join(types), "null", found)
         return True
     kind, own = _kind(value)
-    fits = kind in types or (_whole(value) and "integer" in types) or (kind == "integer" and "number" in types)
+    fits = kind in types or (_is_whole(value) and "integer" in types) or (kind == "integer" and "number" in types)
     numeric = "number" in types or "integer" in types
     if kind not in ("string", "array") and wanted and not (fits or own == wanted):
         _wrong_type(place, wanted, own, found)
     elif not numeric and wanted and kind in ("string", "array"):
-        found.passed += 1  # the format decides, and for a list nobody does
+        found.passed += 1  # the format check decides for a string, and a list is not checked
     elif fits:
         found.passed += 1
     else:
@@ -183,12 +183,12 @@ def _type(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
     return True
 
 
-def _wrong_type(place: _Place, wanted: str, kind: str, found: _Found) -> None:
+def _wrong_type(place: _Place, wanted: str, kind: str, found: _Result) -> None:
     said = f"{place.name} in body must be of type {wanted}: {quote(kind)}"
     found.add(said, type_invalid(place.field, kind, said))
 
 
-def _combined(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _junctors(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     limits = schema.constraints
     if "anyOf" in limits:
         _any_of(limits["anyOf"], value, place, found)
@@ -197,50 +197,52 @@ def _combined(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
     if "allOf" in limits:
         _all_of(limits["allOf"], value, place, found)
     if "not" in limits and not _check(limits["not"], value, replace(place, known=None)).causes:
-        _say(f"{quote(place.name)} must not validate the schema (not)", place, found)
+        _add_without_field(f"{quote(place.name)} must not validate the schema (not)", place, found)
     found.passed += 1
     return True
 
 
-def _say(said: str, place: _Place, found: _Found) -> None:
-    """An error that names no field."""
+def _add_without_field(said: str, place: _Place, found: _Result) -> None:
+    """Add an error that names no field."""
     found.add(said, invalid(place.base or NOWHERE, "", said))
 
 
-def _any_of(choices: tuple[Schema, ...], value: Any, place: _Place, found: _Found) -> None:
-    failed: list[_Found] = []
+def _any_of(choices: tuple[Schema, ...], value: Any, place: _Place, found: _Result) -> None:
+    failed: list[_Result] = []
     for choice in choices:
         tried = _check(choice, value, replace(place, known=None, counted=True))
         if not tried.causes:
             found.take(tried)
             return
         failed.append(tried)
-    _say(f"{quote(place.name)} must validate at least one schema (anyOf)", place, found)
+    _add_without_field(f"{quote(place.name)} must validate at least one schema (anyOf)", place, found)
     found.take(max(failed, key=lambda each: each.passed))
 
 
-def _one_of(choices: tuple[Schema, ...], value: Any, place: _Place, found: _Found) -> None:
+def _one_of(choices: tuple[Schema, ...], value: Any, place: _Place, found: _Result) -> None:
     tried = [_check(choice, value, replace(place, known=None, counted=True)) for choice in choices]
     fitting = [each for each in tried if not each.causes]
     if len(fitting) == 1:
         found.take(fitting[0])
         return
     why = f"Found {len(fitting)} valid alternatives" if fitting else "Found none valid"
-    _say(f"{quote(place.name)} must validate one and only one schema (oneOf). {why}", place, found)
+    _add_without_field(f"{quote(place.name)} must validate one and only one schema (oneOf). {why}", place, found)
     if not fitting:
         found.take(max(tried, key=lambda each: each.passed))
 
 
-def _all_of(choices: tuple[Schema, ...], value: Any, place: _Place, found: _Found) -> None:
+def _all_of(choices: tuple[Schema, ...], value: Any, place: _Place, found: _Result) -> None:
     tried = [_check(choice, value, replace(place, known=None)) for choice in choices]
     for each in tried:
         found.take(each)
     valid = sum(not each.causes for each in tried)
     if valid != len(tried):
-        _say(f"{quote(place.name)} must validate all the schemas (allOf){'' if valid else '. None validated'}", place, found)
+        _add_without_field(
+            f"{quote(place.name)} must validate all the schemas (allOf){'' if valid else '. None validated'}", place, found
+        )
 
 
-def _string(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _string(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     if not isinstance(value, str):
         return False
     limits = schema.constraints
@@ -248,26 +250,26 @@ def _string(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
     if most is not None and len(value) > most:
         found.add(f"{place.name} in body should be at most {most} chars long", too_long(place.field, most))
     elif least is not None and len(value) < least:
-        _refuse(f"{place.name} in body should be at least {least} chars long", value, place, found)
+        _add_invalid(f"{place.name} in body should be at least {least} chars long", value, place, found)
     elif shape:
         _pattern(shape, value, place, found)
     return True
 
 
-def _pattern(shape: str, value: str, place: _Place, found: _Found) -> None:
+def _pattern(shape: str, value: str, place: _Place, found: _Result) -> None:
     try:
         fits = pattern(shape).search(value) is not None
     except CelError as error:
         shape, fits = f"{shape}, but pattern is invalid: {error}", False
     if not fits:
-        _refuse(f"{place.name} in body should match '{shape}'", value, place, found)
+        _add_invalid(f"{place.name} in body should match '{shape}'", value, place, found)
 
 
-def _refuse(said: str, value: Any, place: _Place, found: _Found) -> None:
+def _add_invalid(said: str, value: Any, place: _Place, found: _Result) -> None:
     found.add(said, invalid(place.field, value, said))
 
 
-def _formatted(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _string_format(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     wanted = _format(schema)
     if not isinstance(value, str) or not formats.known(wanted):
         return False
@@ -277,11 +279,11 @@ def _formatted(schema: Schema, value: Any, place: _Place, found: _Found) -> bool
     return True
 
 
-def _number(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _number(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     if isinstance(value, bool) or not isinstance(value, int | float):
         return False
     types = _types(schema)
-    # int-or-string has two types, and no range is held against either.
+    # int-or-string has two types, and the range of neither is checked.
     only = types[0] if len(types) == 1 and types[0] in ("integer", "number") else ""
     form = _format(schema) if only else ""
     _range(value, only, form, "Checked", place, found)
@@ -293,51 +295,56 @@ def _number(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
     return True
 
 
-def _range(value: float, only: str, form: str, word: str, place: _Place, found: _Found) -> None:
+def _range(value: float, only: str, form: str, word: str, place: _Place, found: _Result) -> None:
     if only == "integer":
         bound = INT32 if form == "int32" else INT64
-        # Bounds are written as floats, and the greatest int64 as a float is one more than that.
+        # Limits are floats, and the largest int64 rounds up by one as a float.
         fits = float(value).is_integer() and -bound - 1 <= value <= bound
     else:
         fits = form != "float" or abs(value) <= _GREATEST_FLOAT32
     if not fits:
         shape = f"with format {form} in " if form else "(default format) in "
-        _say(f"{word} value must be of type {only or 'number'} {shape}{place.name}", place, found)
+        _add_without_field(f"{word} value must be of type {only or 'number'} {shape}{place.name}", place, found)
 
 
-def _shown(value: float) -> str:
+def _format_number(value: float) -> str:
     return general(value) if isinstance(value, float) else str(value)
 
 
-def _multiple(_: Mapping[str, Any], value: float, factor: float, place: _Place, found: _Found) -> None:
+def _multiple(_: Mapping[str, Any], value: float, factor: float, place: _Place, found: _Result) -> None:
     exact = int(factor) if isinstance(value, int) else float(factor)
-    if exact <= 0:  # a fraction, cut for an integer
-        _refuse(f"factor MultipleOf declared for {place.name} must be positive: {_shown(exact)}", exact, place, found)
+    if exact <= 0:  # a fractional factor is truncated for an integer
+        _add_invalid(
+            f"factor MultipleOf declared for {place.name} must be positive: {_format_number(exact)}", exact, place, found
+        )
     elif value % exact != 0 if isinstance(value, int) else not (value / exact).is_integer():
-        _refuse(f"{place.name} in body should be a multiple of {_shown(exact)}", value, place, found)
+        _add_invalid(f"{place.name} in body should be a multiple of {_format_number(exact)}", value, place, found)
 
 
-def _maximum(limits: Mapping[str, Any], value: float, most: float, place: _Place, found: _Found) -> None:
+def _maximum(limits: Mapping[str, Any], value: float, most: float, place: _Place, found: _Result) -> None:
     bound, exclusive = _bound(value, most), bool(limits.get("exclusiveMaximum"))
     if value > bound or (exclusive and value == bound):
-        _refuse(
-            f"{place.name} in body should be less than {'' if exclusive else 'or equal to '}{_shown(bound)}", value, place, found
+        _add_invalid(
+            f"{place.name} in body should be less than {'' if exclusive else 'or equal to '}{_format_number(bound)}",
+            value,
+            place,
+            found,
         )
 
 
-def _minimum(limits: Mapping[str, Any], value: float, least: float, place: _Place, found: _Found) -> None:
+def _minimum(limits: Mapping[str, Any], value: float, least: float, place: _Place, found: _Result) -> None:
     bound, exclusive = _bound(value, least), bool(limits.get("exclusiveMinimum"))
     if value < bound or (exclusive and value == bound):
-        said = f"{place.name} in body should be greater than {'' if exclusive else 'or equal to '}{_shown(bound)}"
-        _refuse(said, value, place, found)
+        said = f"{place.name} in body should be greater than {'' if exclusive else 'or equal to '}{_format_number(bound)}"
+        _add_invalid(said, value, place, found)
 
 
 def _bound(value: float, limit: float) -> float:
-    """The limit as it is compared: cut to an integer for an integer."""
+    """Return the limit for the comparison. It is truncated if the value is an integer."""
     return int(limit) if isinstance(value, int) else float(limit)
 
 
-_Limit: TypeAlias = Callable[[Mapping[str, Any], float, float, _Place, _Found], None]
+_Limit: TypeAlias = Callable[[Mapping[str, Any], float, float, _Place, _Result], None]
 
 _LIMITS: tuple[tuple[str, str, _Limit], ...] = (
     ("multipleOf", "MultipleOf", _multiple),
@@ -346,33 +353,33 @@ _LIMITS: tuple[tuple[str, str, _Limit], ...] = (
 )
 
 
-def _array(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _array(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     if not isinstance(value, list):
         return False
     if schema.items is not None:
         for index, item in enumerate(value):
-            found.take(_checked(schema.items, item, place.item(index)))
+            found.take(_check_with_ratcheting(schema.items, item, place.item(index)))
     limits, size = schema.constraints, len(value)
     least, most = limits.get("minItems"), limits.get("maxItems")
     if least is not None and size < least:
-        _refuse(f"{place.name} in body should have at least {least} items", size, place, found)
+        _add_invalid(f"{place.name} in body should have at least {least} items", size, place, found)
     if most is not None and size > most:
         found.add(f"{place.name} in body should have at most {most} items", too_many(place.field, size, most))
     if limits.get("uniqueItems") and any(same(item, other) for at, item in enumerate(value) for other in value[:at]):
-        _refuse(f"{place.name} in body shouldn't contain duplicates", "", place, found)
+        _add_invalid(f"{place.name} in body shouldn't contain duplicates", "", place, found)
     found.passed += 1
     return True
 
 
-def _enum(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _enum(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     choices = schema.constraints.get("enum")
-    if choices and not any(_chosen(value, choice) for choice in choices):
+    if choices and not any(_equals_choice(value, choice) for choice in choices):
         shown = [choice if isinstance(choice, str) else to_json(choice) for choice in choices]
         found.add(f"{place.name} in body should be one of {shown}", not_supported(place.field, value, shown))
     return True
 
 
-def _chosen(value: Any, choice: Any) -> bool:
+def _equals_choice(value: Any, choice: Any) -> bool:
     if value is None or isinstance(value, bool) or isinstance(choice, bool):
         return value is not None and same(value, choice)
     if isinstance(value, float) and isinstance(choice, int):
@@ -382,22 +389,22 @@ def _chosen(value: Any, choice: Any) -> bool:
     return same(value, choice)
 
 
-def _object(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
+def _object(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     if not isinstance(value, dict):
         return False
     limits, size = schema.constraints, len(value)
     least, most = limits.get("minProperties"), limits.get("maxProperties")
     if least is not None and size < least:
-        _refuse(f"{place.name} in body should have at least {least} properties", size, place, found)
+        _add_invalid(f"{place.name} in body should have at least {least} properties", size, place, found)
     if most is not None and size > most:
         found.add(f"{place.name} in body should have at most {most} properties", too_many(place.field, size, most))
     if schema.additional is not None:
         for name, below in value.items():
             if name not in schema.properties:
-                found.take(_checked(schema.additional, below, place.entry(name)))
+                found.take(_check_with_ratcheting(schema.additional, below, place.entry(name)))
     for name, child in schema.properties.items():
         if name in value and not child.reference:
-            found.take(_checked(child, value[name], place.property(name)))
+            found.take(_check_with_ratcheting(child, value[name], place.property(name)))
     for name in schema.required:
         if name not in value:
             missing = _Place(f"{place.name}.{name}", place.base, None)
@@ -405,6 +412,6 @@ def _object(schema: Schema, value: Any, place: _Place, found: _Found) -> bool:
     return True
 
 
-_Validator: TypeAlias = Callable[[Schema, Any, _Place, _Found], bool]
+_Validator: TypeAlias = Callable[[Schema, Any, _Place, _Result], bool]
 
-_CHAIN: tuple[_Validator, ...] = (_type, _combined, _string, _formatted, _number, _array, _enum, _object)
+_CHAIN: tuple[_Validator, ...] = (_type, _junctors, _string, _string_format, _number, _array, _enum, _object)

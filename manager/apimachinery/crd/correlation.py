@@ -6,9 +6,9 @@ from manager.apimachinery.meta.schema import ListType, Schema
 
 
 class Correlation:
-    """A new value with its old one, and the same of what is below, found as the schema says and kept.
+    """A new value and its old value. The pairs for their children are found with the schema, and cached.
 
-    An item of a list has an old value only where the list is a map by keys.
+    A list item has an old value only if the list type is `map`.
     """
 
     __slots__ = ("_below", "_by_key", "_equal", "new", "old", "schema")
@@ -22,19 +22,22 @@ class Correlation:
         self._equal: bool | None = None
 
     def key(self, name: str) -> "Correlation | None":
-        """The same of a field; None where either side or the schema does not have it."""
+        """Return the pair for a field, or None if either value or the schema lacks the field."""
         if name not in self._below:
             self._below[name] = self._field(name)
         return self._below[name]
 
     def index(self, place: int) -> "Correlation | None":
-        """The same of an item; None where it has no old value."""
+        """Return the pair for a list item, or None if it has no old value."""
         if place not in self._below:
             self._below[place] = self._item(place)
         return self._below[place]
 
     def unchanged(self) -> bool:
-        """Are the two values the same, as far as the schema can tell? A resource never is: its metadata changes."""
+        """Return True if the values are equal according to the schema.
+
+        A whole resource never is, because its metadata changes.
+        """
         if self._equal is None:
             self._equal = self._compare()
         return self._equal
@@ -57,7 +60,7 @@ class Correlation:
 
     def _compare(self) -> bool:
         if self.schema.reference:
-            return False  # metadata, of which a definition describes nothing
+            return False  # metadata, which a CRD does not describe
         match self.new, self.old:
             case dict(), dict():
                 return len(self.new) == len(self.old) and all(_unchanged(self.key(name)) for name in self.new)
@@ -74,7 +77,7 @@ def _unchanged(below: Correlation | None) -> bool:
 
 
 def same(new: Any, old: Any) -> bool:
-    """Equal in content and type: True is not 1."""
+    """Return True if the values are equal in content and type. True is not equal to 1."""
     if type(new) is not type(old):
         return False
     match new:
@@ -86,7 +89,7 @@ def same(new: Any, old: Any) -> bool:
 
 
 def by_key(schema: Schema, items: list[Any]) -> dict[Any, Any]:
-    """The items of a list that is a map, by their keys; of two with the same keys the first, of those without keys none."""
+    """Index the items of a `map` list by key. The first of duplicates is used, and items without keys are omitted."""
     found: dict[Any, Any] = {}
     for item in items:
         key = key_of(schema, item)
@@ -96,7 +99,7 @@ def by_key(schema: Schema, items: list[Any]) -> dict[Any, Any]:
 
 
 def key_of(schema: Schema, item: Any) -> tuple[tuple[str, Any], ...] | None:
-    """What tells an item of a list that is a map from the others, or None: types matter, True is not 1."""
+    """Return the key of an item in a `map` list, or None. The key includes the types, so True differs from 1."""
     if not isinstance(item, dict):
         return None
     values = [item.get(name) for name in schema.list_keys]

@@ -9,28 +9,28 @@ from manager.apimachinery.crd.views import METADATA, escaped
 from manager.apimachinery.meta.schema import Schema
 from policy.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, ObjectType, Type, list_of, map_of
 
-SELF = "selfType"  # the name of the type of `self`, which messages show; those of fields begin with it
+SELF = "selfType"  # the type name of `self` in messages, and the prefix of the type names of its fields
 
 _SCALARS = {"string": STRING, "integer": INT, "number": DOUBLE, "boolean": BOOL}
 _FORMATS = {"byte": BYTES, "date": TIMESTAMP, "date-time": TIMESTAMP, "duration": DURATION}
 
 
 def declared(schema: Schema, *, resource: bool) -> Type | None:
-    """The type of a node; None for one of which nothing is said: rules cannot see its values."""
-    return _declared(schema, SELF, resource=resource or schema.embedded_resource)
+    """Return the CEL type of a schema node, or None if the node has no type. Rules cannot read such values."""
+    return _cel_type(schema, SELF, resource=resource or schema.embedded_resource)
 
 
-def _declared(schema: Schema, name: str, *, resource: bool) -> Type | None:
+def _cel_type(schema: Schema, name: str, *, resource: bool) -> Type | None:
     if schema.int_or_string:
         return DYN
     if resource:
         return _resource(schema, name)
     match schema.type:
         case "array":
-            item = None if schema.items is None else _below(schema.items, f"{name}.@idx")
+            item = None if schema.items is None else _child_type(schema.items, f"{name}.@idx")
             return item and list_of(item)
         case "object" if schema.additional is not None:
-            value = _below(schema.additional, f"{name}.@elem")
+            value = _child_type(schema.additional, f"{name}.@elem")
             return value and map_of(STRING, value)
         case "object":
             return ObjectType(name, fields=_fields(schema, name))
@@ -39,16 +39,16 @@ def _declared(schema: Schema, name: str, *, resource: bool) -> Type | None:
     return _SCALARS.get(schema.type)
 
 
-def _below(schema: Schema, name: str) -> Type | None:
-    return _declared(schema, name, resource=schema.embedded_resource)
+def _child_type(schema: Schema, name: str) -> Type | None:
+    return _cel_type(schema, name, resource=schema.embedded_resource)
 
 
 def _fields(schema: Schema, name: str) -> Mapping[str, Type]:
-    found = ((escaped(field), _below(below, f"{name}.{field}")) for field, below in schema.properties.items())
+    found = ((escaped(field), _child_type(below, f"{name}.{field}")) for field, below in schema.properties.items())
     return {field: kind for field, kind in found if field is not None and kind is not None}
 
 
 def _resource(schema: Schema, name: str) -> ObjectType:
-    """A resource: of its metadata two names, and the kind that it always has."""
+    """Return the type of a resource, which always has apiVersion, kind, metadata.name and metadata.generateName."""
     metadata = ObjectType(f"{name}.metadata", fields=dict.fromkeys(METADATA, STRING))
     return ObjectType(name, fields={**_fields(schema, name), "apiVersion": STRING, "kind": STRING, "metadata": metadata})

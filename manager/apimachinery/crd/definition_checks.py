@@ -39,15 +39,16 @@ _PER_VERSION = ("subresources", "schema", "additionalPrinterColumns", "selectabl
 
 
 def stored_versions(crd: Manifest) -> list[str]:
-    """`status.storedVersions` as the server writes it: those that were, and the one that is stored now."""
+    """Return `status.storedVersions`: the earlier storage versions and the current one."""
     stored = list((crd.get("status") or {}).get("storedVersions") or ())
     now = [version["name"] for version in crd["spec"].get("versions") or () if version.get("storage")][:1]
     return stored + [version for version in now if version not in stored]
 
 
 def validate_crd(crd: Manifest, old: Manifest | None = None) -> list[Cause]:
-    """Why a definition (with its defaults) is refused; with `old`, an update of it. Its metadata is checked by others, except
-    that it is named after its plural and group.
+    """Validate a defaulted CRD, or an update of `old`.
+
+    Of its metadata, only the rule that the name is `<plural>.<group>` and the approval annotation are checked here.
     """
     spec, metadata = crd.get("spec") or {}, crd["metadata"]
     causes: list[Cause] = []
@@ -56,8 +57,8 @@ def validate_crd(crd: Manifest, old: Manifest | None = None) -> list[Cause]:
         causes.append(invalid("metadata.name", metadata.get("name") or "", 'must be spec.names.plural+"."+spec.group'))
     causes += _spec(spec)
     if old is not None:
-        causes += _unchanged(spec, old)
-    causes += _stored(stored_versions(crd), spec.get("versions") or [])
+        causes += _immutable_fields(spec, old)
+    causes += _stored_version_errors(stored_versions(crd), spec.get("versions") or [])
     causes += _approval(crd, old)
     was_open = old is not None and bool(old["spec"].get("preserveUnknownFields"))
     if spec.get("preserveUnknownFields") and not was_open:
@@ -67,7 +68,7 @@ def validate_crd(crd: Manifest, old: Manifest | None = None) -> list[Cause]:
 
 
 def _spec(spec: Manifest) -> list[Cause]:
-    """The parts in the order of the server, which moves what all versions have in common out of them."""
+    """Validate the spec in the server's order. Fields that all versions share are reported at the top level."""
     versions = spec.get("versions") or []
     common = {word for word in _PER_VERSION if versions and all(each.get(word) == versions[0].get(word) for each in versions)}
     shared = {word: versions[0].get(word) for word in common}
@@ -214,12 +215,12 @@ def _selectable(holder: Mapping[str, Any], version: Mapping[str, Any], path: str
     causes, seen = [], set[str]()
     for at, each in enumerate(fields):
         given = each.get("jsonPath") or ""
-        causes += list(_selected(given, schema or {}, child(index(place, at), "jsonPath"), seen))
+        causes += list(_selectable_path(given, schema or {}, child(index(place, at), "jsonPath"), seen))
         seen.add(given)
     return causes + ([too_many(place, len(seen), MOST_SELECTABLE)] if len(seen) > MOST_SELECTABLE else [])
 
 
-def _selected(given: str, schema: Manifest, place: str, seen: set[str]) -> Iterator[Cause]:
+def _selectable_path(given: str, schema: Manifest, place: str, seen: set[str]) -> Iterator[Cause]:
     if not given:
         yield required(place)
         return
@@ -300,7 +301,7 @@ def _conversion(conversion: Manifest) -> Iterator[Cause]:
         yield required("spec.conversion.conversionReviewVersions")
 
 
-def _unchanged(spec: Manifest, old: Manifest) -> list[Cause]:
+def _immutable_fields(spec: Manifest, old: Manifest) -> list[Cause]:
     before = old["spec"]
     conditions = (old.get("status") or {}).get("conditions") or []
     established = any(each.get("type") == "Established" and each.get("status") == "True" for each in conditions)
@@ -318,7 +319,7 @@ def _at(spec: Manifest, path: tuple[str, ...]) -> Any:
     return value or ""
 
 
-def _stored(stored: list[str], versions: list[Manifest]) -> list[Cause]:
+def _stored_version_errors(stored: list[str], versions: list[Manifest]) -> list[Cause]:
     path, names = "status.storedVersions", [version.get("name") for version in versions]
     if not stored:
         return [invalid(path, None, "must have at least one stored version")]
@@ -335,15 +336,15 @@ def _missing(version: str) -> str:
 
 
 def _approval(crd: Manifest, old: Manifest | None) -> list[Cause]:
-    """Groups of Kubernetes itself need an annotation that says who approved them."""
+    """Require the approval annotation for the API groups of Kubernetes itself."""
     group: str = (crd.get("spec") or {}).get("group") or ""
     if not f".{group}".endswith((".k8s.io", ".kubernetes.io")):
         return []
-    given = _approved(crd)
-    if old is not None and _state(_approved(old)) == _state(given):
+    given = _approval_annotation(crd)
+    if old is not None and _approval_state(_approval_annotation(old)) == _approval_state(given):
         return []
     place = key("metadata.annotations", APPROVED)
-    match _state(given):
+    match _approval_state(given):
         case "missing":
             return [required(place, f"protected groups must have approval annotation {quote(APPROVED)}, {PAGE}")]
         case "invalid":
@@ -352,12 +353,12 @@ def _approval(crd: Manifest, old: Manifest | None) -> list[Cause]:
     return []
 
 
-def _approved(crd: Manifest) -> str:
+def _approval_annotation(crd: Manifest) -> str:
     approved: str = (crd["metadata"].get("annotations") or {}).get(APPROVED) or ""
     return approved
 
 
-def _state(annotation: str) -> str:
+def _approval_state(annotation: str) -> str:
     if not annotation:
         return "missing"
     if annotation.startswith("unapproved"):

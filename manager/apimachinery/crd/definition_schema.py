@@ -29,37 +29,37 @@ _AT_ROOT = (
     "Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems "
     "MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations"
 )
-_WORDS_AT_ROOT = {word[:1].lower() + word[1:] for word in _AT_ROOT.split()} | {PRESERVE, RULES}
+_ROOT_KEYWORDS = {word[:1].lower() + word[1:] for word in _AT_ROOT.split()} | {PRESERVE, RULES}
 
 
 @dataclass(frozen=True, slots=True)
-class _Where:
-    """What holds at a place of the schema."""
+class _Context:
+    """The context of a schema node."""
 
     root: bool = False
     in_meta: bool = False
-    no_default: str | None = None  # why there may be none
-    uncorrelated: str = ""  # the place above which has no old value for what is below it
-    rules: bool = True  # below a junctor none are looked at
+    no_default: str | None = None  # the reason why a default is not allowed here
+    uncorrelated: str = ""  # the path of the enclosing list whose items have no old values
+    rules: bool = True  # False below allOf, anyOf, oneOf and not, where rules are not compiled
 
 
 def problems(raw: _Raw, path: str, *, status: bool) -> list[Cause]:
-    """Why the schema (JSON) at `path` is refused. `status`: the version has that subresource."""
+    """Validate the JSON schema at `path`. `status` is set if the version has the status subresource."""
     found = list(_root(raw, path, status=status))
-    schema = list(_schema(raw, path, _Where(root=True)))
-    # Of a schema with words that nobody supports, the server does not ask whether it is structural.
+    schema = list(_schema(raw, path, _Context(root=True)))
+    # The server skips the structural check for a schema with unsupported keywords.
     structural = [] if _has_unsupported(raw) else violations(raw, path)
     defaults = [] if structural or _has_unsupported(raw) else list(_defaults(raw, path))
     found += structural + defaults + schema
     if not structural and not defaults and not schema:
-        found += _rules(raw, path, _Where(root=True))
+        found += _rules(raw, path, _Context(root=True))
     return found
 
 
 def _has_unsupported(raw: _Raw) -> bool:
     if any(raw.get(word) for word in _UNSUPPORTED) or isinstance(raw.get("items"), list):
         return True
-    return any(_has_unsupported(below) for below, _, _ in _children(raw, "", _Where()))
+    return any(_has_unsupported(below) for below, _, _ in _children(raw, "", _Context()))
 
 
 def _root(raw: _Raw, path: str, *, status: bool) -> Iterator[Cause]:
@@ -68,15 +68,15 @@ def _root(raw: _Raw, path: str, *, status: bool) -> Iterator[Cause]:
         if raw.get("type") and raw["type"] != "object":
             why = 'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
             yield invalid(child(path, "type"), raw["type"], why)
-        elif any(word not in _WORDS_AT_ROOT for word in said):
+        elif any(word not in _ROOT_KEYWORDS for word in said):
             why = f"only [{_AT_ROOT}] fields are allowed at the root of the schema if the status subresource is enabled"
             yield invalid(path, gostruct.schema(raw), why)
     if raw.get("nullable"):
         yield forbidden(child(path, "nullable"), "nullable cannot be true at the root")
 
 
-def _schema(raw: _Raw, path: str, where: _Where) -> Iterator[Cause]:
-    yield from _words(raw, path, where)
+def _schema(raw: _Raw, path: str, where: _Context) -> Iterator[Cause]:
+    yield from _keywords(raw, path, where)
     for below, place, there in _children(raw, path, where):
         yield from _schema(below, place, there)
     if raw.get(PRESERVE) is False:
@@ -84,10 +84,10 @@ def _schema(raw: _Raw, path: str, where: _Where) -> Iterator[Cause]:
     yield from _map(raw, path)
     yield from _list(raw, path)
     for at, rule in enumerate(raw.get(RULES) or ()):
-        yield from _rule_words(raw, rule, index(child(path, RULES), at))
+        yield from _rule_fields(raw, rule, index(child(path, RULES), at))
 
 
-def _words(raw: _Raw, path: str, where: _Where) -> Iterator[Cause]:
+def _keywords(raw: _Raw, path: str, where: _Context) -> Iterator[Cause]:
     kind = raw.get("type") or ""
     if kind and kind not in TYPES:
         yield not_supported(child(path, "type"), kind, TYPES)
@@ -110,8 +110,8 @@ def _words(raw: _Raw, path: str, where: _Where) -> Iterator[Cause]:
         yield forbidden(child(path, "additionalProperties"), "additionalProperties and properties are mutual exclusive")
 
 
-def _children(raw: _Raw, path: str, where: _Where) -> Iterator[tuple[_Raw, str, _Where]]:
-    """What is below a node, where, and what holds there."""
+def _children(raw: _Raw, path: str, where: _Context) -> Iterator[tuple[_Raw, str, _Context]]:
+    """Yield each child schema with its path and context."""
     inside = replace(where, root=False)
     if isinstance(raw.get("additionalProperties"), Mapping):
         why = "inside additionalProperties applying to object metadata" if where.in_meta else where.no_default
@@ -163,7 +163,7 @@ def _list(raw: _Raw, path: str) -> Iterator[Cause]:
         why = "must be map if x-kubernetes-list-map-keys is non-empty"
         yield required(child(path, LIST_TYPE), why) if given is None else invalid(child(path, LIST_TYPE), given, why)
     if given == "map":
-        yield from _keyed(keys, items, path)
+        yield from _map_list(keys, items, path)
     if given in ("set", "map") and isinstance(items, Mapping):
         yield from _not_nullable(given, keys, items, child(path, "items"))
 
@@ -176,7 +176,7 @@ def _set(items: _Raw, path: str) -> Iterator[Cause]:
         yield invalid(child(path, MAP_TYPE), items.get(LIST_TYPE), why)
 
 
-def _keyed(keys: list[str], items: Any, path: str) -> Iterator[Cause]:
+def _map_list(keys: list[str], items: Any, path: str) -> Iterator[Cause]:
     if not keys:
         yield required(child(path, LIST_KEYS), "must not be empty if x-kubernetes-list-type is map")
     if items is None:
@@ -214,15 +214,15 @@ def _not_nullable(given: str, keys: list[str], items: _Raw, path: str) -> Iterat
             yield forbidden(child(place, "nullable"), why)
 
 
-def _rule_words(raw: _Raw, rule: _Raw, path: str) -> Iterator[Cause]:
+def _rule_fields(raw: _Raw, rule: _Raw, path: str) -> Iterator[Cause]:
     text, message = (rule.get("rule") or "").strip(), rule.get("message") or ""
     if not text:
         yield required(child(path, "rule"), "rule is not specified")
     elif message and not message.strip():
         yield invalid(child(path, "message"), message, "must be non-empty if specified")
-    elif _broken(message.strip()):
+    elif _has_line_break(message.strip()):
         yield invalid(child(path, "message"), message, "must not contain line breaks")
-    elif _broken(text) and not message.strip():
+    elif _has_line_break(text) and not message.strip():
         yield required(child(path, "message"), "message must be specified if rule contains line breaks")
     if rule.get("messageExpression") and not rule["messageExpression"].strip():
         yield required(child(path, "messageExpression"), "messageExpression must be non-empty if specified")
@@ -236,7 +236,7 @@ def _rule_path(raw: _Raw, given: str, path: str) -> Iterator[Cause]:
         return
     if not given.strip():
         yield invalid(path, given, "must be non-empty if specified")
-    if _broken(given):
+    if _has_line_break(given):
         yield invalid(path, given, "must not contain line breaks")
     try:
         field_path(given, raw)
@@ -244,12 +244,12 @@ def _rule_path(raw: _Raw, given: str, path: str) -> Iterator[Cause]:
         yield invalid(path, given, "must be a valid path")
 
 
-def _broken(text: str) -> bool:
+def _has_line_break(text: str) -> bool:
     return "\n" in text or "\r" in text
 
 
-def _rules(raw: _Raw, path: str, where: _Where) -> Iterator[Cause]:
-    """The rules compiled; only once the schema around them is right."""
+def _rules(raw: _Raw, path: str, where: _Context) -> Iterator[Cause]:
+    """Compile the validation rules. The schema must already be valid."""
     for below, place, there in _children(raw, path, where):
         if there.rules:
             yield from _rules(below, place, there)
@@ -257,10 +257,10 @@ def _rules(raw: _Raw, path: str, where: _Where) -> Iterator[Cause]:
     schema = read(raw) if given else None
     for at, rule in enumerate(given):
         if schema is not None:
-            yield from _compiled(rule, schema, index(child(path, RULES), at), where)
+            yield from _compile_errors(rule, schema, index(child(path, RULES), at), where)
 
 
-def _compiled(rule: _Raw, schema: Schema, path: str, where: _Where) -> Iterator[Cause]:
+def _compile_errors(rule: _Raw, schema: Schema, path: str, where: _Context) -> Iterator[Cause]:
     variables = rules.variables(schema, rule, resource=where.root)
     program, problem = _program(rule["rule"], variables)
     if program is None:
@@ -287,7 +287,7 @@ def _compiled(rule: _Raw, schema: Schema, path: str, where: _Where) -> Iterator[
 
 
 def _program(text: str, variables: Mapping[str, Type]) -> tuple[cel.Program | None, str]:
-    """The program, or why there is none."""
+    """Return the compiled program, or None and the error message."""
     try:
         return rules.compiled(text, variables), ""
     except CelError as error:
@@ -295,7 +295,7 @@ def _program(text: str, variables: Mapping[str, Type]) -> tuple[cel.Program | No
 
 
 def _defaults(raw: _Raw, path: str) -> Iterator[Cause]:
-    """Defaults have to fit the schema that they stand in, and its rules."""
+    """Validate each default against its schema and the schema's rules."""
     if raw.get("default") is not None:
         schema, place = read(raw), child(path, "default")
         if isinstance(raw["default"], dict) and prune(schema, raw["default"])[1]:

@@ -18,7 +18,7 @@ AGE_COLUMN = TableColumn("Age", "date", ".metadata.creationTimestamp")
 
 
 def default_crd(crd: Manifest) -> Manifest:
-    """With the defaults of its kind: singular, listKind, no conversion, and the storage version as the one stored."""
+    """Return the CRD with the defaults for `singular`, `listKind` and `conversion`."""
     spec = dict(crd.get("spec") or {})
     names = dict(spec.get("names") or {})
     if not names.get("singular"):
@@ -32,7 +32,7 @@ def default_crd(crd: Manifest) -> Manifest:
 
 
 def served_of(crd: Manifest) -> list[Served]:
-    """What is served for a definition, the versions in its order; under the names that it was given, if it was given any."""
+    """Return the served versions of a CRD, in its order. They use the accepted names if the CRD has any."""
     spec = crd["spec"]
     accepted = (crd.get("status") or {}).get("acceptedNames") or {}
     names = accepted if accepted.get("plural") else spec["names"]
@@ -75,14 +75,14 @@ def _column(column: Manifest) -> TableColumn:
 
 
 def columns_of(version: Manifest) -> tuple[TableColumn, ...]:
-    """The columns of a version: the name, then its own, or the age where it has none."""
+    """Return the columns of a version: the name, then its printer columns, or the age if it has none."""
     own = tuple(_column(column) for column in version.get("additionalPrinterColumns") or ())
     return (NAME_COLUMN, *(own or (AGE_COLUMN,)))
 
 
 @dataclass(frozen=True, slots=True)
 class Naming:
-    """Which names a definition has been given, and whether it got all that it asked for."""
+    """The accepted names of a CRD, and the reason and message of its NamesAccepted condition."""
 
     accepted: Manifest
     reason: str = "NoConflicts"
@@ -90,12 +90,12 @@ class Naming:
 
     @property
     def all(self) -> bool:
-        """Did it get all of them?"""
+        """True if all requested names were accepted."""
         return self.reason == "NoConflicts"
 
 
 def naming(crd: Manifest, others: Iterable[Manifest]) -> Naming:
-    """Which names are free: a name that another definition of the group was given before is not."""
+    """Accept each name of the CRD that no other CRD of the API group already has."""
     group = crd["spec"]["group"]
     taken = [(other.get("status") or {}).get("acceptedNames") or {} for other in others if other["spec"]["group"] == group]
     resources = {name for each in taken for name in (each.get("plural"), each.get("singular"), *(each.get("shortNames") or ()))}

@@ -9,12 +9,13 @@ _ESCAPED = {"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v
 
 
 class WrongPath(ValueError):
-    """A text that is no such path; the message says why."""
+    """An invalid field path."""
 
 
 def field_path(text: str, raw: Mapping[str, Any] | None = None, *, keys: bool = True) -> str:
-    """The path as causes write it. With the schema (JSON) at which it begins, its fields must exist; without `keys`, brackets are
-    not allowed. Raises WrongPath.
+    """Convert a path to the form that causes use. Raises WrongPath.
+
+    If the JSON schema `raw` is given, the fields must exist in it. If `keys` is False, brackets are not allowed.
     """
     path, node = "", raw
     tokens = _TOKEN.findall(text)
@@ -26,10 +27,10 @@ def field_path(text: str, raw: Mapping[str, Any] | None = None, *, keys: bool = 
             case "[" if not keys:
                 raise WrongPath("array notation is not allowed")
             case "[":
-                name, place = _quoted(tokens, place), place + 3
+                name, place = _quoted_key(tokens, place), place + 3
             case other:
                 raise WrongPath(f"expected [ or . but got: {other}")
-        named, node = _below(node, name)
+        named, node = _child_schema(node, name)
         path = f"{path}[{name}]" if not named else f"{path}.{name}" if path else name
     return path
 
@@ -40,23 +41,23 @@ def _after(tokens: list[str], place: int) -> str:
     return tokens[place + 1]
 
 
-def _quoted(tokens: list[str], place: int) -> str:
+def _quoted_key(tokens: list[str], place: int) -> str:
     text = _after(tokens, place)
     if len(text) < 2 or text[0] != "'" or text[-1] != "'":
         raise WrongPath(f"expected single quoted string but got {text}")
     if _after(tokens, place + 1) != "]":
         raise WrongPath(f"expected ] but got {tokens[place + 2]}")
-    return re.sub(r"\\(.)", _unescaped, text[1:-1])
+    return re.sub(r"\\(.)", _unescape, text[1:-1])
 
 
-def _unescaped(found: re.Match[str]) -> str:
+def _unescape(found: re.Match[str]) -> str:
     if found[1] not in _ESCAPED:
         raise WrongPath(f"invalid string literal: invalid escape char {found[0]}")
     return _ESCAPED[found[1]]
 
 
-def _below(node: Mapping[str, Any] | None, name: str) -> tuple[bool, Mapping[str, Any] | None]:
-    """Whether the name is that of a field (else a key of a map), and the schema below it."""
+def _child_schema(node: Mapping[str, Any] | None, name: str) -> tuple[bool, Mapping[str, Any] | None]:
+    """Return whether the name is a field (not a map key), and its schema."""
     if node is None:
         return True, None
     if node.get("properties"):

@@ -13,12 +13,12 @@ from policy.cel.times import parse_duration
 
 
 def known(name: str) -> bool:
-    """Is it one? Dashes do not matter."""
+    """Return True for a known format. Dashes in the name are ignored."""
     return name.replace("-", "") in _TESTS
 
 
 def fits(name: str, text: str) -> bool:
-    """Is the text of this format? The format is a known one."""
+    """Return True if the text is valid in the format, which must be known."""
     return _TESTS[name.replace("-", "")](text)
 
 
@@ -51,7 +51,7 @@ _LONG_UNITS = ("nano", "micro", "milli", "sec", "min", "hour", "day", "week")
 
 
 def _duration(text: str) -> bool:
-    """As Go reads durations, or somewhere in it a number with a unit in words: `2 weeks`."""
+    """Accept a Go duration, or any text that contains a number with a unit word, such as `2 weeks`."""
     with suppress(CelError):
         parse_duration(text)
         return True
@@ -64,7 +64,7 @@ def _ipv4(text: str) -> bool:
 
 
 def _decimal(address: str) -> str:
-    """Without leading zeroes: they were read as decimal once, and still are."""
+    """Remove leading zeros, which Kubernetes has always read as decimal."""
     return re.sub(r"(^|\.)0+([0-9])", r"\1\2", address)
 
 
@@ -90,7 +90,7 @@ def _cidr(text: str) -> bool:
 
 
 def _uri(text: str) -> bool:
-    """What may stand in a request line: an absolute URI, or a path that begins at the root."""
+    """Accept an absolute URI or an absolute path, as in an HTTP request line."""
     if not text or any(ord(each) < 0x21 or ord(each) == 0x7F for each in text) or re.search(r"%(?![0-9A-Fa-f]{2})", text):
         return False
     with suppress(ValueError):

@@ -11,21 +11,21 @@ UNKEYED = "must be an object for an array of list-type map"
 
 
 def unique(schema: Schema, obj: dict[str, Any]) -> list[Cause]:
-    """What stands twice in the lists of an object."""
+    """Return a cause for each duplicate item in the lists of an object."""
     return _unique(schema, obj, "")
 
 
 @lru_cache(maxsize=16_384)
-def _concerned(schema: Schema) -> bool:
-    """Is the node such a list, or is one below it?"""
+def _has_unique_lists(schema: Schema) -> bool:
+    """Return True if the node or a descendant is a list of type `set` or `map`."""
     if schema.reference:
         return False
     below = [*schema.properties.values(), *(each for each in (schema.items, schema.additional) if each is not None)]
-    return schema.list_type != ListType.ATOMIC or any(map(_concerned, below))
+    return schema.list_type != ListType.ATOMIC or any(map(_has_unique_lists, below))
 
 
 def _unique(schema: Schema | None, value: Any, path: str) -> list[Cause]:
-    if schema is None or not _concerned(schema):
+    if schema is None or not _has_unique_lists(schema):
         return []
     match value:
         case dict():
@@ -38,25 +38,25 @@ def _unique(schema: Schema | None, value: Any, path: str) -> list[Cause]:
             return found
         case list():
             below = (_unique(schema.items, item, index(path, place)) for place, item in enumerate(value))
-            return [*_twice(schema, value, path), *(cause for causes in below for cause in causes)]
+            return [*_duplicates(schema, value, path), *(cause for causes in below for cause in causes)]
     return []
 
 
-def _twice(schema: Schema, items: list[Any], path: str) -> list[Cause]:
+def _duplicates(schema: Schema, items: list[Any], path: str) -> list[Cause]:
     match schema.list_type:
         case ListType.SET:
-            return [duplicate(index(path, place), items[place]) for place in _repeated(items)]
+            return [duplicate(index(path, place), items[place]) for place in _duplicate_indexes(items)]
         case ListType.MAP:
             wrong = [place for place, item in enumerate(items) if item is not None and not isinstance(item, dict)]
             if wrong:
                 return [invalid(index(path, wrong[0]), items[wrong[0]], UNKEYED)]
             keys = [{name: item[name] for name in schema.list_keys if name in item} if item else {} for item in items]
-            return [duplicate(index(path, place), keys[place]) for place in _repeated(keys)]
+            return [duplicate(index(path, place), keys[place]) for place in _duplicate_indexes(keys)]
     return []
 
 
-def _repeated(items: list[Any]) -> list[int]:
-    """Where a value stands for the second time; a third time is not told."""
+def _duplicate_indexes(items: list[Any]) -> list[int]:
+    """Return the index of the second occurrence of each value. Later occurrences are not reported."""
     seen: dict[tuple[str, str], int] = {}
     places = []
     for place, item in enumerate(items):

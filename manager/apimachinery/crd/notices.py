@@ -17,7 +17,7 @@ _NUMERIC = {"integer": ("int32", "int64"), "number": ("float", "double")}
 
 
 def notices(served: Served, new: Manifest, old: Manifest | None = None) -> list[str]:
-    """The texts of the Warning headers; of an update, only what it brings."""
+    """Return the texts of the Warning headers. For an update, only new problems are reported."""
     if served.custom:
         return list(_finalizers(new, old))
     if served.resource == DEFINITIONS:
@@ -37,24 +37,24 @@ def _finalizers(new: Manifest, old: Manifest | None) -> Iterator[str]:
 
 
 def _formats(spec: Manifest) -> Iterator[str]:
-    """The formats that nobody knows, each as often as it stands there; what all versions share is read once."""
+    """Yield each occurrence of an unknown format. A schema that all versions share is read once."""
     schemas = [(version.get("schema") or {}).get("openAPIV3Schema") for version in spec.get("versions") or ()]
     shared = schemas[:1] if all(schema == schemas[0] for schema in schemas) else schemas
     for schema in shared:
         if schema is not None:
-            yield from _unheard(schema)
+            yield from _unknown_formats(schema)
 
 
-def _unheard(raw: Mapping[str, Any]) -> Iterator[str]:
+def _unknown_formats(raw: Mapping[str, Any]) -> Iterator[str]:
     form, kind = raw.get("format") or "", raw.get("type") or ""
     if form and not (formats.known(form) if kind in ("", "string") else form in _NUMERIC.get(kind, ())):
         yield form
     for below in _children(raw):
-        yield from _unheard(below)
+        yield from _unknown_formats(below)
 
 
 def _children(raw: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
-    """In the order in which the server walks: items, junctors, properties, further properties."""
+    """Yield the child schemas in the server's order."""
     for word in ("items", "allOf", "anyOf", "oneOf", "not", "properties", "additionalProperties"):
         match raw.get(word):
             case list() as several:

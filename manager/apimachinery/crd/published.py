@@ -23,12 +23,12 @@ _GVK = "x-kubernetes-group-version-kind"
 
 
 def template_file(scope: str) -> str:
-    """The name of the file that holds the frame for a scope."""
+    """The name of the file with the template document for a scope."""
     return f"frame-{scope.lower()}{openapi.SUFFIX}"
 
 
 def template_definition(scope: str) -> Manifest:
-    """The definition whose document is the frame."""
+    """The CRD from which the template document was recorded."""
     version = {
         "name": VERSION,
         "served": True,
@@ -46,11 +46,11 @@ def template_definition(scope: str) -> Manifest:
 
 
 def openapi_of(crd: Manifest, version: str) -> Manifest:
-    """The document of one version of a definition. Raises KeyError for a version that it does not have."""
+    """Build the document for one version of a CRD. Raises KeyError for an unknown version."""
     spec = crd["spec"]
     found = {each["name"]: each for each in spec["versions"]}[version]
     names = spec["names"]
-    document: Manifest = orjson.loads(_renamed(_frame(spec["scope"]), spec["group"], version, names))
+    document: Manifest = orjson.loads(_replace_names(_template_text(spec["scope"]), spec["group"], version, names))
     subresources = found.get("subresources") or {}
     for name in ("status", "scale"):
         if subresources.get(name) is None:
@@ -58,17 +58,17 @@ def openapi_of(crd: Manifest, version: str) -> Manifest:
     place = definition_name(spec["group"], version, names["kind"])
     schemas = document["components"]["schemas"]
     raw = (found.get("schema") or {}).get("openAPIV3Schema") or {"x-kubernetes-preserve-unknown-fields": True}
-    schemas[place] = _resource(_published(raw)) | {"type": "object", _GVK: schemas[place][_GVK]}
+    schemas[place] = _resource(_publish(raw)) | {"type": "object", _GVK: schemas[place][_GVK]}
     return document
 
 
 def definition_name(group: str, version: str, kind: str) -> str:
-    """What the definition of a kind is called: `dev.copyhold.v1alpha1.Tenant`."""
+    """The name of a kind's OpenAPI definition, such as `dev.copyhold.v1alpha1.Tenant`."""
     return f"{'.'.join(reversed(group.split('.')))}.{version}.{kind}"
 
 
 def merged(documents: Iterable[Manifest]) -> Manifest:
-    """One document of several of the same group version. Raises ValueError when there is none."""
+    """Merge the documents of one group version. Raises ValueError if there are none."""
     first, *others = list(documents) or [{}]
     if not first:
         raise ValueError("there is no document to merge")
@@ -80,12 +80,12 @@ def merged(documents: Iterable[Manifest]) -> Manifest:
 
 
 @cache
-def _frame(scope: str) -> str:
+def _template_text(scope: str) -> str:
     return openapi.unpack(template_file(scope)).decode()
 
 
-def _renamed(text: str, group: str, version: str, names: Mapping[str, Any]) -> str:
-    """The frame under other names, as they are written in paths, references, tags and operation ids."""
+def _replace_names(text: str, group: str, version: str, names: Mapping[str, Any]) -> str:
+    """Replace the template's names in paths, references, tags and operation ids."""
     camel = "".join(word[:1].upper() + word[1:] for word in re.split(r"[.-]", group))
     own = "".join(word[:1].upper() + word[1:] for word in GROUP.split("."))
     for before, after in (
@@ -106,13 +106,13 @@ def _resource(schema: Manifest) -> Manifest:
     return schema | {"properties": dict(sorted(((schema.get("properties") or {}) | _ROOT).items()))}
 
 
-def _published(raw: Any) -> Any:
-    """A schema as it is published: int-or-string spelled out, and what every resource has where one stands inside."""
+def _publish(raw: Any) -> Any:
+    """Convert a schema to its published form: expand int-or-string, and add the standard fields to embedded resources."""
     if isinstance(raw, list):
-        return [_published(each) for each in raw]
+        return [_publish(each) for each in raw]
     if not isinstance(raw, dict):
         return raw
-    shown = {word: _below(word, value) for word, value in raw.items()}
+    shown = {word: _publish_keyword(word, value) for word, value in raw.items()}
     if raw.get("x-kubernetes-int-or-string") and not raw.get("type"):
         spelled = [{"type": "integer"}, {"type": "string"}]
         if not raw.get("anyOf"):
@@ -124,7 +124,7 @@ def _published(raw: Any) -> Any:
     return shown
 
 
-def _below(word: str, value: Any) -> Any:
+def _publish_keyword(word: str, value: Any) -> Any:
     if word == "properties":
-        return {name: _published(each) for name, each in value.items()}
-    return value if word in ("default", "enum", "example", "required") else _published(value)
+        return {name: _publish(each) for name, each in value.items()}
+    return value if word in ("default", "enum", "example", "required") else _publish(value)

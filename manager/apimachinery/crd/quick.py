@@ -15,7 +15,7 @@ from policy.cel.regex import pattern
 Test: TypeAlias = Callable[[Any], bool]
 
 INT32, INT64 = 2**31, 2**63
-SHORT = 100  # characters of a text whose match is remembered
+SHORT = 100  # the match result is cached for shorter strings
 _SIMPLE: Mapping[str, frozenset[str]] = {
     "object": frozenset(("minProperties", "maxProperties")),
     "array": frozenset(("minItems", "maxItems")),
@@ -27,7 +27,7 @@ _SIMPLE: Mapping[str, frozenset[str]] = {
 
 @lru_cache(maxsize=16_384)
 def fits(schema: Schema) -> Test:
-    """The test of a node."""
+    """Return the fast check for a schema node."""
     words = _SIMPLE.get(schema.type)
     if words is None or not schema.constraints.keys() <= words:
         return _never
@@ -45,8 +45,8 @@ def _or_null(test: Test) -> Test:
 
 def _object(schema: Schema) -> Test:
     least, most = schema.constraints.get("minProperties", 0), schema.constraints.get("maxProperties", INT64)
-    known = {name: _skipped if child.reference else fits(child) for name, child in schema.properties.items()}
-    others = fits(schema.additional) if schema.additional is not None else _skipped
+    known = {name: _always if child.reference else fits(child) for name, child in schema.properties.items()}
+    others = fits(schema.additional) if schema.additional is not None else _always
     required = schema.required
 
     def test(value: Any) -> bool:
@@ -59,13 +59,13 @@ def _object(schema: Schema) -> Test:
     return test
 
 
-def _skipped(_: Any) -> bool:
+def _always(_: Any) -> bool:
     return True
 
 
 def _array(schema: Schema) -> Test:
     least, most = schema.constraints.get("minItems", 0), schema.constraints.get("maxItems", INT64)
-    item = fits(schema.items) if schema.items is not None else _skipped
+    item = fits(schema.items) if schema.items is not None else _always
     return lambda value: type(value) is list and least <= len(value) <= most and all(map(item, value))
 
 
@@ -87,7 +87,7 @@ def _string(schema: Schema) -> Test:
 
 
 def _matching(text: str) -> Test:
-    """The same names come again and again, and RE2 is slow to call."""
+    """Build a pattern check with a cache, because the same names recur and each call of RE2 is slow."""
     search = pattern(text).search
     remembered = lru_cache(maxsize=256)(lambda value: search(value) is not None)
     return lambda value: remembered(value) if len(value) < SHORT else search(value) is not None

@@ -11,7 +11,7 @@ MOST = 2**31 - 1
 
 
 def scaled(obj: Manifest, paths: Mapping[str, Any] | None, subresource: str = "") -> list[Cause]:
-    """What is wrong at the paths of a scale subresource; of a write to the status, only at those below it."""
+    """Validate the fields at the paths of the scale subresource. A status update skips `specReplicasPath`."""
     if not paths:
         return []
     counted = ["statusReplicasPath"] if subresource == "status" else ["specReplicasPath", "statusReplicasPath"]
@@ -36,7 +36,7 @@ def _replicas(obj: Manifest, path: str) -> list[Cause]:
 
 
 def _at(obj: Manifest, path: str, wanted: type, name: str) -> tuple[Any, str]:
-    """The value at a path, or why it is none of the wanted type."""
+    """Return the value at a path, and an error message if it has the wrong type."""
     fields = path.removeprefix(".").split(".")
     value: Any = obj
     for each in fields:

@@ -15,19 +15,19 @@ _AROUND = (None, "", "metadata", "metadata")
 
 
 def embedded(schema: Schema, obj: dict[str, Any]) -> list[Cause]:
-    """What is wrong with the resources that stand inside of an object."""
+    """Validate the embedded resources of an object."""
     return (
         [cause for name, below, at in _children(schema, obj, "") for cause in _embedded(name, below, at)]
-        if _below(schema)
+        if _has_embedded_resource(schema)
         else []
     )
 
 
 @lru_cache(maxsize=16_384)
-def _below(schema: Schema) -> bool:
-    """Is there a place for a resource below this node?"""
+def _has_embedded_resource(schema: Schema) -> bool:
+    """Return True if a descendant of this node is an embedded resource."""
     children = [*schema.properties.values(), *(each for each in (schema.items, schema.additional) if each is not None)]
-    return any(child.embedded_resource or _below(child) for child in children if not child.reference)
+    return any(child.embedded_resource or _has_embedded_resource(child) for child in children if not child.reference)
 
 
 def _embedded(schema: Schema, value: Any, path: str) -> list[Cause]:
@@ -62,12 +62,12 @@ def _resource(value: dict[str, Any], path: str) -> list[Cause]:
 
 
 def _metadata(value: dict[str, Any], path: str) -> list[Cause]:
-    """The rules that hold for all metadata; one without a name is looked at as if it had one."""
+    """Apply the rules for all metadata. A missing name is allowed."""
     given = value.get("metadata")
     reading = Reading()
     read = {} if given is None else codec.codec(OBJECT_META).read(given, _AROUND, reading)
     if given is None or reading.mismatch:
-        return []  # what cannot be read is nothing that these rules are about
+        return []  # these rules do not cover metadata that cannot be decoded
     named = read if read.get("name") else read | {"name": "fakename"}
     found = metadata.check({"metadata": named}, namespaced=bool(read.get("namespace")), name=path_segment)
     return [Cause(cause.reason, cause.message, child(path, cause.field)) for cause in found]
@@ -82,7 +82,7 @@ def _api_version(value: Any) -> str:
 
 
 def kind_problem(kind: str) -> str:
-    """Why the text is no kind, or nothing."""
+    """Return the reason why the text is not a valid kind, or ""."""
     problems = label_1035(kind.lower())
     return f"may have mixed case, but should otherwise match: {','.join(problems)}" if problems else ""
 

@@ -20,15 +20,15 @@ from policy.cel.error import CelError, Exhausted
 from policy.cel.types import DYN, Type, optional_of
 from policy.cel.values import ABSENT, Optional
 
-LONGEST_MESSAGE = 5120  # bytes of what a messageExpression says
-TOTAL = 10 * LIMIT  # what all rules of one object may cost together, as Kubernetes has it
+LONGEST_MESSAGE = 5120  # the maximum bytes of the result of a messageExpression
+TOTAL = 10 * LIMIT  # the budget for all rules of one object, as in Kubernetes
 SPENT = "validation failed due to running out of cost budget, no further validation rules will be run"
 CANCELLED = "operation cancelled: actual cost limit exceeded"
 
 
 @dataclass(frozen=True, slots=True)
 class _Rule:
-    """A compiled rule, or why it could not be compiled (which was found when the definition was accepted)."""
+    """A compiled rule, or its compile error."""
 
     raw: Mapping[str, Any]
     program: cel.Program | None = None
@@ -41,13 +41,13 @@ class _Rule:
 
     @property
     def said(self) -> str:
-        """The rule in a message: by its own message, else as it is written."""
+        """The rule's message, or its expression if it has none."""
         return str(self.raw.get("message") or self.raw["rule"]).strip()
 
 
 @dataclass(frozen=True, slots=True)
 class _Node:
-    """The rules of one node of a schema and of those below it that have any."""
+    """The rules of one schema node, and its children that have rules."""
 
     schema: Schema
     resource: bool
@@ -59,21 +59,21 @@ class _Node:
 
 
 @dataclass(frozen=True, slots=True)
-class _Known:
-    """What is known of the old value: the node's own, else that of the nearest one above which has any."""
+class _OldValue:
+    """The correlation with the old value: the node's own, or else that of the nearest ancestor that has one."""
 
     own: Correlation | None = None
     above: Correlation | None = None
 
-    def key(self, name: str) -> "_Known":
+    def key(self, name: str) -> "_OldValue":
         if self.own is None:
             return self
         if self.above is None and name in ("apiVersion", "kind"):
-            return _Known()
-        return _Known(self.own.key(name), self.own)
+            return _OldValue()
+        return _OldValue(self.own.key(name), self.own)
 
-    def index(self, place: int) -> "_Known":
-        return self if self.own is None else _Known(self.own.index(place), self.own)
+    def index(self, place: int) -> "_OldValue":
+        return self if self.own is None else _OldValue(self.own.index(place), self.own)
 
     @property
     def unchanged(self) -> bool:
@@ -81,8 +81,8 @@ class _Known:
         return nearest is not None and nearest.unchanged()
 
 
-class _Purse:
-    """What the rules of one object may still cost; empty for good once a rule was cut short."""
+class _ObjectBudget:
+    """The remaining budget for the rules of one object. It stays empty after a rule is cancelled."""
 
     __slots__ = ("left",)
 
@@ -101,7 +101,7 @@ class _Purse:
             self.left -= min(budget.spent, budget.limit)
 
     def emptied(self, rule: "_Rule") -> str:
-        """What is said of the rule that was cut short; no other one is run after it."""
+        """Empty the budget, so that no other rule runs, and return the message for the cancelled rule."""
         alone = self.left > 0
         self.left = -1
         return (
@@ -113,14 +113,14 @@ class _Purse:
 
 @dataclass(frozen=True, slots=True)
 class _Site:
-    """A value with its rules: where it stands, what it was, and what may still be spent on it."""
+    """A value with its rules, path, old value and remaining budget."""
 
     node: _Node
     value: Any
     old: Any
     path: str
-    known: _Known
-    purse: _Purse
+    known: _OldValue
+    purse: _ObjectBudget
 
     @property
     def field(self) -> str:
@@ -128,7 +128,7 @@ class _Site:
 
     @property
     def kind(self) -> str:
-        """What is shown in place of a value when a rule fails to run."""
+        """The type name that replaces the value in the message of a rule that fails to run."""
         return "object" if self.node.resource else self.node.schema.type
 
     def under(self, name: str, path: str, node: _Node) -> "_Site":
@@ -138,29 +138,29 @@ class _Site:
 
 
 def present(schema: Schema) -> bool:
-    """Has the definition any rules?"""
-    return _compiled(schema) is not None
+    """Return True if the schema has any validation rules."""
+    return _compile_root(schema) is not None
 
 
 def broken(schema: Schema, obj: Manifest, old: Manifest | None, root: Correlation | None) -> list[Cause]:
-    """The rules that the object breaks; those about a change only where there is an old value."""
-    node = _compiled(schema)
-    return [] if node is None else _broken(_Site(node, obj, old, "", _Known(root), _Purse()))
+    """Return a cause for each rule that the object violates. Transition rules run only where there is an old value."""
+    node = _compile_root(schema)
+    return [] if node is None else _violations(_Site(node, obj, old, "", _OldValue(root), _ObjectBudget()))
 
 
 def broken_by_default(schema: Schema, default: Any, path: str) -> list[Cause]:
-    """The rules of a field that its default breaks, as it is written: the defaults of fields below are not filled in before."""
+    """Return a cause for each rule that a default violates. The defaults of nested fields are not applied first."""
     node = _compile(schema, schema, resource=False)
-    return [] if node is None else _broken(_Site(node, default, None, path, _Known(), _Purse()))
+    return [] if node is None else _violations(_Site(node, default, None, path, _OldValue(), _ObjectBudget()))
 
 
 @lru_cache(maxsize=256)
-def _compiled(schema: Schema) -> _Node | None:
+def _compile_root(schema: Schema) -> _Node | None:
     return _compile(schema, schema, resource=True)
 
 
 def _compile(said: Schema, schema: Schema, *, resource: bool) -> _Node | None:
-    """The rules that `said` states of values of `schema`; the two differ below `allOf`, which has no types."""
+    """Compile the rules in `said` for values of `schema`. The two differ below `allOf`, which has no types."""
     properties = {
         name: node
         for name, each in said.properties.items()
@@ -181,13 +181,13 @@ def _compile(said: Schema, schema: Schema, *, resource: bool) -> _Node | None:
 
 
 def variables(schema: Schema, raw: Mapping[str, Any], *, resource: bool) -> dict[str, Type]:
-    """What a rule of this node may speak of: the value and the old one, with their types."""
+    """Return the types of `self` and `oldSelf` for a rule of this node."""
     kind = declared(schema, resource=resource) or DYN
     return {"self": kind, "oldSelf": optional_of(kind) if raw.get("optionalOldSelf") else kind}
 
 
 def compiled(text: str, known: Mapping[str, Type]) -> cel.Program:
-    """A text of a rule. Raises CelError."""
+    """Compile an expression of a rule. Raises CelError."""
     return cel.prepare(text, cel.Environment(known, cel.default()))
 
 
@@ -205,27 +205,27 @@ def _message_program(raw: Mapping[str, Any], known: Mapping[str, Type]) -> cel.P
     try:
         return compiled(raw["messageExpression"], known)
     except CelError:
-        return None  # refused with the definition; of one that was kept, the plain message is shown
+        return None  # a new CRD is rejected for this; an existing one uses the plain message
 
 
-def _broken(site: _Site) -> list[Cause]:
-    """The rules that are broken at a site and below it."""
+def _violations(site: _Site) -> list[Cause]:
+    """Evaluate the rules of a value and of its descendants."""
     if site.value is None or site.purse.left < 0:
         return []
-    causes = _here(site)
+    causes = _own_violations(site)
     for each in site.node.all_of:
-        causes += _broken(replace(site, node=each, known=_Known(None, site.known.above)))
-    for below in _below(site):
-        causes += _broken(below)
+        causes += _violations(replace(site, node=each, known=_OldValue(None, site.known.above)))
+    for below in _children(site):
+        causes += _violations(below)
     return causes
 
 
-def _below(site: _Site) -> Iterator[_Site]:
-    """What stands under a value and has rules of its own."""
+def _children(site: _Site) -> Iterator[_Site]:
+    """Yield the children of a value that have rules."""
     node, value = site.node, site.value
     match value:
         case list() if node.items is not None:
-            before = by_key(node.schema, site.old) if _keyed(node.schema) and isinstance(site.old, list) else {}
+            before = by_key(node.schema, site.old) if _is_map_list(node.schema) and isinstance(site.old, list) else {}
             for place, item in enumerate(value):
                 old = before.get(key_of(node.schema, item))
                 yield _Site(node.items, item, old, index(site.path, place), site.known.index(place), site.purse)
@@ -238,12 +238,12 @@ def _below(site: _Site) -> Iterator[_Site]:
                     yield site.under(name, child(site.path, name), node.properties[name])
 
 
-def _keyed(schema: Schema) -> bool:
+def _is_map_list(schema: Schema) -> bool:
     return schema.list_type == ListType.MAP and bool(schema.list_keys)
 
 
-def _here(site: _Site) -> list[Cause]:
-    """The rules of this node, in their order, until one is cut short."""
+def _own_violations(site: _Site) -> list[Cause]:
+    """Evaluate the rules of this node in order, until the budget is used up."""
     node, causes = site.node, list[Cause]()
     if not node.rules:
         return causes
@@ -251,9 +251,9 @@ def _here(site: _Site) -> list[Cause]:
         seen = view(node.schema, site.value, resource=node.resource)
         before = None if site.old is None else view(node.schema, site.old, resource=node.resource)
     except CelError as error:
-        return [invalid(site.field, site.kind, _failed(error, node.rules[0]))]
+        return [invalid(site.field, site.kind, _failure_message(error, node.rules[0]))]
     for rule in node.rules:
-        cause = _tried(rule, site, seen, before)
+        cause = _evaluate_rule(rule, site, seen, before)
         if cause is not None:
             causes.append(cause)
         if site.purse.left < 0:
@@ -261,7 +261,7 @@ def _here(site: _Site) -> list[Cause]:
     return causes
 
 
-def _tried(rule: _Rule, site: _Site, seen: Any, before: Any) -> Cause | None:
+def _evaluate_rule(rule: _Rule, site: _Site, seen: Any, before: Any) -> Cause | None:
     if rule.program is None:
         return invalid(site.field, site.kind, f"rule compile error: {rule.problem}")
     if rule.about_change and before is None and not rule.raw.get("optionalOldSelf"):
@@ -272,10 +272,10 @@ def _tried(rule: _Rule, site: _Site, seen: Any, before: Any) -> Cause | None:
     except Exhausted:
         return invalid(site.field, site.kind, site.purse.emptied(rule))
     except CelError as error:
-        return invalid(site.field, site.kind, _failed(error, rule))
+        return invalid(site.field, site.kind, _failure_message(error, rule))
     if holds is True or (not rule.about_change and site.known.unchanged):
         return None
-    return _refusal(rule, site, bindings)
+    return _violation(rule, site, bindings)
 
 
 def _old(rule: _Rule, before: Any) -> dict[str, Any]:
@@ -284,14 +284,14 @@ def _old(rule: _Rule, before: Any) -> dict[str, Any]:
     return {} if before is None else {"oldSelf": before}
 
 
-def _failed(error: CelError, rule: _Rule) -> str:
+def _failure_message(error: CelError, rule: _Rule) -> str:
     said = gocel.failed(error)
     if said == "no such overload":
         return f"'{said}': call arguments did not match a supported operator, function or macro signature for rule: {rule.said}"
     return f"{said} evaluating rule: {rule.said}"
 
 
-def _refusal(rule: _Rule, site: _Site, bindings: Mapping[str, Any]) -> Cause:
+def _violation(rule: _Rule, site: _Site, bindings: Mapping[str, Any]) -> Cause:
     detail = _message(rule, site, bindings)
     below = field_path(rule.raw.get("fieldPath") or "")
     at = (child(site.path, below) if below else site.path) or NOWHERE
@@ -307,7 +307,7 @@ def _refusal(rule: _Rule, site: _Site, bindings: Mapping[str, Any]) -> Cause:
 
 
 def _message(rule: _Rule, site: _Site, bindings: Mapping[str, Any]) -> str:
-    """What the rule says when it is broken; a messageExpression without a usable result is passed over."""
+    """Return the message of a violated rule. A messageExpression without a usable result is ignored."""
     otherwise = rule.said if rule.raw.get("message") else f"failed rule: {rule.said}"
     if rule.message is None:
         return otherwise

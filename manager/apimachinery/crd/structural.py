@@ -44,7 +44,7 @@ _KEPT = (
 
 
 def from_crd_version(version: Mapping[str, Any]) -> Schema:
-    """The schema of one of `spec.versions`: a resource, with the metadata that every object has. Without a schema, anything."""
+    """Build the schema of an entry of `spec.versions`, with the standard metadata. Without a schema, any field is allowed."""
     raw = (version.get("schema") or {}).get("openAPIV3Schema")
     root = Schema(type="object", preserve_unknown=True) if raw is None else read(raw)
     _as_resource(root, raw or {})
@@ -52,7 +52,7 @@ def from_crd_version(version: Mapping[str, Any]) -> Schema:
 
 
 def read(raw: Mapping[str, Any]) -> Schema:
-    """One JSONSchemaProps and all below it."""
+    """Convert a JSONSchemaProps and its children to a Schema."""
     node = Schema(
         type=raw.get("type") or "",
         properties={name: read(each) for name, each in (raw.get("properties") or {}).items()},
@@ -93,7 +93,7 @@ def _constraints(raw: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _as_resource(node: Schema, raw: Mapping[str, Any]) -> None:
-    """What every resource has; a definition may restrict metadata.name and metadata.generateName."""
+    """Add the fields that every resource has. A CRD may restrict metadata.name and metadata.generateName."""
     described = raw.get("properties") or {}
     for name in ("apiVersion", "kind"):
         node.properties.setdefault(name, Schema(type="string"))
@@ -109,7 +109,7 @@ def _as_resource(node: Schema, raw: Mapping[str, Any]) -> None:
 
 
 def prune(schema: Schema, obj: Manifest) -> tuple[Manifest, list[str]]:
-    """The object without what its schema does not know, and the paths of that, sorted. Metadata is left as it is."""
+    """Return the object without unknown fields, and the sorted paths of those fields. Metadata is not pruned."""
     unknown: list[str] = []
     pruned = _prune(schema, obj, "", unknown, resource=True)
     return pruned, sorted(unknown)
@@ -117,7 +117,7 @@ def prune(schema: Schema, obj: Manifest) -> tuple[Manifest, list[str]]:
 
 def _prune(schema: Schema | None, value: Any, path: str, unknown: list[str], *, resource: bool = False) -> Any:
     if schema is not None and schema.preserve_unknown:
-        return _spare(schema, value, path, unknown, resource=resource)
+        return _prune_preserving_unknown(schema, value, path, unknown, resource=resource)
     match value:
         case dict():
             kept = {}
@@ -136,8 +136,8 @@ def _prune(schema: Schema | None, value: Any, path: str, unknown: list[str], *, 
     return value
 
 
-def _spare(schema: Schema, value: Any, path: str, unknown: list[str], *, resource: bool) -> Any:
-    """Unknown fields stay here, and known ones are pruned by their own schema."""
+def _prune_preserving_unknown(schema: Schema, value: Any, path: str, unknown: list[str], *, resource: bool) -> Any:
+    """Keep the unknown fields at this level, and prune the known ones by their own schemas."""
     match value:
         case dict() if schema.properties or schema.additional is not None:
             kept = {}
@@ -152,11 +152,11 @@ def _spare(schema: Schema, value: Any, path: str, unknown: list[str], *, resourc
 
 
 def _item(schema: Schema, value: Any, path: str, unknown: list[str]) -> Any:
-    return _spare(schema, value, path, unknown, resource=False)
+    return _prune_preserving_unknown(schema, value, path, unknown, resource=False)
 
 
 def drop_nulls(schema: Schema, obj: Manifest) -> Manifest:
-    """Without the nulls of fields that may not be null and have no default; those with a default get it in `default`."""
+    """Remove nulls from fields that are not nullable and have no default. `default` replaces the others."""
     dropped: Manifest = _drop_nulls(schema, obj)
     return dropped
 
@@ -179,7 +179,7 @@ def _drop_nulls(schema: Schema | None, value: Any) -> Any:
 
 
 def default(schema: Schema, obj: Manifest) -> Manifest:
-    """The object with the defaults of its schema, where a field is not there or is null and may not be."""
+    """Apply the schema's defaults to missing fields, and to null fields that are not nullable."""
     filled: Manifest = _default(schema, obj)
     return filled
 
@@ -191,7 +191,7 @@ def _default(schema: Schema | None, value: Any) -> Any:
         case dict() if schema.properties or schema.additional is not None:
             return _default_object(schema, value)
         case list() if schema.items is not None:
-            return [_default(schema.items, _given(schema.items, below)) for below in value]
+            return [_default(schema.items, _default_if_null(schema.items, below)) for below in value]
     return value
 
 
@@ -204,11 +204,11 @@ def _default_object(schema: Schema, value: Manifest) -> Manifest:
         child_schema = schema.child(name)
         # The defaults of ObjectMeta's schema are Go's zero values, which the server does not write.
         if child_schema is not None and not child_schema.reference:
-            filled[name] = _default(child_schema, _given(child_schema, below))
+            filled[name] = _default(child_schema, _default_if_null(child_schema, below))
     return filled
 
 
-def _given(schema: Schema, value: Any) -> Any:
+def _default_if_null(schema: Schema, value: Any) -> Any:
     return deepcopy(schema.default) if value is None and not schema.nullable else value
 
 
@@ -221,13 +221,13 @@ def validate(
     scale: Mapping[str, Any] | None = None,
     before: Sequence[Cause] = (),
 ) -> list[Cause]:
-    """Why the object is refused: `before` (what the checks of metadata found), then types and constraints, lists, and rules.
+    """Validate a pruned and defaulted object. The causes are `before` (from metadata), then constraints, lists and rules.
 
-    With `old` it is an update: what has not changed is not held against it (ratcheting), and transition rules run. With the
-    subresource `status` only that part is held against the schema. The object is pruned and has its defaults.
+    With `old`, this is an update: errors in unchanged values are ignored (ratcheting), and transition rules run. For the
+    subresource `status`, only the status is validated against the schema.
     """
     root = None if old is None else Correlation(obj, old, schema)
-    causes = [*before, *_checked(schema, obj, root, subresource), *scaled(obj, scale, subresource)]
+    causes = [*before, *_check_constraints(schema, obj, root, subresource), *scaled(obj, scale, subresource)]
     if subresource != "status":
         causes += embedded(schema, obj)
     if old is None or not unique(schema, old):
@@ -239,7 +239,7 @@ def validate(
     return [*causes, *rules.broken(schema, obj, old, root)]
 
 
-def _checked(schema: Schema, obj: Manifest, root: Correlation | None, subresource: str) -> list[Cause]:
+def _check_constraints(schema: Schema, obj: Manifest, root: Correlation | None, subresource: str) -> list[Cause]:
     if subresource != "status":
         return constraints.check(schema, obj, root)
     below = schema.child("status")

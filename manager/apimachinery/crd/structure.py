@@ -38,8 +38,8 @@ _NOT_NESTED: tuple[tuple[str, str], ...] = (
 
 
 def violations(raw: _Raw, path: str) -> list[Cause]:
-    """Why the schema (JSON) at `path` is not structural, in the order of the messages."""
-    found = [*_invariants(raw, _ROOT, path), *_complete(raw, raw, path, path)]
+    """Return the reasons why the JSON schema at `path` is not structural, sorted by field and message."""
+    found = [*_invariants(raw, _ROOT, path), *_completeness_errors(raw, raw, path, path)]
     return sorted(found, key=lambda cause: f"{cause.field}: {cause.message}")
 
 
@@ -53,8 +53,8 @@ def _invariants(raw: _Raw, level: str, path: str) -> Iterator[Cause]:
         yield from _invariants(each, _FIELD, key(child(path, "properties"), name))
     yield from _additional(raw, level, path)
     yield from _extensions(raw, path)
-    yield from _values(raw, path, _skipped(raw))
-    yield from _typed(raw, kind, level, path)
+    yield from _values(raw, path, _int_or_string_keywords(raw))
+    yield from _type_errors(raw, kind, level, path)
     yield from _meta(raw, level, path)
     if raw.get(EMBEDDED) and not raw.get(PRESERVE) and not raw.get("properties"):
         yield required(
@@ -82,7 +82,7 @@ def _extensions(raw: _Raw, path: str) -> Iterator[Cause]:
                 yield invalid(child(path, each), True, "must be false if x-kubernetes-int-or-string is true")
 
 
-def _typed(raw: _Raw, kind: str, level: str, path: str) -> Iterator[Cause]:
+def _type_errors(raw: _Raw, kind: str, level: str, path: str) -> Iterator[Cause]:
     place = child(path, "type")
     if raw.get(EMBEDDED) and kind != "object":
         why = "must be object if x-kubernetes-embedded-resource is true"
@@ -94,7 +94,7 @@ def _typed(raw: _Raw, kind: str, level: str, path: str) -> Iterator[Cause]:
 
 
 def _meta(raw: _Raw, level: str, path: str) -> Iterator[Cause]:
-    """What stands in the schema for kind, apiVersion and metadata, which every resource has."""
+    """Validate the schemas of kind, apiVersion and metadata."""
     properties = raw.get("properties") or {}
     checked = level == _ROOT or bool(raw.get(EMBEDDED))
     for name in ("kind", "apiVersion"):
@@ -118,8 +118,8 @@ def _only_names(metadata: _Raw) -> bool:
     return said <= {"properties"} and set(metadata.get("properties") or {}) <= {"name", "generateName"}
 
 
-def _skipped(raw: _Raw) -> frozenset[str]:
-    """Where the two types of int-or-string are spelled out, which is allowed in these two places."""
+def _int_or_string_keywords(raw: _Raw) -> frozenset[str]:
+    """Return the keywords that spell out the two types of int-or-string, which is allowed in `anyOf` and in `allOf[0]`."""
     skipped = set()
     if raw.get("anyOf") == _INT_OR_STRING:
         skipped.add("anyOf")
@@ -142,7 +142,9 @@ def _values(raw: _Raw, path: str, skipped: frozenset[str] = frozenset()) -> Iter
             pattern(raw["pattern"])
         except CelError as error:
             yield invalid(
-                child(path, "pattern"), raw["pattern"], f"must be a valid regular expression, but isn't: {_words(error)}"
+                child(path, "pattern"),
+                raw["pattern"],
+                f"must be a valid regular expression, but isn't: {_go_regexp_error(error)}",
             )
 
 
@@ -158,8 +160,8 @@ _GO_WORDS = {
 }
 
 
-def _words(error: CelError) -> str:
-    """What RE2 says of a malformed expression, in the words of Go's library."""
+def _go_regexp_error(error: CelError) -> str:
+    """Convert RE2's error for a malformed pattern to Go's message."""
     cause = error.__cause__
     said = cause.args[0] if cause is not None and cause.args else error.message
     what, _, where = (said.decode(errors="replace") if isinstance(said, bytes) else str(said)).partition(": ")
@@ -181,23 +183,23 @@ def _nested(raw: _Raw, path: str, skipped: frozenset[str] = frozenset()) -> Iter
         yield forbidden(key(child(path, "properties"), "metadata"), "must not be specified in a nested context")
 
 
-def _complete(raw: _Raw, shape: _Raw, shape_path: str, path: str) -> Iterator[Cause]:
-    """What a junctor restricts must be there outside of it."""
+def _completeness_errors(raw: _Raw, shape: _Raw, shape_path: str, path: str) -> Iterator[Cause]:
+    """Require that each field named in `allOf`, `anyOf`, `oneOf` or `not` is also defined outside of it."""
     for junctor in _JUNCTORS:
         for place, each in enumerate(raw.get(junctor) or ()):
-            yield from _matched(each, shape, shape_path, index(child(path, junctor), place))
+            yield from _undefined_fields(each, shape, shape_path, index(child(path, junctor), place))
     if raw.get("not") is not None:
-        yield from _matched(raw["not"], shape, shape_path, child(path, "not"))
+        yield from _undefined_fields(raw["not"], shape, shape_path, child(path, "not"))
 
 
-def _matched(raw: _Raw, shape: _Raw | None, shape_path: str, path: str) -> Iterator[Cause]:
+def _undefined_fields(raw: _Raw, shape: _Raw | None, shape_path: str, path: str) -> Iterator[Cause]:
     if shape is None:
         yield required(shape_path, f"because it is defined in {path}")
         return
-    yield from _complete(raw, shape, shape_path, path)
+    yield from _completeness_errors(raw, shape, shape_path, path)
     if isinstance(raw.get("items"), Mapping):
-        yield from _matched(raw["items"], shape.get("items"), child(shape_path, "items"), child(path, "items"))
+        yield from _undefined_fields(raw["items"], shape.get("items"), child(shape_path, "items"), child(path, "items"))
     known = shape.get("properties") or {}
     for name, each in (raw.get("properties") or {}).items():
         place, said = key(child(shape_path, "properties"), name), key(child(path, "properties"), name)
-        yield from _matched(each, known.get(name), place, said)
+        yield from _undefined_fields(each, known.get(name), place, said)

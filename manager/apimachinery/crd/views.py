@@ -19,12 +19,12 @@ _RESERVED = re.compile(
     "true|false|null|in|as|break|const|continue|else|for|function|if|import|let|loop|package|namespace|return|var|void|while"
 )
 _ESCAPES = {"__": "__underscores__", ".": "__dot__", "-": "__dash__", "/": "__slash__"}
-METADATA = ("name", "generateName")  # what rules see of the metadata of a resource
+METADATA = ("name", "generateName")  # the metadata fields that rules can read
 
 
 @lru_cache(maxsize=4096)
 def escaped(name: str) -> str | None:
-    """The name of a field in CEL, or None when it has none."""
+    """Return the CEL name of a field, or None if CEL cannot access it."""
     if _RESERVED.fullmatch(name):
         return f"__{name}__"
     if not re.fullmatch(r"[a-zA-Z_./-][a-zA-Z0-9_./-]*", name):
@@ -33,8 +33,8 @@ def escaped(name: str) -> str | None:
 
 
 def view(schema: Schema, value: Any, *, resource: bool = False) -> Any:
-    """The value as rules of this node see it. Raises CelError for a string that is not of its format."""
-    if not resource and _as_is(schema):
+    """Convert a value for the rules of this node. Raises CelError for a string that does not match its format."""
+    if not resource and _needs_no_conversion(schema):
         return value
     match value:
         case dict():
@@ -57,7 +57,7 @@ def _object(schema: Schema, value: dict[str, Any], *, resource: bool) -> dict[st
     seen = {}
     for name, below in value.items():
         child, known = schema.properties.get(name), escaped(name)
-        if child is None or known is None or below is None:  # a field that is null is not there
+        if child is None or known is None or below is None:  # a null field counts as absent
             continue
         if resource and name == "metadata":
             seen[known] = {each: below[each] for each in METADATA if each in below}
@@ -67,7 +67,7 @@ def _object(schema: Schema, value: dict[str, Any], *, resource: bool) -> dict[st
 
 
 def _list(schema: Schema, items: list[Any]) -> list[Any]:
-    """The list with how it is compared and added to: sets and maps know no order."""
+    """Wrap a list of type `set` or `map`, so that comparison ignores order and `+` merges by key."""
     match schema.list_type:
         case ListType.SET:
             return KeyedList(items, canonical)
@@ -77,15 +77,15 @@ def _list(schema: Schema, items: list[Any]) -> list[Any]:
 
 
 def _entry(item: Any, names: Sequence[str]) -> Hashable:
-    """The keys of an item of a map; what is no object, as only an expression brings along, is its own."""
+    """Return the key of an item in a `map` list. A non-object, which only an expression can add, is its own key."""
     if not isinstance(item, Mapping):
         return canonical(item)
-    # By the plain names, although fields have those of CEL by now: a real server finds no such keys, either.
+    # Look up the unescaped names although the fields are escaped by now. A real server also misses escaped keys.
     return tuple(canonical(item.get(name)) for name in names)
 
 
 def canonical(value: Any) -> Hashable:
-    """A value of which two are equal where the values are the same, types included: 1 is not 1.0."""
+    """Return a hashable form that is equal only for equal values of the same type: 1 differs from 1.0."""
     match value:
         case dict():
             return frozenset((name, canonical(below)) for name, below in value.items())
@@ -97,8 +97,8 @@ def canonical(value: Any) -> Hashable:
 
 
 @lru_cache(maxsize=4096)
-def _as_is(schema: Schema) -> bool:
-    """Does every value of this node look the same to a rule?"""
+def _needs_no_conversion(schema: Schema) -> bool:
+    """Return True if values of this node need no conversion for rules."""
     if schema.embedded_resource or schema.type == "number" or (schema.type == "string" and schema.format in _FORMATS):
         return False
     if schema.list_type != ListType.ATOMIC or any(child.nullable for child in schema.properties.values()):
@@ -106,7 +106,7 @@ def _as_is(schema: Schema) -> bool:
     if any(escaped(name) != name for name in schema.properties):
         return False
     below = [*schema.properties.values(), schema.items, schema.additional]
-    return all(child is None or child.reference != "" or _as_is(child) for child in below)
+    return all(child is None or child.reference != "" or _needs_no_conversion(child) for child in below)
 
 
 def _bytes(text: str) -> bytes:

@@ -6,13 +6,13 @@ from apis.meta import Manifest
 
 
 def make(account: Manifest, now: datetime) -> None:
-    """References by name."""
+    """Reduce the Secret references of a new ServiceAccount to names."""
     del now
     _names(account)
 
 
 def mend(new: Manifest, old: Manifest) -> None:
-    """References by name."""
+    """Reduce the Secret references of an updated ServiceAccount to names."""
     del old
     _names(new)
 

@@ -7,7 +7,7 @@ from manager.apimachinery.kinds import times
 
 
 def make(service: Manifest, now: datetime) -> None:
-    """Without a Service behind it, it is local."""
+    """Mark an APIService as Available if it has no Service, which means that it is local."""
     if service["spec"].get("service"):
         return
     condition = {

@@ -4,15 +4,15 @@ import base64
 import binascii
 
 WRONG = "illegal base64 data"
-"""How Go begins to complain."""
+"""The start of Go's error message."""
 
 
 class NotBase64(ValueError):
-    """A text that is no base64; the message is Go's."""
+    """Invalid base64, with Go's error message."""
 
 
 def canonical(text: str) -> str:
-    """The same bytes without line ends. Raises NotBase64."""
+    """Return the canonical encoding, without line breaks. Raises NotBase64."""
     bare = text.replace("\r", "").replace("\n", "")
     try:
         return base64.b64encode(base64.b64decode(bare, validate=True)).decode()
@@ -24,7 +24,7 @@ _ALPHABET = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz01234
 
 
 def _fault(text: str) -> int:
-    """The offset that Go names: of a stray character, of padding at a wrong place, or of the group that is not finished."""
+    """Return the offset that Go reports: of an invalid character, of misplaced padding, or of an incomplete group."""
     place = 0
     for index, char in enumerate(text):
         if char in "\r\n":

@@ -12,13 +12,13 @@ _MOST = 3
 
 
 def count(obj: Manifest, *path: str) -> int:
-    """A number, or 0 when it is not there."""
+    """Return the number at a path, or 0 if it is missing."""
     found: int = at(obj, *path) or 0
     return found
 
 
 def text(obj: Manifest, *path: str, default: str = "") -> str:
-    """A text, or what stands for one that is not there."""
+    """Return the string at a path, or `default` if it is missing or empty."""
     found: str = at(obj, *path) or default
     return found
 
@@ -36,7 +36,7 @@ def labels(given: Mapping[str, str] | None) -> str:
 
 
 def selector(given: Manifest | None, *, empty: str = NONE) -> str:
-    """A label selector as the server writes it; one that is not there matches nothing, and is written as nothing."""
+    """Format a label selector as the server does. A missing or empty selector is shown as `empty`."""
     if given is None:
         return empty
     pairs = [(key, f"{key}={value}") for key, value in (given.get("matchLabels") or {}).items()]
@@ -63,7 +63,7 @@ def containers(template: Manifest | None) -> list[str]:
 
 
 def some(items: Sequence[str], *, nothing: str = UNSET, total: int | None = None) -> str:
-    """The first three, and how many more there are."""
+    """Show the first three items, and the number of the others."""
     shown = ",".join(items[:_MOST])
     more = (len(items) if total is None else total) - _MOST
     if len(items) > _MOST and more > 0:
@@ -72,7 +72,7 @@ def some(items: Sequence[str], *, nothing: str = UNSET, total: int | None = None
 
 
 def flag(value: Any) -> str:
-    """A boolean as Go prints it where the column is a text."""
+    """Format a boolean for a string column."""
     return UNSET if value is None else "True" if value else "False"
 
 
@@ -90,6 +90,6 @@ def condition(obj: Manifest, type_: str) -> Manifest | None:
 
 
 def is_true(obj: Manifest, type_: str) -> bool:
-    """Is a condition True?"""
+    """Return True if the status of the condition is True."""
     found = condition(obj, type_)
     return found is not None and found.get("status") == "True"

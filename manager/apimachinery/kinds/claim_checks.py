@@ -12,12 +12,12 @@ _FIXED = "spec is immutable after creation except resources.requests and volumeA
 
 
 def claim(obj: Manifest) -> Iterator[Cause]:
-    """A claim."""
+    """Validate a PersistentVolumeClaim."""
     yield from spec(obj["spec"], "spec")
 
 
 def claim_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Of a claim, hardly anything changes; a bound one may grow."""
+    """Validate an update. The spec is mostly immutable, but a bound claim may grow."""
     yield from metadata.standard_finalizers(new)
     yield from claim(new)
     bound = new.get("status", {}).get("phase") == "Bound"
@@ -31,7 +31,7 @@ def claim_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def spec(given: Manifest, path: str) -> Iterator[Cause]:
-    """What is claimed."""
+    """Validate the spec of a claim."""
     modes = given.get("accessModes") or ()
     if not modes:
         yield causes.required(f"{path}.accessModes", "at least 1 access mode is required")
@@ -57,7 +57,7 @@ def _size(given: Manifest) -> str:
 
 
 def _fixed_part(given: Manifest, old: Manifest, *, bound: bool) -> Manifest:
-    """What has to stay: not the volume that it is bound to, and not the size of one that is."""
+    """Return the immutable fields. An unset volumeName or storageClassName may be set, and a bound claim may be resized."""
     free = {"volumeName"} if not old.get("volumeName") else set()
     free |= {"resources", "volumeAttributesClassName"} if bound else set()
     free |= {"storageClassName"} if old.get("storageClassName") is None else set()

@@ -11,7 +11,7 @@ _SOURCES = (("", "PersistentVolumeClaim"), ("snapshot.storage.k8s.io", "VolumeSn
 
 
 def make_claim(claim: Manifest, now: datetime) -> None:
-    """Pending, protected while it is in use, with its data source under both names."""
+    """Set the phase Pending and the protection finalizer, and sync `dataSource` with `dataSourceRef`."""
     del now
     claim["status"] = {"phase": "Pending"}
     _protect(claim, CLAIM_FINALIZER)
@@ -19,12 +19,12 @@ def make_claim(claim: Manifest, now: datetime) -> None:
 
 
 def mend_claim(new: Manifest, old: Manifest) -> None:
-    """The data source under both names."""
+    """Sync `dataSource` with `dataSourceRef`."""
     _sources(new["spec"], old["spec"])
 
 
 def make_volume(volume: Manifest, now: datetime) -> None:
-    """Pending since now, and protected while it is bound."""
+    """Set the phase Pending and the protection finalizer."""
     volume["status"] = {"phase": "Pending", "lastPhaseTransitionTime": times.seconds(now)}
     _protect(volume, VOLUME_FINALIZER)
 
@@ -39,7 +39,7 @@ def _sources(spec: Manifest, old: Manifest | None) -> None:
     source, reference = spec.get("dataSource"), spec.get("dataSourceRef")
     in_use = bool(old and (old.get("dataSource") or old.get("dataSourceRef")))
     if source and not reference and not in_use and (source.get("apiGroup") or "", source["kind"]) not in _SOURCES:
-        # Others were always dropped without a word under this name.
+        # The server has always silently dropped other kinds in `dataSource`.
         del spec["dataSource"]
         return
     if source and not reference:

@@ -24,46 +24,46 @@ from policy.kube import quantity
 
 
 class Codec(Protocol):
-    """How one Go type is read. `plain` is the Python type whose values need no reading; `kind` is what Go calls a kind."""
+    """Decodes one Go type. Values of the Python type `plain` need no decoding, and `kind` is Go's reflect kind."""
 
     name: str
     kind: str
     plain: type | None
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """The value as it would be written back; `value` is not None."""
+        """Return the value as Go would encode it again. `value` is not None."""
         ...
 
     def zero(self) -> Any:
-        """What Go writes for a value that was never set."""
+        """Return the encoding of the zero value."""
         ...
 
     def empty(self, value: Any) -> bool:
-        """Does `omitempty` leave this value out?"""
+        """Return True if `omitempty` omits this value."""
         ...
 
 
 @dataclass(slots=True)
 class StringType:
-    """A string, or a type that is one."""
+    """A string, or a named string type."""
 
     name: str
     kind: str = "string"
     plain: type | None = str
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """A string as it is."""
+        """Accept a string unchanged."""
         if isinstance(value, str):
             return value
         reading.wrong(value, self, at)
         return ""
 
     def zero(self) -> Any:
-        """Empty."""
+        """The empty string."""
         return ""
 
     def empty(self, value: Any) -> bool:
-        """Empty."""
+        """True for the empty string."""
         return not value
 
 
@@ -76,7 +76,7 @@ class Truth:
     plain: type | None = bool
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """A bool as it is."""
+        """Accept a bool unchanged."""
         if isinstance(value, bool):
             return value
         reading.wrong(value, self, at)
@@ -87,7 +87,7 @@ class Truth:
         return False
 
     def empty(self, value: Any) -> bool:
-        """False."""
+        """True for false."""
         return not value
 
 
@@ -96,14 +96,14 @@ _LIMITS = {"int": 2**63, "int64": 2**63, "int32": 2**31, "int16": 2**15, "uint32
 
 @dataclass(slots=True)
 class IntType:
-    """An integer of a size."""
+    """An integer with a fixed size."""
 
     name: str
     kind: str
     plain: type | None = None
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """An integer that fits; `1.0` and `1e2` are none."""
+        """Accept an integer within range. `1.0` and `1e2` are not integers."""
         value = reading.whole(value)
         if type(value) is int and self._fits(value):
             return value
@@ -119,7 +119,7 @@ class IntType:
         return 0
 
     def empty(self, value: Any) -> bool:
-        """0."""
+        """True for 0."""
         return not value
 
 
@@ -132,7 +132,7 @@ class Real:
     plain: type | None = None
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """A number; whole ones are written without a point."""
+        """Accept a number. A whole number is encoded without a decimal point."""
         if type(value) in (int, float):
             return int(value) if value == int(value) else value
         reading.wrong(value, self, at)
@@ -143,7 +143,7 @@ class Real:
         return 0
 
     def empty(self, value: Any) -> bool:
-        """0."""
+        """True for 0."""
         return not value
 
 
@@ -167,17 +167,17 @@ class Bytes:
             return ""
 
     def zero(self) -> Any:
-        """Null in Go, and an empty text once it was stored."""
+        """An empty string. Go's zero value is null, but it is read back from storage as empty."""
         return ""
 
     def empty(self, value: Any) -> bool:
-        """No bytes."""
+        """True if there are no bytes."""
         return not value
 
 
 @dataclass(slots=True)
 class Pointer:
-    """A pointer: its value is there, however small, or it is not."""
+    """A pointer. It distinguishes a zero value from an absent one."""
 
     to: Codec
     name: str = ""
@@ -196,7 +196,7 @@ class Pointer:
         return None
 
     def empty(self, value: Any) -> bool:
-        """Only when it is not there."""
+        """True only for null."""
         return value is None
 
 
@@ -211,7 +211,7 @@ class SliceType:
     plain: type | None = None
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """The items; a null among them is a zero value."""
+        """Decode the items. A null item becomes the zero value."""
         if not isinstance(value, list):
             reading.wrong(value, self, at)
             return None
@@ -232,13 +232,13 @@ class SliceType:
         return None
 
     def empty(self, value: Any) -> bool:
-        """Nothing in it."""
+        """True if there are no items."""
         return not value
 
 
 @dataclass(slots=True)
 class Entries:
-    """A map with texts as keys."""
+    """A map with string keys."""
 
     of: Codec
     name: str
@@ -247,7 +247,7 @@ class Entries:
     plain: type | None = None
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """The entries; a null among them is a zero value."""
+        """Decode the entries. A null value becomes the zero value."""
         if not isinstance(value, dict):
             reading.wrong(value, self, at)
             return None
@@ -262,7 +262,7 @@ class Entries:
         return None
 
     def empty(self, value: Any) -> bool:
-        """Nothing in it."""
+        """True if there are no entries."""
         return not value
 
 
@@ -271,11 +271,11 @@ _CLEARED = "managedFields"
 
 @dataclass(slots=True)
 class Member:
-    """A field of a struct, ready to be read; `optional` ones are left out when they are empty."""
+    """A struct field with its codec. An `optional` field is omitted if it is empty."""
 
     codec: Codec
     written: str
-    path: str  # Go's: "ProbeHandler.httpGet"
+    path: str  # the path in Go's errors, such as "ProbeHandler.httpGet"
     optional: bool
     plain: type | None
     read: Callable[[Any, At, Reading], Any]
@@ -284,11 +284,11 @@ class Member:
 
 @dataclass(slots=True)
 class StructType:
-    """A struct. Its members are compiled when it is first looked into: it may contain itself, and most are never met."""
+    """A struct. Its members are compiled on first use, because a struct may contain itself and most are never used."""
 
-    whole: str  # with its path
+    whole: str  # the name with its import path
     name: str
-    short: str  # without its package
+    short: str  # the name without its package
     kind: str = "struct"
     plain: type | None = None
     _members: dict[str, Member] | None = None
@@ -305,7 +305,7 @@ class StructType:
         return self._members
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """The fields that Go would write back."""
+        """Return the fields that Go would encode again."""
         if not isinstance(value, dict):
             reading.wrong(value, self, at)
             return self.zero()
@@ -325,17 +325,17 @@ class StructType:
         return out
 
     def zero(self) -> Any:
-        """What Go writes of a struct in which nothing was set."""
+        """Return the encoding of a struct in which no field is set."""
         return {key: zero() for key, zero in self._always} if self.members else {}
 
     def empty(self, value: Any) -> bool:
-        """Never: `omitempty` does not look into structs."""
+        """True only for null, because `omitempty` never omits a struct."""
         return value is None
 
 
 @dataclass(slots=True)
 class Unmarshaler:
-    """A type that reads itself: what it does not like ends the reading."""
+    """A type with its own UnmarshalJSON. Its error stops the decoding."""
 
     name: str
     take: Callable[[Any, At], Any]
@@ -344,15 +344,15 @@ class Unmarshaler:
     plain: type | None = None
 
     def read(self, value: Any, at: At, reading: Reading) -> Any:
-        """Whatever it makes of the value; raises Undecodable."""
+        """Decode the value with the type's own function. Raises Undecodable."""
         return self.take(value, reading.at(at))
 
     def zero(self) -> Any:
-        """What it writes when it was never set."""
+        """Return the encoding of the zero value."""
         return self.nothing
 
     def empty(self, value: Any) -> bool:
-        """Never, but for what is not there at all."""
+        """True only for null."""
         return value is None
 
 
@@ -361,7 +361,7 @@ _NOT_FORM = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEin
 
 
 def canonical_quantity(value: Any, at: At = None) -> str:
-    """A quantity as it is written; raises Undecodable. A number is one, too."""
+    """Return the canonical form of a quantity, which may be a string or a number. Raises Undecodable."""
     del at
     return _canonical(value if isinstance(value, str) else _number(value))
 
@@ -408,7 +408,7 @@ def _int_or_string(value: Any, at: At) -> int | str:
     raise Undecodable(mismatch(value, "int32", at, literal=type(value) in (int, float)))
 
 
-def _as_it_is(value: Any, at: At) -> Any:
+def _unchanged(value: Any, at: At) -> Any:
     del at
     return value
 
@@ -437,14 +437,14 @@ _META = "k8s.io/apimachinery/pkg/apis/meta/v1"
 _EXTENSIONS = "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 QUANTITY = "k8s.io/apimachinery/pkg/api/resource.Quantity"
 
-_OWN: dict[str, tuple[Callable[[Any, At], Any], Any]] = {
+_UNMARSHALERS: dict[str, tuple[Callable[[Any, At], Any], Any]] = {
     QUANTITY: (canonical_quantity, "0"),
     f"{_META}.Time": (_time, None),
     f"{_META}.MicroTime": (_micro_time, None),
-    f"{_META}.FieldsV1": (_as_it_is, None),
-    "k8s.io/apimachinery/pkg/runtime.RawExtension": (_as_it_is, None),
+    f"{_META}.FieldsV1": (_unchanged, None),
+    "k8s.io/apimachinery/pkg/runtime.RawExtension": (_unchanged, None),
     "k8s.io/apimachinery/pkg/util/intstr.IntOrString": (_int_or_string, 0),
-    f"{_EXTENSIONS}.JSON": (_as_it_is, None),
+    f"{_EXTENSIONS}.JSON": (_unchanged, None),
     f"{_EXTENSIONS}.JSONSchemaPropsOrBool": (_schema_or_bool, None),
     f"{_EXTENSIONS}.JSONSchemaPropsOrArray": (_schema_or_list, None),
     f"{_EXTENSIONS}.JSONSchemaPropsOrStringArray": (_schema_or_strings, None),
@@ -455,7 +455,7 @@ _PACKAGES = re.compile(r"[\w.-]+/[\w./-]*/")
 
 @cache
 def codec(written: str) -> Codec:
-    """How a type, as `types.py` writes it, is read."""
+    """Return the codec for a type, written as in `types.py`."""
     if written.startswith("*"):
         return Pointer(codec(written[1:]))
     shown = _PACKAGES.sub("", written)
@@ -466,15 +466,15 @@ def codec(written: str) -> Codec:
     if written.startswith("map["):
         value = written[written.index("]") + 1 :]
         return Entries(codec(value), shown, value)
-    if written in _OWN:
-        return Unmarshaler(shown, *_OWN[written])
+    if written in _UNMARSHALERS:
+        return Unmarshaler(shown, *_UNMARSHALERS[written])
     if written in facts().structs:
         return _structs()[written]
     return _scalar(written, shown)
 
 
 def _scalar(written: str, shown: str) -> Codec:
-    """A basic type, or a type that is one, or a named slice or map."""
+    """Return the codec for a basic type, or for a named basic, slice or map type."""
     underlying = facts().named.get(written, written)
     if underlying == CUSTOM:
         raise LookupError(f"{written} reads itself, and nobody here knows how")
@@ -503,5 +503,5 @@ def _member(key: str, told: Field) -> Member:
 
 
 def _always(member: Member, told: Field) -> bool:
-    """Is the field written although nobody set it? Structs are, whatever `omitempty` says."""
+    """Return True if the field is encoded even when it is unset. A struct is, even with `omitempty`."""
     return not told.omitzero and (not told.omitempty or isinstance(member.codec, StructType | Unmarshaler))

@@ -9,7 +9,7 @@ from manager.apimachinery.meta.status import Cause
 
 
 def check(config: Manifest) -> Iterator[Cause]:
-    """Keys of both kinds of data, which share their names and their size."""
+    """Validate the keys of `data` and `binaryData`, which must not overlap, and their total size."""
     texts, binary = config.get("data", {}), config.get("binaryData", {})
     for key in texts:
         yield from secrets.config_key(key, "data")
@@ -19,12 +19,12 @@ def check(config: Manifest) -> Iterator[Cause]:
         yield from secrets.config_key(key, "binaryData")
     total = sum(len(text.encode()) for text in texts.values()) + sum(map(secrets.size, binary.values()))
     if total > secrets.MOST_DATA:
-        # The real server means the whole object, and writes it like this.
+        # The real server uses this path for the whole object.
         yield causes.too_long("[]", secrets.MOST_DATA)
 
 
 def check_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Nothing of an immutable ConfigMap changes."""
+    """Validate an update. The data of an immutable ConfigMap cannot change."""
     yield from secrets.check_fixed(new, old, "data", "binaryData")
     yield from metadata.standard_finalizers(new)
     yield from check(new)

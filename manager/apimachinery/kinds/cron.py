@@ -29,7 +29,7 @@ class _BadSchedule(Exception):
 
 
 def fault(schedule: str) -> str:
-    """What is wrong with a schedule, or ""."""
+    """Return the error message for an invalid schedule, or ""."""
     if not schedule:
         return "empty spec string"
     if schedule.startswith("@"):
@@ -65,10 +65,10 @@ def _check(expression: str, bounds: _Bounds) -> None:
     if steps:
         step = _plain_number(steps[0])
         end = end if high else bounds.most
-    _within(expression, start, end, step, bounds)
+    _check_range(expression, start, end, step, bounds)
 
 
-def _within(expression: str, start: int, end: int, step: int, bounds: _Bounds) -> None:
+def _check_range(expression: str, start: int, end: int, step: int, bounds: _Bounds) -> None:
     if start < bounds.least:
         raise _BadSchedule(f"beginning of range ({start}) below minimum ({bounds.least}): {expression}")
     if end > bounds.most:

@@ -13,13 +13,13 @@ OBJECT_META = "k8s.io/apimachinery/pkg/apis/meta/v1.ObjectMeta"
 
 
 def coerced(schema: Schema, obj: Manifest) -> Manifest:
-    """The object with the metadata of embedded resources as every object's."""
+    """Return the object with the metadata of its embedded resources normalized as ObjectMeta."""
     found: Manifest = _embedded(schema, obj) if _has_embedded(schema) else obj
     return found
 
 
 def whole_numbers(obj: Manifest) -> Manifest:
-    """A copy with numbers as Go stores them: 1.0 is 1. Without recursion, since a body may be deeper than Python's stack."""
+    """Return a copy in which 1.0 is 1, as Go stores it. It does not recurse, because a body may be deeper than Python's stack."""
     root = dict(obj)
     nodes: list[Any] = [root]
     while nodes:
@@ -34,7 +34,7 @@ def whole_numbers(obj: Manifest) -> Manifest:
 
 
 def alike(one: Manifest, other: Manifest) -> bool:
-    """Are they the same as Go compares values? 1.0 and 1 are not: a whole float becomes an integer only when it is stored."""
+    """Compare as Go does. 1.0 and 1 differ, because a whole float becomes an integer only when it is stored."""
     if one != other:
         return False
     pairs: list[tuple[Any, Any]] = [(one, other)]
@@ -68,7 +68,7 @@ def _embedded(schema: Schema | None, value: Any) -> Any:
 
 
 def _with_metadata(resource: Manifest) -> Manifest:
-    """Metadata that cannot be read is left for validation."""
+    """Normalize the metadata. Metadata that cannot be decoded is left for validation to report."""
     if not isinstance(resource.get("metadata"), dict):
         return resource
     reading = Reading(storing=True)

@@ -29,7 +29,7 @@ def default(struct: str, obj: Manifest) -> Manifest:
 def _set(obj: Manifest, values: Mapping[str, Any]) -> None:
     for key, value in values.items():
         if obj.get(key) in (None, ""):
-            # The tables are shared, and what is set may be filled further.
+            # The tables are shared, and later defaults may modify the value.
             obj[key] = deepcopy(value) if isinstance(value, dict | list) else value
 
 
@@ -43,7 +43,7 @@ def _deployment(obj: Manifest) -> None:
 
 
 TEMPLATE_GENERATION = "deprecated.daemonset.template.generation"
-"""A field of an old version lives on as an annotation, which is counted later."""
+"""This annotation replaces a field of an old API version. `workloads.py` increments it."""
 
 
 def _daemon_set(obj: Manifest) -> None:
@@ -120,7 +120,7 @@ def _pod(obj: Manifest) -> None:
 
 
 def _pod_level_requests(spec: Manifest) -> None:
-    """Requests of the Pod itself: those of its containers together, else its limits."""
+    """Default the Pod-level requests to the sum of the containers' requests, or else to the Pod's limits."""
     limits = (spec.get("resources") or {}).get("limits")
     if not limits:
         return
@@ -162,7 +162,7 @@ def _container(obj: Manifest) -> None:
 
 
 def _pull_policy(image: str) -> str:
-    """Always for the tag `latest`, which is also that of an image without tag or digest."""
+    """Return Always for the tag `latest`, which is implied if the image has no tag or digest."""
     name, _, digest = image.partition("@")
     tag = name.rpartition("/")[2].partition(":")[2]
     if not image or (digest and not tag):
@@ -180,7 +180,7 @@ def _volume(obj: Manifest) -> None:
         _set(obj["image"], {"pullPolicy": _pull_policy(obj["image"].get("reference", ""))})
 
 
-# What Pods meet
+# Networking
 
 
 def _service(obj: Manifest) -> None:
@@ -228,7 +228,7 @@ def _endpoint_port(obj: Manifest) -> None:
     _set(obj, {"protocol": "TCP"})
 
 
-# Quotas, scaling, rights
+# Quotas, scaling and RBAC
 
 
 def _namespace(obj: Manifest) -> None:
@@ -237,7 +237,7 @@ def _namespace(obj: Manifest) -> None:
 
 
 def _node_spec(obj: Manifest) -> None:
-    # The first range has a field of its own.
+    # The first CIDR is also stored in `podCIDR`.
     if obj.get("podCIDR") and not obj.get("podCIDRs"):
         obj["podCIDRs"] = [obj["podCIDR"]]
     elif obj.get("podCIDRs"):
@@ -434,12 +434,12 @@ def _positive(obj: Manifest, values: Mapping[str, int]) -> None:
             obj[key] = value
 
 
-# How the tables are followed through an object
+# Applying the tables to an object
 
 
 @cache
 def _setter(written: str) -> Setter | None:
-    """What sets the defaults in a value of a type, or None when there are none in it."""
+    """Return the function that sets the defaults in a value of this type, or None if the type has none."""
     return _follow(written, frozenset())
 
 
@@ -447,7 +447,7 @@ def _follow(written: str, within: frozenset[str]) -> Setter | None:
     of = codec(written)
     while isinstance(of, Pointer):
         written, of = written.lstrip("*"), of.to
-    own = _own(RULES.get(written))
+    own = _rule_setter(RULES.get(written))
     match of:
         case StructType() if written not in within:
             return _of_struct(own, _members(of, within | {written}))
@@ -458,7 +458,7 @@ def _follow(written: str, within: frozenset[str]) -> Setter | None:
     return own
 
 
-def _own(rule: Rule | None) -> Setter | None:
+def _rule_setter(rule: Rule | None) -> Setter | None:
     if rule is None or callable(rule):
         return rule
     return lambda obj: _set(obj, rule)

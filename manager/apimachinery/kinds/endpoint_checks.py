@@ -13,7 +13,7 @@ _MOST_ENDPOINTS, _MOST_PORTS, _MOST_ADDRESSES = 1000, 20000, 100
 
 
 def endpoints(obj: Manifest) -> Iterator[Cause]:
-    """Endpoints."""
+    """Validate an Endpoints object."""
     for index, subset in enumerate(obj.get("subsets", ())):
         at = f"subsets[{index}]"
         if not subset.get("addresses") and not subset.get("notReadyAddresses"):
@@ -35,11 +35,11 @@ def _address(text: str, path: str) -> Iterator[Cause]:
 
 
 def _reachable(text: str, path: str) -> Iterator[Cause]:
-    """Traffic is sent there, so it is no address of the sender itself."""
+    """Reject addresses that cannot be an endpoint: unspecified, loopback and link-local."""
     try:
         address = ip_address(text)
     except ValueError:
-        # An old form with leading zeroes, which nobody looks into.
+        # The legacy form with leading zeros is not checked further.
         return
     for wrong, what in (
         (address.is_unspecified, f"may not be unspecified ({text})"),
@@ -63,7 +63,7 @@ def _port(given: Manifest, path: str, *, several: bool) -> Iterator[Cause]:
 
 
 def endpoint_slice(obj: Manifest) -> Iterator[Cause]:
-    """An EndpointSlice."""
+    """Validate an EndpointSlice."""
     kind = obj["addressType"]
     yield from values.one_of(kind, "addressType", _TYPES)
     yield from _slice_ports(obj)
@@ -76,7 +76,7 @@ def endpoint_slice(obj: Manifest) -> Iterator[Cause]:
 
 
 def endpoint_slice_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """A slice keeps its kind of addresses."""
+    """Validate an update. `addressType` is immutable."""
     yield from metadata.standard_finalizers(new)
     yield from endpoint_slice(new)
     yield from metadata.immutable(new["addressType"], old["addressType"], "addressType")

@@ -17,12 +17,12 @@ _ELSEWHERE = "does not match event.namespace"
 
 
 def core_event(obj: Manifest) -> Iterator[Cause]:
-    """An Event of v1."""
+    """Validate a core v1 Event."""
     yield from _event(obj, "reportingComponent")
 
 
 def new_event(obj: Manifest) -> Iterator[Cause]:
-    """An Event of events.k8s.io/v1, which has no room for what old ones say."""
+    """Validate an events.k8s.io/v1 Event, in which the deprecated fields must be unset."""
     event = stored(obj)
     yield from _event(event, "reportingController")
     yield from metadata.standard_finalizers(obj)

@@ -24,15 +24,15 @@ _FREE_WHILE_SUSPENDED = ("affinity", "nodeSelector", "tolerations", "schedulingG
 
 
 def job(obj: Manifest) -> Iterator[Cause]:
-    """A Job."""
-    yield from _generated(obj)
-    yield from _whole(obj["spec"])
+    """Validate a Job."""
+    yield from _generated_selector(obj)
+    yield from _spec_and_selector(obj["spec"])
 
 
 def job_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Hardly anything of a Job changes."""
+    """Validate an update. Most of a Job's spec is immutable."""
     spec, before = new["spec"], old["spec"]
-    yield from _whole(spec)
+    yield from _spec_and_selector(spec)
     yield from _completions(spec, before)
     if spec.get("selector") != before.get("selector"):
         yield metadata.as_struct("spec.selector", spec.get("selector"), SELECTOR_ORDER, metadata.IMMUTABLE)
@@ -42,7 +42,7 @@ def job_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def cron_job(obj: Manifest) -> Iterator[Cause]:
-    """A CronJob; its Jobs add eleven characters to its name."""
+    """Validate a CronJob. Its name must leave 11 characters for the suffix of its Jobs."""
     yield from _cron_spec(obj["spec"], None)
     name = obj["metadata"].get("name", "")
     if len(name) > _LONGEST_CRON_JOB:
@@ -50,7 +50,7 @@ def cron_job(obj: Manifest) -> Iterator[Cause]:
 
 
 def cron_job_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """All of a CronJob's spec may change."""
+    """Validate an update. Every field of the spec may change."""
     yield from _cron_spec(new["spec"], old["spec"])
 
 
@@ -79,7 +79,7 @@ def _schedule(given: Manifest) -> Iterator[Cause]:
         yield causes.invalid("spec.schedule", schedule, "cannot use TZ or CRON_TZ in schedule, use timeZone field instead")
 
 
-def _generated(obj: Manifest) -> Iterator[Cause]:
+def _generated_selector(obj: Manifest) -> Iterator[Cause]:
     spec, uid, name = obj["spec"], obj["metadata"].get("uid", ""), obj["metadata"].get("name", "")
     if spec.get("manualSelector") or spec.get("selector") is None:
         return
@@ -97,7 +97,7 @@ def _generated(obj: Manifest) -> Iterator[Cause]:
         yield metadata.as_struct("spec.selector", spec["selector"], SELECTOR_ORDER, "`selector` not auto-generated")
 
 
-def _whole(spec: Manifest) -> Iterator[Cause]:
+def _spec_and_selector(spec: Manifest) -> Iterator[Cause]:
     yield from _spec(spec, "spec")
     selector, labels = spec.get("selector"), spec["template"].get("metadata", {}).get("labels", {})
     if selector is None:
@@ -134,7 +134,7 @@ def _restart_policy(given: Manifest, path: str) -> Iterator[Cause]:
 
 
 def _completions(spec: Manifest, before: Manifest) -> Iterator[Cause]:
-    """An indexed Job is scaled by both numbers together."""
+    """Allow a change of `completions` only in an indexed Job, and only together with `parallelism`."""
     if spec.get("completions") == before.get("completions"):
         return
     if spec.get("completionMode") != "Indexed":
@@ -145,7 +145,7 @@ def _completions(spec: Manifest, before: Manifest) -> Iterator[Cause]:
 
 
 def _fixed_template(spec: Manifest, before: Manifest) -> Manifest:
-    """What of the template stays: while the old Job is suspended, where its Pods go may change."""
+    """Return the immutable part of the template. While the Job is suspended, its scheduling fields may change."""
     template = spec["template"]
     if not before.get("suspend"):
         return template  # type: ignore[no-any-return]

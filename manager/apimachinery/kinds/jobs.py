@@ -8,7 +8,7 @@ _UID = "batch.kubernetes.io/controller-uid"
 
 
 def make(job: Manifest, now: datetime) -> None:
-    """A selector and labels of its own, unless `manualSelector` says that they are given."""
+    """Generate the selector and the Pod labels, unless `manualSelector` is set."""
     del now
     spec, metadata = job["spec"], job["metadata"]
     if spec.get("manualSelector"):
@@ -20,6 +20,6 @@ def make(job: Manifest, now: datetime) -> None:
     for key in ("controller-uid", _UID):
         labels.setdefault(key, metadata["uid"])
     if shared:
-        # Labels that are the template's by default are one map with them in the server.
+        # If the Job's labels were defaulted from the template, the server uses one map for both.
         metadata["labels"] = dict(labels)
     spec.setdefault("selector", {}).setdefault("matchLabels", {}).setdefault(_UID, metadata["uid"])

@@ -10,60 +10,60 @@ from manager.apimachinery.kinds import names
 from manager.apimachinery.meta.status import Cause
 
 Make: TypeAlias = Callable[[Manifest, datetime], None]
-"""Changes a new object before it is checked; the object is a copy."""
+"""Modifies a copy of a new object before validation."""
 Mend: TypeAlias = Callable[[Manifest, Manifest], None]
-"""Changes the new form of an object (a copy), given the old one."""
+"""Modifies a copy of an updated object. The second argument is the old object."""
 Check: TypeAlias = Callable[[Manifest], Iterable[Cause]]
 CheckUpdate: TypeAlias = Callable[[Manifest, Manifest], Iterable[Cause]]
 Row: TypeAlias = Callable[[Manifest, datetime], list[Any]]
 
 NOWHERE: tuple[str, ...] = ()
 ALL_METADATA = ("labels", "annotations", "finalizers", "ownerReferences", "deletionTimestamp", "generation", "selfLink")
-"""What a write to `status` leaves of the metadata where the server resets it."""
+"""The metadata fields that a status update cannot change, for kinds whose metadata the server resets."""
 
 
 def nothing_made(obj: Manifest, now: datetime) -> None:
-    """A kind that needs no preparation."""
+    """Do nothing, for a kind whose new objects need no preparation."""
 
 
 def nothing_mended(new: Manifest, old: Manifest) -> None:
-    """A kind whose updates need no preparation."""
+    """Do nothing, for a kind whose updates need no preparation."""
 
 
 def nothing_wrong(obj: Manifest) -> Iterable[Cause]:
-    """A kind without rules of its own."""
+    """Accept every object, for a kind without rules of its own."""
     del obj
     return ()
 
 
 def unchecked(new: Manifest, old: Manifest) -> Iterable[Cause]:
-    """A kind whose changes are not checked at all."""
+    """Accept every update."""
     del new, old
     return ()
 
 
 @dataclass(frozen=True, slots=True)
 class BuiltinKind:
-    """The facts of a kind. `counted` are the paths whose change raises `metadata.generation`; it is then 1 at the beginning."""
+    """The behaviour of one kind. A change at one of the `counted` paths increments `metadata.generation`."""
 
     counted: tuple[str, ...] = NOWHERE
-    generation: int = 1  # of a new object, where it is counted
-    status: bool = False  # a status that only its subresource writes
-    status_at_once: bool = False  # but a create may bring one
-    status_leaves: tuple[str, ...] = NOWHERE  # metadata that a write to the status does not touch
-    create_on_update: bool = False  # PUT makes what is not there
+    generation: int = 1  # the generation of a new object, if `counted` is set
+    status: bool = False  # only the status subresource can write the status
+    status_at_once: bool = False  # a create may set the status too
+    status_leaves: tuple[str, ...] = NOWHERE  # metadata that a status update does not change
+    create_on_update: bool = False  # PUT creates a missing object
     unconditional: bool = True  # PUT needs no resourceVersion
     name: names.Rule = names.subdomain
     make: Make = nothing_made
     mend: Mend = nothing_mended
     mend_status: Mend = nothing_mended
     check: Check = nothing_wrong
-    check_update: CheckUpdate | None = None  # None: anything may change, and is checked like a new object
+    check_update: CheckUpdate | None = None  # None: every field may change, and an update is validated like a create
     selectable: tuple[str, ...] = NOWHERE
-    reset: Mapping[str, Any] = field(default_factory=dict)  # fieldsV1 by subresource, where it is not the usual one
+    reset: Mapping[str, Any] = field(default_factory=dict)  # fieldsV1 by subresource, overriding the usual reset fields
 
     def resets(self) -> dict[str, Any]:
-        """What a write does not own, as fieldsV1 by subresource ("" is the object itself)."""
+        """Return the fields that a write cannot own, as fieldsV1 by subresource ("" is the object itself)."""
         if not self.status:
             return dict(self.reset)
         status: dict[str, Any] = {"f:spec": {}}

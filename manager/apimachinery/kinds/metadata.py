@@ -20,7 +20,7 @@ _SYSTEM = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp",
 
 
 def check(obj: Manifest, *, namespaced: bool, name: names.Rule) -> Iterator[Cause]:
-    """What is wrong with the metadata of an object, by the rules that hold whenever it is written."""
+    """Validate the metadata of an object, with the rules that apply to every write."""
     metadata = obj["metadata"]
     yield from _names(metadata, name)
     yield from _namespace(metadata, namespaced=namespaced)
@@ -34,7 +34,7 @@ def check(obj: Manifest, *, namespaced: bool, name: names.Rule) -> Iterator[Caus
 
 
 def check_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What is wrong with a change of the metadata, besides what `check` finds."""
+    """Validate a change of the metadata, in addition to `check`."""
     metadata, before = new["metadata"], old["metadata"]
     if "deletionTimestamp" in before:
         added = sorted(set(metadata.get("finalizers", ())) - set(before.get("finalizers", ())))
@@ -53,12 +53,12 @@ def check_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def path(obj: Manifest) -> Iterator[Cause]:
-    """What is wrong with the names of an object as steps of a path: asked of every kind, when its own rules are kept."""
+    """Validate the names as URL path segments. This applies to every kind, after the kind's own rules have passed."""
     yield from _names(obj["metadata"], names.path_segment)
 
 
 def standard_finalizers(obj: Manifest) -> Iterator[Cause]:
-    """Finalizers without a prefix are those of the server (a rule of core kinds and of those that copied it)."""
+    """Require each finalizer without a prefix to be a standard one. Core kinds and some others have this rule."""
     for index, each in enumerate(obj["metadata"].get("finalizers", ())):
         if "/" not in each and each not in STANDARD_FINALIZERS:
             why = "name is neither a standard finalizer name nor is it fully qualified"
@@ -66,7 +66,7 @@ def standard_finalizers(obj: Manifest) -> Iterator[Cause]:
 
 
 def immutable(new: Any, old: Any, path: str) -> Iterator[Cause]:
-    """A field that never changes."""
+    """Reject a change of an immutable field."""
     if new != old:
         yield causes.invalid(path, new, IMMUTABLE)
 
@@ -96,7 +96,7 @@ def _namespace(metadata: Manifest, *, namespaced: bool) -> Iterator[Cause]:
 
 
 def labels(given: Mapping[str, str], path: str) -> Iterator[Cause]:
-    """Labels, of an object or of a selector's matchLabels."""
+    """Validate the labels of an object, or the matchLabels of a selector."""
     for key, value in given.items():
         for why in names.qualified(key):
             yield causes.invalid(path, key, why)
@@ -105,7 +105,7 @@ def labels(given: Mapping[str, str], path: str) -> Iterator[Cause]:
 
 
 def annotations(given: Mapping[str, str], path: str) -> Iterator[Cause]:
-    """Annotations: keys in any case, and a size of all together."""
+    """Validate the annotation keys, ignoring case, and the total size."""
     for key in given:
         for why in names.qualified(key.lower()):
             yield causes.invalid(path, key, why)
@@ -114,7 +114,7 @@ def annotations(given: Mapping[str, str], path: str) -> Iterator[Cause]:
 
 
 def owners(given: Sequence[Manifest], path: str) -> Iterator[Cause]:
-    """Owner references; one of them at most is the controller."""
+    """Validate the owner references. At most one may be the controller."""
     controller = ""
     for each in given:
         yield from _owner(each, path)
@@ -144,20 +144,24 @@ SELECTOR_ORDER = ("matchLabels", "matchExpressions", "key", "operator", "values"
 
 
 def as_struct(path: str, value: Any, order: Sequence[str], why: str) -> Cause:
-    """An invalid value that Go prints as a struct: its fields in their own order."""
-    return causes.invalid(path, causes.OMITTED, f"{_ordered(value, order)}: {why}")
+    """Build the cause for an invalid value that Go prints as a struct, with the fields in `order`."""
+    return causes.invalid(path, causes.OMITTED, f"{_format_struct(value, order)}: {why}")
 
 
-def _ordered(value: Any, order: Sequence[str]) -> str:
+def _format_struct(value: Any, order: Sequence[str]) -> str:
     if isinstance(value, dict) and value.keys() <= set(order):
-        return "{" + ",".join(f"{causes.to_json(each)}:{_ordered(value[each], order)}" for each in order if each in value) + "}"
+        return (
+            "{"
+            + ",".join(f"{causes.to_json(each)}:{_format_struct(value[each], order)}" for each in order if each in value)
+            + "}"
+        )
     if isinstance(value, list | tuple):
-        return f"[{','.join(_ordered(each, order) for each in value)}]"
+        return f"[{','.join(_format_struct(each, order) for each in value)}]"
     return causes.to_json(value)
 
 
 def finalizers(given: Sequence[str], path: str) -> Iterator[Cause]:
-    """Finalizers: qualified names, and only one way to treat dependents."""
+    """Require qualified names, and reject `orphan` together with `foregroundDeletion`."""
     for each in given:
         for why in names.qualified(each):
             yield causes.invalid(path, each, why)
@@ -166,7 +170,7 @@ def finalizers(given: Sequence[str], path: str) -> Iterator[Cause]:
 
 
 def managed_fields(given: Sequence[Manifest], path: str) -> Iterator[Cause]:
-    """What a client says about field managers."""
+    """Validate the managedFields entries that a client sent."""
     for index, entry in enumerate(given):
         at = f"{path}[{index}]"
         if entry.get("operation") not in ("Apply", "Update"):
@@ -180,7 +184,7 @@ def managed_fields(given: Sequence[Manifest], path: str) -> Iterator[Cause]:
 
 
 def selector(given: Manifest | None, path: str) -> Iterator[Cause]:
-    """A `metav1.LabelSelector`."""
+    """Validate a `metav1.LabelSelector`."""
     if given is None:
         return
     yield from labels(given.get("matchLabels", {}), f"{path}.matchLabels")

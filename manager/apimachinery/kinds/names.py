@@ -6,7 +6,7 @@ from functools import lru_cache
 from typing import TypeAlias
 
 Rule: TypeAlias = Callable[[str], list[str]]
-"""The complaints about a name, which nobody changes; of a `generateName`, the text without its last dash is asked about."""
+"""Returns the error messages for a name. Do not modify the list, which is cached. For a `generateName`, see `generated`."""
 
 _KEPT = 4096
 
@@ -48,7 +48,7 @@ _BAD_CONFIG_KEY = (
 )
 
 
-def _limited(text: str, most: int, expression: re.Pattern[str], complaint: str, unit: str = "bytes") -> list[str]:
+def _check_length_and_form(text: str, most: int, expression: re.Pattern[str], complaint: str, unit: str = "bytes") -> list[str]:
     long = [f"must be no more than {most} {unit}"] if len(text.encode()) > most else []
     return long if expression.fullmatch(text) else [*long, complaint]
 
@@ -63,15 +63,15 @@ _CONFIG_KEY_FORM = re.compile(_CONFIG_KEY)
 
 @lru_cache(maxsize=_KEPT)
 def label(text: str) -> list[str]:
-    """An RFC 1123 label, of 63 bytes at most: namespaces, ports, containers."""
+    """Validate an RFC 1123 label of at most 63 bytes, such as the name of a namespace, port or container."""
     dots = _SUBDOMAIN_FORM.fullmatch(text) is not None
-    return _limited(text, 63, _LABEL_FORM, "must not contain dots" if dots else _BAD_LABEL, "characters")
+    return _check_length_and_form(text, 63, _LABEL_FORM, "must not contain dots" if dots else _BAD_LABEL, "characters")
 
 
 @lru_cache(maxsize=_KEPT)
 def subdomain(text: str) -> list[str]:
-    """An RFC 1123 subdomain, of 253 bytes at most: most names."""
-    return _limited(text, 253, _SUBDOMAIN_FORM, _BAD_SUBDOMAIN, "characters")
+    """Validate an RFC 1123 subdomain of at most 253 bytes. Most object names follow this rule."""
+    return _check_length_and_form(text, 253, _SUBDOMAIN_FORM, _BAD_SUBDOMAIN, "characters")
 
 
 _WILDCARD = rf"\*\.{_SUBDOMAIN}"
@@ -84,18 +84,18 @@ _BAD_WILDCARD = (
 
 
 def wildcard(text: str) -> list[str]:
-    """A subdomain behind `*.`."""
-    return _limited(text, 253, _WILDCARD_FORM, _BAD_WILDCARD, "characters")
+    """Validate `*.` followed by a subdomain."""
+    return _check_length_and_form(text, 253, _WILDCARD_FORM, _BAD_WILDCARD, "characters")
 
 
 @lru_cache(maxsize=_KEPT)
 def label_1035(text: str) -> list[str]:
-    """A label that begins with a letter."""
-    return _limited(text, 63, _LABEL_1035_FORM, _BAD_LABEL_1035, "characters")
+    """Validate an RFC 1035 label, which starts with a letter."""
+    return _check_length_and_form(text, 63, _LABEL_1035_FORM, _BAD_LABEL_1035, "characters")
 
 
 def path_segment(text: str) -> list[str]:
-    """Whatever can be one step of a path: the names of RBAC."""
+    """Validate a name that only has to be a URL path segment, such as an RBAC name."""
     if text in (".", ".."):
         return [f"may not be '{text}'"]
     return [f"may not contain '{each}'" for each in ("/", "%") if each in text]
@@ -103,7 +103,7 @@ def path_segment(text: str) -> list[str]:
 
 @lru_cache(maxsize=_KEPT)
 def qualified(text: str) -> list[str]:
-    """A label's key: a name with an optional prefix."""
+    """Validate a qualified name, such as a label key: a name with an optional prefix."""
     parts = text.split("/")
     if len(parts) > 2:
         return [_QUALIFIED]
@@ -120,14 +120,14 @@ def qualified(text: str) -> list[str]:
 
 @lru_cache(maxsize=_KEPT)
 def label_value(text: str) -> list[str]:
-    """A label's value."""
-    return _limited(text, 63, _VALUE_FORM, _BAD_VALUE)
+    """Validate a label value."""
+    return _check_length_and_form(text, 63, _VALUE_FORM, _BAD_VALUE)
 
 
 @lru_cache(maxsize=_KEPT)
 def config_key(text: str) -> list[str]:
-    """A key of a ConfigMap's or a Secret's data."""
-    said = _limited(text, 253, _CONFIG_KEY_FORM, _BAD_CONFIG_KEY, "characters")
+    """Validate a key in the data of a ConfigMap or Secret."""
+    said = _check_length_and_form(text, 253, _CONFIG_KEY_FORM, _BAD_CONFIG_KEY, "characters")
     if text == ".":
         return [*said, "must not be '.'"]
     if text == "..":
@@ -136,16 +136,16 @@ def config_key(text: str) -> list[str]:
 
 
 def anything(text: str) -> list[str]:
-    """No rule but the one about paths."""
+    """Accept every name. The path segment rule is still checked separately."""
     del text
     return []
 
 
 def joined(*rules: Rule) -> Rule:
-    """All of these rules."""
+    """Combine several rules."""
     return lambda text: [each for rule in rules for each in rule(text)]
 
 
 def generated(prefix: str) -> str:
-    """The text that a `generateName` is judged by: a dash at its end will not be the end (and the server takes one too many)."""
+    """Return the name to validate for a `generateName`. Like the server, replace a final dash and the character before it."""
     return f"{prefix[:-2]}a" if prefix.endswith("-") and len(prefix) > 1 else prefix

@@ -13,35 +13,35 @@ NAME_LABEL = "kubernetes.io/metadata.name"
 
 
 def make(namespace: Manifest, now: datetime) -> None:
-    """Active, with the finalizer of the namespace controller."""
+    """Set the phase Active, the finalizer of the namespace controller, and the name label."""
     del now
     namespace["status"] = {"phase": "Active"}
     finalizers = namespace["spec"].get("finalizers", [])
     if FINALIZER not in finalizers:
         namespace["spec"]["finalizers"] = [*finalizers, FINALIZER]
-    _named(namespace)
+    _set_name_label(namespace)
 
 
 def mend(new: Manifest, old: Manifest) -> None:
-    """The finalizers of the spec change under `finalize` only."""
+    """Keep `spec.finalizers`, which only the `finalize` subresource can change, and set the name label."""
     new["spec"].pop("finalizers", None)
     if "finalizers" in old["spec"]:
         new["spec"]["finalizers"] = old["spec"]["finalizers"]
-    _named(new)
+    _set_name_label(new)
 
 
 def finalized(new: Manifest, old: Manifest) -> Manifest:
-    """What a write to `finalize` leaves: all but the status is as it was sent."""
+    """Return the result of a write to `finalize`: the new object with the old status."""
     return new | ({"status": old["status"]} if "status" in old else {})
 
 
 def check(namespace: Manifest) -> Iterator[Cause]:
-    """Finalizers are qualified names."""
+    """Require the finalizers to be qualified names."""
     for each in namespace["spec"].get("finalizers", ()):
         for why in names.qualified(each):
             yield causes.invalid("spec.finalizers", each, why)
 
 
-def _named(namespace: Manifest) -> None:
+def _set_name_label(namespace: Manifest) -> None:
     metadata = namespace["metadata"]
     metadata["labels"] = metadata.get("labels", {}) | {NAME_LABEL: metadata["name"]}

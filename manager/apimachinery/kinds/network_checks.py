@@ -17,7 +17,7 @@ _BAD_ENDS = ("/..", "/.")
 
 
 def network_policy(obj: Manifest) -> Iterator[Cause]:
-    """A NetworkPolicy."""
+    """Validate a NetworkPolicy."""
     spec = obj["spec"]
     yield from metadata.selector(spec.get("podSelector", {}), "spec.podSelector")
     for direction, peers in _DIRECTIONS:
@@ -89,7 +89,7 @@ def _block(given: Manifest, path: str) -> Iterator[Cause]:
 
 
 def ingress(obj: Manifest) -> Iterator[Cause]:
-    """An Ingress."""
+    """Validate an Ingress."""
     yield from _ingress(obj)
     class_, annotated = obj["spec"].get("ingressClassName"), _class_annotation(obj)
     if class_ is not None and annotated is not None and class_ != annotated:
@@ -98,7 +98,7 @@ def ingress(obj: Manifest) -> Iterator[Cause]:
 
 
 def ingress_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """All of it may change."""
+    """Validate an update. Every field may change."""
     del old
     yield from metadata.standard_finalizers(new)
     yield from _ingress(new)
@@ -205,7 +205,7 @@ def _service(given: Manifest, path: str) -> Iterator[Cause]:
 
 
 def ingress_class(obj: Manifest) -> Iterator[Cause]:
-    """An IngressClass."""
+    """Validate an IngressClass."""
     controller = obj["spec"].get("controller", "")
     if len(controller) > 250:
         yield causes.too_long("spec.controller", 250)
@@ -213,7 +213,7 @@ def ingress_class(obj: Manifest) -> Iterator[Cause]:
 
 
 def ingress_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The controller of a class never changes."""
+    """Validate an update. `spec.controller` is immutable."""
     yield from metadata.immutable(new["spec"].get("controller", ""), old["spec"].get("controller", ""), "spec.controller")
 
 

@@ -12,14 +12,14 @@ _ONCE = 'node updates may not change {} except from "" to valid'
 
 
 def node(obj: Manifest) -> Iterator[Cause]:
-    """A Node."""
+    """Validate a Node."""
     yield from _taints(obj["spec"].get("taints", ()))
     for index, each in enumerate(obj["spec"].get("podCIDRs", ())):
         yield from values.network(each, f"spec.podCIDRs[{index}]")
 
 
 def node_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What a Node was given once stays."""
+    """Validate an update. `podCIDRs` and `providerID` cannot change after they are set."""
     if old["spec"].get("podCIDRs") and new["spec"].get("podCIDRs") != old["spec"]["podCIDRs"]:
         yield causes.forbidden("spec.podCIDRs", _ONCE.format("podCIDR"))
     if old["spec"].get("providerID") and new["spec"].get("providerID") != old["spec"]["providerID"]:
@@ -28,18 +28,18 @@ def node_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def runtime_class(obj: Manifest) -> Iterator[Cause]:
-    """A RuntimeClass."""
+    """Validate a RuntimeClass."""
     yield from values.named(obj["handler"], "handler", names.label)
 
 
 def runtime_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What a class stands for never changes."""
+    """Validate an update. `handler` is immutable."""
     yield from metadata.immutable(new["handler"], old["handler"], "handler")
 
 
 def _taints(taints: list[Manifest]) -> Iterator[Cause]:
     for index, each in enumerate(taints):
-        # The path is the real server's: it looks for taints in the metadata.
+        # The real server also reports taints under `metadata`.
         at = f"metadata.taints[{index}]"
         yield from values.named(each["key"], f"{at}.key", names.qualified)
         if wrong := names.label_value(each.get("value", "")):

@@ -8,7 +8,7 @@ _NOT_READY = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
 
 
 def make(node: Manifest, now: datetime) -> None:
-    """Tainted until a kubelet says that it is ready (admission plugin TaintNodesByCondition)."""
+    """Add the not-ready taint, like the admission plugin TaintNodesByCondition."""
     del now
     spec = node["spec"]
     taints = spec.get("taints", [])

@@ -33,17 +33,17 @@ def root(group: str, version: str) -> str:
 
 
 def document_file(group: str, version: str) -> str:
-    """The name of the file that holds a group version's document."""
+    """The name of the file that contains a group version's document."""
     return f"openapi-{group or 'core'}-{version}{SUFFIX}"
 
 
 def pack(text: bytes) -> bytes:
-    """As the files are kept."""
+    """Compress a file for `data/`."""
     return zlib.compress(text, 9)
 
 
 def builtin() -> list[Served]:
-    """All built-in kinds, in the order of the server's discovery. Their schemas are read when first looked at."""
+    """All built-in kinds, in the order of the server's discovery. Their schemas are loaded on first use."""
     return list(_builtin())
 
 
@@ -53,13 +53,16 @@ def versions() -> list[tuple[str, str]]:
 
 
 def discovery() -> list[Manifest]:
-    """The `items` of the aggregated discovery of the built-in kinds, `/api` first; read anew, so the caller may change them."""
+    """Return the aggregated discovery `items` of the built-in kinds, `/api` first. Each call returns a new copy."""
     items: list[Manifest] = _read(DISCOVERY)
     return items
 
 
 def bootstrap() -> list[Manifest]:
-    """What an empty cluster holds: default roles and bindings, flow schemas, priority classes; without rules where aggregated."""
+    """The objects of an empty cluster: default roles and bindings, flow schemas and priority classes.
+
+    Aggregated ClusterRoles have no rules.
+    """
     items: list[Manifest] = _read(BOOTSTRAP)
     return items
 
@@ -70,7 +73,7 @@ def openapi_document(group: str, version: str) -> bytes | None:
 
 
 def definition(group: str, version: str, kind: str, *, within: tuple[str, str] | None = None) -> Schema | None:
-    """The schema of a kind, looked up in its own document or in that of `within`: a Scale stands in the one of apps/v1."""
+    """Return the schema of a kind from its own document, or from that of `within`. For example, Scale is in apps/v1."""
     holder = within or (group, version)
     name = _kinds(*holder).get((group, version, kind)) if holder in versions() else None
     return _node(holder, name) if name else None
@@ -93,7 +96,7 @@ def _read(name: str) -> Any:
 @cache
 def _builtin() -> tuple[Served, ...]:
     columns = _read(COLUMNS)
-    return tuple(_served(item, resource, columns) for item in discovery() for resource in item["versions"][0]["resources"])
+    return tuple(_to_served(item, resource, columns) for item in discovery() for resource in item["versions"][0]["resources"])
 
 
 def _group(item: Manifest) -> str:
@@ -101,7 +104,7 @@ def _group(item: Manifest) -> str:
     return name
 
 
-def _served(item: Manifest, resource: Manifest, columns: Mapping[str, Any]) -> Served:
+def _to_served(item: Manifest, resource: Manifest, columns: Mapping[str, Any]) -> Served:
     group, version = _group(item), item["versions"][0]["version"]
     plural, kind = resource["resource"], resource["responseKind"]["kind"]
     return Served(
@@ -126,7 +129,7 @@ def _column(column: Manifest) -> TableColumn:
 
 
 class Later(Schema):
-    """The schema of a kind that is read when first looked at: a server starts with seventy kinds and uses ten of them."""
+    """The schema of a kind, loaded on first use. A server has about seventy kinds and typically uses ten."""
 
     __slots__ = ("_holder", "_wanted")
 
@@ -135,7 +138,7 @@ class Later(Schema):
         self._wanted = wanted
 
     def __getattr__(self, name: str) -> Any:
-        """Called for what is not filled yet, which is everything until the first call."""
+        """Load the schema. Python calls this for unset slots, so only on the first access."""
         if name.startswith("_"):
             raise AttributeError(name)
         real = definition(*self._wanted, within=self._holder)
@@ -158,11 +161,11 @@ def _definitions(group: str, version: str) -> Mapping[str, Any]:
 
 @cache
 def _kinds(group: str, version: str) -> Mapping[tuple[str, str, str], str]:
-    """Which definition describes a kind."""
-    return dict(_described(_definitions(group, version)))
+    """Map each kind to the name of its OpenAPI definition."""
+    return dict(_kind_entries(_definitions(group, version)))
 
 
-def _described(definitions: Mapping[str, Any]) -> Iterator[tuple[tuple[str, str, str], str]]:
+def _kind_entries(definitions: Mapping[str, Any]) -> Iterator[tuple[tuple[str, str, str], str]]:
     for name, definition in definitions.items():
         for each in definition.get(_GVK, ()):
             yield (each["group"], each["version"], each["kind"]), name
@@ -172,7 +175,7 @@ _nodes: dict[tuple[tuple[str, str], str], Schema] = {}
 
 
 def _node(holder: tuple[str, str], name: str) -> Schema:
-    """The node of a definition, one per document, known before it is filled: JSONSchemaProps contains itself."""
+    """Return the shared node of a definition. It is registered before it is filled, because JSONSchemaProps contains itself."""
     if (holder, name) not in _nodes:
         node = _nodes[holder, name] = Schema(reference=name)
         _fill(node, _definitions(*holder)[name], holder)
@@ -180,8 +183,8 @@ def _node(holder: tuple[str, str], name: str) -> Schema:
 
 
 def _child(raw: Mapping[str, Any], holder: tuple[str, str]) -> Schema:
-    """A node below another one. What stands beside a reference is this place's own: defaults, list types, patch strategies."""
-    name = _referred(raw)
+    """Build a child node. Keywords next to a reference, such as defaults, list types and patch strategies, apply only here."""
+    name = _reference_name(raw)
     if name is None:
         node = Schema()
         _fill(node, raw, holder)
@@ -194,7 +197,7 @@ def _child(raw: Mapping[str, Any], holder: tuple[str, str]) -> Schema:
 
 
 class Beside(Schema):
-    """A reference with words of its own; what it does not say is what the node that it refers to says, once that is filled."""
+    """A reference with additional keywords. It takes all other attributes from the referenced node on first use."""
 
     __slots__ = ("_own", "_target")
 
@@ -203,19 +206,19 @@ class Beside(Schema):
         self._own = own
 
     def __getattr__(self, name: str) -> Any:
-        """Called for what is not filled yet: a node that is being read may contain a reference to itself."""
+        """Copy the referenced node. This is delayed, because that node may still be loading if it refers to itself."""
         if name.startswith("_"):
             raise AttributeError(name)
         for each in Schema.__slots__:
             setattr(self, each, getattr(self._target, each))
-        _say(self, self._own)
+        _apply_keywords(self, self._own)
         return getattr(self, name)
 
     def __repr__(self) -> str:
         return f"Beside({self._target!r})"
 
 
-def _referred(raw: Mapping[str, Any]) -> str | None:
+def _reference_name(raw: Mapping[str, Any]) -> str | None:
     whole = raw if "$ref" in raw else next(iter(raw.get("allOf", ())), {})
     reference: str | None = whole.get("$ref")
     return reference.removeprefix(_REFERENCE) if reference else None
@@ -229,20 +232,20 @@ def _fill(node: Schema, raw: Mapping[str, Any], holder: tuple[str, str]) -> None
     if "additionalProperties" in raw:
         node.additional = _child(raw["additionalProperties"], holder)
     node.required = tuple(raw.get("required", ()))
-    # Quantity is a string or a number, and has no type; IntOrString says what it is by its format.
+    # Quantity is a string or a number and has no type. IntOrString is recognised by its format.
     node.int_or_string = raw.get("format") == "int-or-string"
-    # FieldsV1, RawExtension: an object of which nothing more is known. An empty schema (JSON) is anything.
-    node.preserve_unknown = _open(raw)
-    _say(node, raw)
+    # FieldsV1 and RawExtension are objects without declared fields. An empty schema (JSON) accepts anything.
+    node.preserve_unknown = _is_free_form(raw)
+    _apply_keywords(node, raw)
 
 
-def _open(raw: Mapping[str, Any]) -> bool:
+def _is_free_form(raw: Mapping[str, Any]) -> bool:
     named = any(key in raw for key in ("properties", "additionalProperties", "items", "oneOf"))
     return not named and raw.get("type", "object") == "object"
 
 
-def _say(node: Schema, raw: Mapping[str, Any]) -> None:
-    """The words that may stand at a definition and at a place that refers to it."""
+def _apply_keywords(node: Schema, raw: Mapping[str, Any]) -> None:
+    """Apply the keywords that are allowed both in a definition and next to a reference."""
     if "x-kubernetes-list-type" in raw:
         node.list_type = ListType(raw["x-kubernetes-list-type"])
     if "x-kubernetes-list-map-keys" in raw:

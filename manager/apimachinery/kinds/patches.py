@@ -27,7 +27,7 @@ _METADATA = (
 
 
 def patched(obj: Manifest) -> str:
-    """The JSON of a patched object: keys sorted, but those of the metadata in the order of its struct."""
+    """Return the JSON of a patched object. Keys are sorted, except that metadata follows the order of its Go struct."""
     metadata = obj.get("metadata")
     if not isinstance(metadata, dict):
         return orjson.dumps(obj, option=orjson.OPT_SORT_KEYS).decode()
@@ -42,7 +42,7 @@ def _text(value: Any) -> str:
 
 
 def shown(value: Any) -> str:
-    """A value by Go's `%v`, `map[spec:map[replicas:x]]`: maps sorted by their keys, texts without quotes."""
+    """Format a value like Go's `%v`, as in `map[spec:map[replicas:x]]`: keys are sorted, and strings are not quoted."""
     match value:
         case dict():
             return f"map[{' '.join(f'{key}:{shown(value[key])}' for key in sorted(value))}]"

@@ -25,7 +25,7 @@ _BETA_CLASS = "volume.beta.kubernetes.io/storage-class"
 
 
 def admit(resource: str, obj: Manifest, others: Others) -> Manifest:
-    """A new object (with its defaults) with what it takes over. Raises StatusError 403."""
+    """Apply the admission plugins to a new, defaulted object. Raises StatusError 403."""
     plugin = _PLUGINS.get(resource)
     return obj if plugin is None else plugin(obj, others)
 
@@ -34,15 +34,15 @@ def _pod(obj: Manifest, others: Others) -> Manifest:
     ranges = _ranges(obj, others)
     pod = _with_runtime(_with_priority(_with_limits(obj, ranges), others), others)
     for each in ranges:
-        _refuse("pods", obj, list(_outside(each, pod["spec"])))
+        _raise_if_any("pods", obj, list(_pod_violations(each, pod["spec"])))
     return pod
 
 
 def _claim(obj: Manifest, others: Others) -> Manifest:
     requests = obj["spec"]["resources"].get("requests") or {}
     for each in _ranges(obj, others):
-        wrong = [why for item in _items(each, "PersistentVolumeClaim") for why in _claimed(item, requests)]
-        _refuse("persistentvolumeclaims", obj, wrong)
+        wrong = [why for item in _items(each, "PersistentVolumeClaim") for why in _claim_violations(item, requests)]
+        _raise_if_any("persistentvolumeclaims", obj, wrong)
     annotated = _BETA_CLASS in obj["metadata"].get("annotations", {})
     if "storageClassName" in obj["spec"] or annotated:
         return obj
@@ -66,7 +66,7 @@ _PLUGINS: dict[str, Callable[[Manifest, Others], Manifest]] = {
 
 
 def _default_class(classes: Iterable[Manifest], keys: tuple[str, ...]) -> str:
-    """The youngest of the classes that call themselves the default; of equals the first by name."""
+    """Return the name of the newest default class. If several have the same age, return the first by name."""
     defaults = [each for each in classes if any(_annotation(each, key) == "true" for key in keys)]
     found = sorted(defaults, key=lambda each: each["metadata"]["name"])
     youngest = max(found, key=lambda each: each["metadata"].get("creationTimestamp", ""), default=None)
@@ -77,13 +77,13 @@ def _annotation(obj: Manifest, key: str) -> Any:
     return obj["metadata"].get("annotations", {}).get(key)
 
 
-def _refused(resource: str, obj: Manifest, why: str) -> StatusError:
+def _forbidden(resource: str, obj: Manifest, why: str) -> StatusError:
     return forbidden(ObjectName("", resource, obj["metadata"].get("name", "")), why)
 
 
-def _refuse(resource: str, obj: Manifest, wrong: list[str]) -> None:
+def _raise_if_any(resource: str, obj: Manifest, wrong: list[str]) -> None:
     if wrong:
-        raise _refused(resource, obj, wrong[0] if len(wrong) == 1 else f"[{', '.join(wrong)}]")
+        raise _forbidden(resource, obj, wrong[0] if len(wrong) == 1 else f"[{', '.join(wrong)}]")
 
 
 # LimitRanges
@@ -103,11 +103,11 @@ def _with_limits(pod: Manifest, ranges: list[Manifest]) -> Manifest:
     for each in ranges:
         limits = {name: value for item in _items(each, "Container") for name, value in item.get("default", {}).items()}
         requests = {name: value for item in _items(each, "Container") for name, value in item.get("defaultRequest", {}).items()}
-        pod = _merged(pod, limits, requests)
+        pod = _apply_defaults(pod, limits, requests)
     return pod
 
 
-def _merged(pod: Manifest, limits: Mapping[str, str], requests: Mapping[str, str]) -> Manifest:
+def _apply_defaults(pod: Manifest, limits: Mapping[str, str], requests: Mapping[str, str]) -> Manifest:
     spec, told = dict(pod["spec"]), []
     for part, called in (("containers", "container"), ("initContainers", "init container")):
         if part not in spec:
@@ -128,17 +128,17 @@ def _merged(pod: Manifest, limits: Mapping[str, str], requests: Mapping[str, str
     return pod | {"spec": spec, "metadata": pod["metadata"] | {"annotations": annotations}}
 
 
-def _outside(limit_range: Manifest, spec: Manifest) -> Iterator[str]:
+def _pod_violations(limit_range: Manifest, spec: Manifest) -> Iterator[str]:
     for item in _items(limit_range, "Container"):
         for part in ("containers", "initContainers"):
             for container in spec.get(part) or ():
                 resources = container["resources"]
-                yield from _bounded(item, resources.get("requests", {}), resources.get("limits", {}))
+                yield from _limit_violations(item, resources.get("requests", {}), resources.get("limits", {}))
     for item in _items(limit_range, "Pod"):
-        yield from _bounded(item, _whole(spec, "requests"), _whole(spec, "limits"))
+        yield from _limit_violations(item, _pod_total(spec, "requests"), _pod_total(spec, "limits"))
 
 
-def _bounded(item: Manifest, requests: Mapping[str, str], limits: Mapping[str, str]) -> Iterator[str]:
+def _limit_violations(item: Manifest, requests: Mapping[str, str], limits: Mapping[str, str]) -> Iterator[str]:
     kind = item["type"]
     for name, least in item.get("min", {}).items():
         yield from _at_least(name, kind, least, requests, limits)
@@ -179,7 +179,7 @@ def _in_ratio(name: str, kind: str, most: str, requests: Mapping[str, str], limi
         yield f"{said}, but provided ratio is {ratio:f}"
 
 
-def _claimed(item: Manifest, requests: Mapping[str, str]) -> Iterator[str]:
+def _claim_violations(item: Manifest, requests: Mapping[str, str]) -> Iterator[str]:
     for name, least in item.get("min", {}).items():
         yield from _at_least(name, item["type"], least, requests, {})
     for name, most in item.get("max", {}).items():
@@ -194,8 +194,8 @@ def _less(one: str, other: str) -> bool:
     return quantity.parse(one).compare(quantity.parse(other)) < 0
 
 
-def _whole(spec: Manifest, kind: str) -> dict[str, str]:
-    """What all containers of a Pod take together, or more if one that comes before them takes more."""
+def _pod_total(spec: Manifest, kind: str) -> dict[str, str]:
+    """Return the sum over a Pod's containers, or the value of an init container if that is larger."""
     sums: dict[str, Quantity] = {}
     for container in spec.get("containers") or ():
         for name, text in container["resources"].get(kind, {}).items():
@@ -209,20 +209,20 @@ def _whole(spec: Manifest, kind: str) -> dict[str, str]:
     return {name: str(value) for name, value in sums.items()}
 
 
-# Classes of Pods
+# PriorityClasses and RuntimeClasses
 
 
 def _with_priority(pod: Manifest, others: Others) -> Manifest:
     spec, classes = pod["spec"], list(others("priorityclasses.scheduling.k8s.io"))
     name = spec.get("priorityClassName", "")
-    found = _named(classes, name) if name else _global_default(classes)
+    found = _find_by_name(classes, name) if name else _global_default(classes)
     if name and found is None:
-        raise _refused("pods", pod, f"no PriorityClass with name {name} was found")
+        raise _forbidden("pods", pod, f"no PriorityClass with name {name} was found")
     priority = found["value"] if found else 0
     if spec.get("priority", priority) != priority:
         why = f"the integer value of priority ({spec['priority']}) must not be provided in pod spec; "
         why += f"priority admission controller computed {priority} from the given PriorityClass name"
-        raise _refused("pods", pod, why)
+        raise _forbidden("pods", pod, why)
     added: Manifest = {"priority": priority}
     if found:
         added |= {"priorityClassName": found["metadata"]["name"], "preemptionPolicy": found["preemptionPolicy"]}
@@ -237,12 +237,12 @@ def _with_runtime(pod: Manifest, others: Others) -> Manifest:
     name = pod["spec"].get("runtimeClassName")
     if name is None:
         return pod
-    found = _named(list(others("runtimeclasses.node.k8s.io")), name)
+    found = _find_by_name(list(others("runtimeclasses.node.k8s.io")), name)
     if found is None:
-        raise _refused("pods", pod, f'pod rejected: RuntimeClass "{name}" not found')
+        raise _forbidden("pods", pod, f'pod rejected: RuntimeClass "{name}" not found')
     overhead = (found.get("overhead") or {}).get("podFixed")
     return pod | {"spec": pod["spec"] | {"overhead": overhead}} if overhead else pod
 
 
-def _named(objects: list[Manifest], name: str) -> Manifest | None:
+def _find_by_name(objects: list[Manifest], name: str) -> Manifest | None:
     return next((each for each in objects if each["metadata"]["name"] == name), None)

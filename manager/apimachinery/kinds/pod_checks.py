@@ -18,12 +18,12 @@ _FREE = frozenset(("activeDeadlineSeconds", "tolerations", "schedulingGates", "c
 
 
 def pod(obj: Manifest) -> Iterator[Cause]:
-    """A Pod."""
+    """Validate a Pod."""
     yield from podspec.spec(obj["spec"], "spec")
 
 
 def pod_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Of a Pod, images and a few other fields change."""
+    """Validate an update. Only images and a few other fields may change."""
     yield from metadata.standard_finalizers(new)
     yield from pod(new)
     spec, before = new["spec"], old["spec"]

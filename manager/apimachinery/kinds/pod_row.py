@@ -14,7 +14,7 @@ UNREACHABLE = "NodeLost"
 
 
 class _State(NamedTuple):
-    """What the containers come to."""
+    """The summary of a Pod's container states."""
 
     reason: str
     ready: int = 0
@@ -33,7 +33,7 @@ def pod(obj: Manifest, now: datetime) -> list[Any]:
     return [
         obj["metadata"]["name"],
         f"{state.ready}/{total}",
-        _leaving(obj) or state.reason,
+        _deletion_state(obj) or state.reason,
         _restarts(state, now),
         created,
         *_wide(obj),
@@ -61,7 +61,7 @@ def _restarts(state: _State, now: datetime) -> str:
     )
 
 
-def _leaving(obj: Manifest) -> str:
+def _deletion_state(obj: Manifest) -> str:
     if "deletionTimestamp" not in obj["metadata"]:
         return ""
     if text(obj, "status", "reason") == UNREACHABLE:
@@ -73,12 +73,12 @@ def _state(obj: Manifest, sidecars: set[str]) -> _State:
     scheduled = cells.condition(obj, "PodScheduled") or {}
     first = text(obj, "status", "reason") or text(obj, "status", "phase")
     reason = GATED if scheduled.get("reason") == GATED else first
-    began = _initialized(obj, reason, sidecars)
-    return began if began.initializing and not cells.is_true(obj, "Initialized") else _running(obj, began, sidecars)
+    began = _init_state(obj, reason, sidecars)
+    return began if began.initializing and not cells.is_true(obj, "Initialized") else _container_state(obj, began, sidecars)
 
 
-def _initialized(obj: Manifest, reason: str, sidecars: set[str]) -> _State:
-    """What the first unfinished init container says."""
+def _init_state(obj: Manifest, reason: str, sidecars: set[str]) -> _State:
+    """Summarize the init containers. The first unfinished one determines the reason."""
     statuses: Sequence[Manifest] = at(obj, "status", "initContainerStatuses") or ()
     ready = 0
     for place, each in enumerate(statuses):
@@ -91,17 +91,17 @@ def _initialized(obj: Manifest, reason: str, sidecars: set[str]) -> _State:
             ready += bool(each.get("ready"))
             continue
         if ended:
-            said = _end(ended)
+            said = _termination_reason(ended)
         elif waiting.get("reason", "PodInitializing") not in ("", "PodInitializing"):
             said = waiting["reason"]
         else:
             said = f"{place}/{len(obj['spec'].get('initContainers', ()))}"
-        return _State(f"Init:{said}", ready, _restarted(seen), _last_restart(seen), initializing=True)
-    return _State(reason, ready, _restarted(statuses), _last_restart(statuses))
+        return _State(f"Init:{said}", ready, _restart_count(seen), _last_restart(seen), initializing=True)
+    return _State(reason, ready, _restart_count(statuses), _last_restart(statuses))
 
 
-def _running(obj: Manifest, began: _State, sidecars: set[str]) -> _State:
-    """What the containers say, the first one last."""
+def _container_state(obj: Manifest, began: _State, sidecars: set[str]) -> _State:
+    """Summarize the containers. They are read in reverse, so the first one determines the reason."""
     statuses: Sequence[Manifest] = at(obj, "status", "containerStatuses") or ()
     reason, failed, ready, running = began.reason, "", began.ready, False
     for each in reversed(statuses):
@@ -110,24 +110,24 @@ def _running(obj: Manifest, began: _State, sidecars: set[str]) -> _State:
         if waiting.get("reason"):
             reason = waiting["reason"]
         elif ended:
-            reason = _end(ended)
+            reason = _termination_reason(ended)
             failed = reason if ended.get("exitCode", 0) else failed
         elif each.get("ready") and state.get("running") is not None:
             running, ready = True, ready + 1
     if reason == "Completed":
-        # Some are done, and others are not.
+        # A container has completed, but others may not have.
         reason = "Running" if running and cells.is_true(obj, "Ready") else failed or ("NotReady" if running else reason)
     counted = [*statuses, *(each for each in at(obj, "status", "initContainerStatuses") or () if each["name"] in sidecars)]
-    return _State(reason, ready, _restarted(counted), _last_restart(counted))
+    return _State(reason, ready, _restart_count(counted), _last_restart(counted))
 
 
-def _end(ended: Manifest) -> str:
+def _termination_reason(ended: Manifest) -> str:
     if ended.get("reason"):
         return str(ended["reason"])
     return f"Signal:{ended['signal']}" if ended.get("signal") else f"ExitCode:{ended.get('exitCode', 0)}"
 
 
-def _restarted(statuses: Sequence[Manifest]) -> int:
+def _restart_count(statuses: Sequence[Manifest]) -> int:
     return sum(each.get("restartCount", 0) for each in statuses)
 
 

@@ -8,12 +8,12 @@ from apis.meta import Manifest
 from policy.kube import quantity
 
 _COMPUTE = ("cpu", "memory")
-_GONE = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+_NODE_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 _BUILT_IN_PRIORITIES = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 
 
 def make(pod: Manifest, now: datetime) -> None:
-    """A Pod that waits for a node."""
+    """Prepare a new Pod, in the phase Pending."""
     del now
     spec = pod["spec"]
     _tolerate(spec)
@@ -21,11 +21,11 @@ def make(pod: Manifest, now: datetime) -> None:
     spec.setdefault("preemptionPolicy", "PreemptLowerPriority")
     pod["status"] = {"phase": "Pending", "qosClass": quality(spec)}
     if spec.get("schedulingGates"):
-        pod["status"]["conditions"] = [_gated()]
+        pod["status"]["conditions"] = [_gated_condition()]
 
 
 def mend(new: Manifest, old: Manifest) -> None:
-    """What admission added is added again where the client does not send it."""
+    """Restore the fields that admission added, if the client omits them."""
     _tolerate(new["spec"])
     for each in ("priority", "preemptionPolicy"):
         if each in old["spec"]:
@@ -33,7 +33,7 @@ def mend(new: Manifest, old: Manifest) -> None:
 
 
 def mend_status(new: Manifest, old: Manifest) -> None:
-    """The class of service is never lost."""
+    """Keep `status.qosClass` if the update omits it."""
     kept = old.get("status", {}).get("qosClass")
     if kept:
         new.setdefault("status", {}).setdefault("qosClass", kept)
@@ -80,15 +80,15 @@ def _tolerate(spec: Manifest) -> None:
 
 
 def _missing_tolerations(given: Any) -> list[Manifest]:
-    """A Pod stays for five minutes on a node that is gone, unless it says otherwise (plugin DefaultTolerationSeconds)."""
+    """Tolerate a not-ready or unreachable node for five minutes, like the plugin DefaultTolerationSeconds."""
     return [
         {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
-        for key in _GONE
+        for key in _NODE_TAINTS
         if not any(each.get("key", "") in (key, "") and each.get("effect", "") in ("NoExecute", "") for each in given)
     ]
 
 
-def _gated() -> Manifest:
+def _gated_condition() -> Manifest:
     return {
         "type": "PodScheduled",
         "status": "False",

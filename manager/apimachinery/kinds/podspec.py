@@ -21,7 +21,7 @@ _NOT_FOUND = "FieldValueNotFound"
 
 
 def template(given: Manifest, path: str) -> Iterator[Cause]:
-    """A Pod template."""
+    """Validate a Pod template."""
     of = given.get("metadata", {})
     yield from metadata.labels(of.get("labels", {}), f"{path}.labels")
     yield from metadata.annotations(of.get("annotations", {}), f"{path}.annotations")
@@ -31,7 +31,7 @@ def template(given: Manifest, path: str) -> Iterator[Cause]:
 
 
 def spec(given: Manifest, path: str, *, more_volumes: Collection[str] = ()) -> Iterator[Cause]:
-    """A Pod's spec. `more_volumes` are the names of volumes that somebody will add."""
+    """Validate a Pod spec. `more_volumes` are the names of volumes that a controller will add."""
     wrong, volumes = _volumes(given.get("volumes", ()), f"{path}.volumes")
     yield from wrong
     known = volumes | set(more_volumes)
@@ -305,7 +305,7 @@ _NAMED_SOURCES = {"secret": "secretName", "configMap": "name", "persistentVolume
 
 
 def _volumes(given: Any, path: str) -> tuple[list[Cause], set[str]]:
-    """What is wrong with the volumes, and the names of those with which nothing is."""
+    """Return the causes for the invalid volumes, and the names of the valid ones."""
     wrong: list[Cause] = []
     known: set[str] = set()
     for index, each in enumerate(given):

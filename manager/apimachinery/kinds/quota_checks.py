@@ -24,12 +24,12 @@ _NAMES = ("Exists", "DoesNotExist", "In", "NotIn")
 
 
 def quota(obj: Manifest) -> Iterator[Cause]:
-    """A quota."""
+    """Validate a ResourceQuota."""
     yield from _quota(obj["spec"])
 
 
 def quota_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The scopes of a quota never change."""
+    """Validate an update. `spec.scopes` is immutable."""
     yield from _quota(new["spec"])
     now, before = new["spec"].get("scopes", []), old["spec"].get("scopes", [])
     if set(now) != set(before):
@@ -95,7 +95,7 @@ def _scope_selector(spec: Manifest) -> Iterator[Cause]:
 
 
 def limit_range(obj: Manifest) -> Iterator[Cause]:
-    """A LimitRange."""
+    """Validate a LimitRange."""
     seen: set[str] = set()
     for index, item in enumerate(obj["spec"].get("limits") or ()):
         at = f"spec.limits[{index}]"
@@ -143,7 +143,7 @@ _ORDER = (
     ("min", "default", "default", "min", "min value {0} is greater than default value {1}"),
     ("default", "max", "default", "max", "default value {0} is greater than max value {1}"),
 )
-"""What is not more than what, at which field it is told, which of the two values is shown, and how."""
+"""Each row has the lower field, the upper field, the field to report, the field whose value is shown, and the message."""
 
 
 def _order(item: Manifest, path: str) -> Iterator[Cause]:

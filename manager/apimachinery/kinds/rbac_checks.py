@@ -12,13 +12,13 @@ _KINDS = ("ServiceAccount", "User", "Group")
 
 
 def role(obj: Manifest) -> Iterator[Cause]:
-    """A Role."""
+    """Validate a Role."""
     for index, each in enumerate(obj.get("rules") or ()):
         yield from _rule(each, f"rules[{index}]", namespaced=True)
 
 
 def cluster_role(obj: Manifest) -> Iterator[Cause]:
-    """A ClusterRole."""
+    """Validate a ClusterRole."""
     for index, each in enumerate(obj.get("rules") or ()):
         yield from _rule(each, f"rules[{index}]", namespaced=False)
     if "aggregationRule" not in obj:
@@ -31,24 +31,24 @@ def cluster_role(obj: Manifest) -> Iterator[Cause]:
 
 
 def role_binding(obj: Manifest) -> Iterator[Cause]:
-    """A RoleBinding."""
+    """Validate a RoleBinding."""
     yield from _binding(obj, ("Role", "ClusterRole"), namespaced=True)
 
 
 def role_binding_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The role that a binding gives never changes."""
+    """Validate an update. `roleRef` is immutable."""
     yield from metadata.standard_finalizers(new)
     yield from role_binding(new)
     yield from _same_role(new, old)
 
 
 def cluster_role_binding(obj: Manifest) -> Iterator[Cause]:
-    """A ClusterRoleBinding."""
+    """Validate a ClusterRoleBinding."""
     yield from _binding(obj, ("ClusterRole",), namespaced=False)
 
 
 def cluster_role_binding_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The role that a binding gives never changes."""
+    """Validate an update. `roleRef` is immutable."""
     yield from metadata.standard_finalizers(new)
     yield from cluster_role_binding(new)
     yield from _same_role(new, old)

@@ -4,20 +4,21 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias
 
 MOST_UNKNOWN = 100
-"""As many unknown fields are told; the others are left out in silence."""
+"""The maximum number of unknown fields that are reported."""
 
 At: TypeAlias = "tuple[At, str, str, str] | None"
-"""Where a value stands: what is around it, the struct's name, Go's name of the step and JSON's.
+"""The position of a value: the parent position, the struct name, the Go name of the step and its JSON name.
 
-Struct and step of a list's item are empty, since Go does not count items in its errors."""
+For a list item, the struct name and the Go name are empty, because Go's errors omit indexes.
+"""
 
 
 class Undecodable(Exception):
-    """A body that the Go type does not take; the message is Go's."""
+    """The body cannot be decoded into the Go type. The message is Go's."""
 
 
 class GoType(Protocol):
-    """What a complaint tells of a Go type: its name, and what Go calls its kind."""
+    """The name and the reflect kind of a Go type, for error messages."""
 
     name: str
     kind: str
@@ -25,10 +26,10 @@ class GoType(Protocol):
 
 @dataclass(slots=True)
 class Reading:
-    """What was found wrong while a body was read.
+    """The errors found while a body is decoded.
 
-    `storing` reads what is about to be stored: an empty list is then null where it is written at all. Before, it is a list that
-    somebody can own, and an empty list of managedFields clears them.
+    With `storing`, the object is about to be stored, and an empty list becomes null or is omitted. Before that, an empty list is
+    kept: a field manager can own it, and an empty managedFields clears the entries.
     """
 
     mismatch: str = ""
@@ -36,19 +37,19 @@ class Reading:
     storing: bool = False
 
     def wrong(self, value: Any, of: "GoType", at: At, *, literal: bool = False) -> None:
-        """Note a value of the wrong type; only the first is told. `literal` when it is a number that does not fit."""
+        """Record a value of the wrong type. Only the first is reported. `literal` is set for a number that does not fit."""
         self.mismatch = self.mismatch or mismatch(value, of.name, at, literal=literal)
 
     def whole(self, value: Any) -> Any:
-        """The integer that a value is, or the value."""
+        """Return the value for an integer field. JSON decoding does not convert it."""
         return value
 
     def at(self, at: At) -> At:
-        """The place that a type which reads itself may tell."""
+        """Return the position for the errors of a type with its own UnmarshalJSON."""
         return at
 
     def stray(self, at: At, name: str) -> None:
-        """Note a field that the type does not have."""
+        """Record an unknown field."""
         path = json_path((at, "", "", name))
         if len(self.unknown) < MOST_UNKNOWN and path not in self.unknown:
             self.unknown.append(path)
@@ -60,13 +61,13 @@ _CONVERTIBLE = {"int64": ("string", "float64"), "float64": ("int", "int16", "int
 
 @dataclass(slots=True)
 class Converting(Reading):
-    """The reading of what a strategic merge patch made: the server converts values there, and has other words for what it cannot.
+    """Decodes the result of a strategic merge patch. The server uses a converter for this, which has different messages.
 
     https://pkg.go.dev/k8s.io/apimachinery/pkg/runtime#DefaultUnstructuredConverter
     """
 
     def wrong(self, value: Any, of: "GoType", at: At, *, literal: bool = False) -> None:
-        """Note a value that cannot be converted."""
+        """Record a value that cannot be converted."""
         del at, literal
         given = _GO.get(type(value), "<nil>")
         if of.kind in ("slice", "map"):
@@ -80,29 +81,29 @@ class Converting(Reading):
         self.mismatch = self.mismatch or said
 
     def whole(self, value: Any) -> Any:
-        """A float without a fraction is an integer, too."""
+        """Convert a float without a fraction to an integer."""
         return int(value) if isinstance(value, float) and value.is_integer() else value
 
     def at(self, at: At) -> At:
-        """Nothing is known of the place."""
+        """Return None, because the converter's errors have no position."""
         del at
         return None
 
 
 def mismatch(value: Any, go_type: str, at: At, *, literal: bool = False) -> str:
-    """The words of encoding/json for a value that does not fit; `literal` when it is a number of the wrong size or form."""
-    described = f"number {_literal(value)}" if literal else _described(value)
+    """Return the message of encoding/json for a value of the wrong type. `literal` is set for a number that does not fit."""
+    described = f"number {_literal(value)}" if literal else _json_type(value)
     if at is None:
         return f"json: cannot unmarshal {described} into Go value of type {go_type}"
     return f"json: cannot unmarshal {described} into Go struct field {_struct(at)}.{_go_path(at)} of type {go_type}"
 
 
 def _literal(value: float) -> str:
-    """A number as it was written; one that is too large for an integer was read as a float."""
+    """Format a number as it was written. One that is too large for an integer was parsed as a float."""
     return str(int(value)) if isinstance(value, float) and abs(value) >= 2**63 else str(value)
 
 
-def _described(value: Any) -> str:
+def _json_type(value: Any) -> str:
     match value:
         case bool():
             return "bool"

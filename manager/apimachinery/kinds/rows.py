@@ -164,7 +164,7 @@ def _service(obj: Manifest, now: datetime) -> list[Any]:
     spec = obj["spec"]
     address = (spec.get("clusterIPs") or [NONE])[0]
     ports = ",".join(_port(each) for each in spec.get("ports", ())) or NONE
-    return [_name(obj), spec["type"], address, _outside(obj), ports, _age(obj, now), cells.labels(spec.get("selector"))]
+    return [_name(obj), spec["type"], address, _external_ips(obj), ports, _age(obj, now), cells.labels(spec.get("selector"))]
 
 
 def _port(port: Manifest) -> str:
@@ -172,16 +172,16 @@ def _port(port: Manifest) -> str:
     return f"{port['port']}{node}/{port['protocol']}"
 
 
-def _outside(obj: Manifest) -> str:
+def _external_ips(obj: Manifest) -> str:
     spec = obj["spec"]
     if spec["type"] == "ExternalName":
         return text(spec, "externalName")
-    balanced = _balanced(obj) if spec["type"] == "LoadBalancer" else []
+    balanced = _load_balancer_addresses(obj) if spec["type"] == "LoadBalancer" else []
     addresses = [*balanced, *spec.get("externalIPs", ())]
     return ",".join(addresses) or ("<pending>" if spec["type"] == "LoadBalancer" else NONE)
 
 
-def _balanced(obj: Manifest) -> list[str]:
+def _load_balancer_addresses(obj: Manifest) -> list[str]:
     found = at(obj, "status", "loadBalancer", "ingress") or ()
     return sorted({each.get("ip") or each.get("hostname") for each in found if each.get("ip") or each.get("hostname")})
 
@@ -189,7 +189,7 @@ def _balanced(obj: Manifest) -> list[str]:
 def _ingress(obj: Manifest, now: datetime) -> list[Any]:
     spec = obj["spec"]
     ports = "80, 443" if spec.get("tls") else "80"
-    address = ",".join(_balanced(obj))
+    address = ",".join(_load_balancer_addresses(obj))
     return [_name(obj), spec.get("ingressClassName", NONE), _hosts(spec.get("rules", ())), address, ports, _age(obj, now)]
 
 
@@ -416,7 +416,7 @@ def _attributes_class(obj: Manifest, now: datetime) -> list[Any]:
     return [_name(obj), obj["driverName"], _age(obj, now)]
 
 
-# Rights
+# RBAC and certificates
 
 
 def _binding(obj: Manifest, now: datetime) -> list[Any]:
@@ -585,7 +585,7 @@ ROWS: dict[str, Row] = {
     "volumeattachments.storage.k8s.io": _volume_attachment,
     "volumeattributesclasses.storage.k8s.io": _attributes_class,
 }
-"""By the name that objects are kept under; kinds without a row of their own show name and creation time (`tables.plain`)."""
+"""The row function by storage name. Other kinds show the name and creation time (`tables.plain`)."""
 
 
 def row(resource: str, obj: Manifest, now: datetime) -> list[Any]:

@@ -21,7 +21,7 @@ _MOST_STABILIZATION = 3600
 
 
 def autoscaler(obj: Manifest) -> Iterator[Cause]:
-    """A HorizontalPodAutoscaler."""
+    """Validate a HorizontalPodAutoscaler."""
     spec = obj["spec"]
     least, most = spec.get("minReplicas"), spec["maxReplicas"]
     if least is not None and least < 1:
@@ -47,7 +47,7 @@ def autoscaler(obj: Manifest) -> Iterator[Cause]:
 
 
 def _target_group(target: Manifest) -> Iterator[Cause]:
-    """What is scaled stands in a group, although the core has a kind that could be."""
+    """Require an API group in the scale target, although the core group has a scalable kind."""
     group, _ = split_api_version(target.get("apiVersion", ""))
     if not group:
         yield causes.invalid("spec.scaleTargetRef.apiVersion", target.get("apiVersion", ""), "apiVersion must specify API group")
@@ -118,7 +118,7 @@ def _rules(given: Manifest, path: str) -> Iterator[Cause]:
 
 
 def disruption_budget(obj: Manifest) -> Iterator[Cause]:
-    """A PodDisruptionBudget."""
+    """Validate a PodDisruptionBudget."""
     spec = obj["spec"]
     if "minAvailable" in spec and "maxUnavailable" in spec:
         shown = ",".join(f'"{name}":{causes.to_json(spec.get(key))}' for key, name in _BUDGET_FIELDS)
@@ -139,7 +139,7 @@ _BUDGET_FIELDS = (
 
 
 def priority_class(obj: Manifest) -> Iterator[Cause]:
-    """A PriorityClass."""
+    """Validate a PriorityClass."""
     if not obj["metadata"].get("name", "").startswith(_SYSTEM) and obj["value"] > _HIGHEST_PRIORITY:
         why = f"maximum allowed value of a user defined priority is {_HIGHEST_PRIORITY}"
         yield causes.forbidden("value", why)
@@ -148,14 +148,14 @@ def priority_class(obj: Manifest) -> Iterator[Cause]:
 
 
 def priority_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """A priority never changes."""
+    """Validate an update. `value` and `preemptionPolicy` are immutable."""
     if new["value"] != old["value"]:
         yield causes.forbidden("value", "may not be changed in an update.")
     yield from metadata.immutable(new.get("preemptionPolicy"), old.get("preemptionPolicy"), "preemptionPolicy")
 
 
 def lease(obj: Manifest) -> Iterator[Cause]:
-    """A Lease."""
+    """Validate a Lease."""
     spec = obj.get("spec", {})
     if spec.get("leaseDurationSeconds", 1) <= 0:
         yield causes.invalid("spec.leaseDurationSeconds", spec["leaseDurationSeconds"], "must be greater than 0")

@@ -11,14 +11,14 @@ from manager.apimachinery.meta import causes
 from manager.apimachinery.meta.status import Cause
 
 MOST_DATA = 1024 * 1024
-"""Bytes in all values together, of a Secret or a ConfigMap."""
+"""The maximum total bytes of the values of a Secret or ConfigMap."""
 
 FIXED = "field is immutable when `immutable` is set"
 ACCOUNT_NAME = "kubernetes.io/service-account.name"
 
 
 def merge_texts(obj: Manifest) -> Manifest:
-    """A Secret with its `stringData` as `data`; whatever is no Secret stays as it is."""
+    """Merge a Secret's `stringData` into `data`. Other objects are returned unchanged."""
     if obj["kind"] != "Secret" or obj["apiVersion"] != "v1" or "stringData" not in obj:
         return obj
     encoded = {key: base64.b64encode(text.encode()).decode() for key, text in obj["stringData"].items()}
@@ -27,19 +27,19 @@ def merge_texts(obj: Manifest) -> Manifest:
 
 
 def mend(new: Manifest, old: Manifest) -> None:
-    """A Secret without a type keeps the one that it had."""
+    """Keep the old type if the update has none."""
     if not new.get("type"):
         new["type"] = old["type"]
 
 
 def check(secret: Manifest) -> Iterator[Cause]:
-    """Keys, size, and what the type demands."""
+    """Validate the keys, the size, and the requirements of the Secret's type."""
     data: Mapping[str, str] = secret.get("data", {})
     for key in data:
         yield from config_key(key, "data")
     if sum(size(value) for value in data.values()) > MOST_DATA:
         yield causes.too_long("data", MOST_DATA)
-    demand = _DEMANDS.get(secret.get("type", ""))
+    demand = _TYPE_CHECKS.get(secret.get("type", ""))
     if demand is not None:
         yield from demand(data)
     if secret.get("type") == "kubernetes.io/service-account-token" and not _annotation(secret, ACCOUNT_NAME):
@@ -47,7 +47,7 @@ def check(secret: Manifest) -> Iterator[Cause]:
 
 
 def check_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The type never changes, and nothing of an immutable Secret does."""
+    """Validate an update. The type cannot change, and neither can the data of an immutable Secret."""
     yield from metadata.immutable(new.get("type", ""), old.get("type", ""), "type")
     yield from check_fixed(new, old, "data")
     yield from metadata.standard_finalizers(new)
@@ -55,7 +55,7 @@ def check_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def check_fixed(new: Manifest, old: Manifest, *fields: str) -> Iterator[Cause]:
-    """What `immutable: true` means, for a Secret or a ConfigMap."""
+    """Enforce `immutable: true` for a Secret or ConfigMap."""
     if not old.get("immutable"):
         return
     if not new.get("immutable"):
@@ -66,13 +66,13 @@ def check_fixed(new: Manifest, old: Manifest, *fields: str) -> Iterator[Cause]:
 
 
 def config_key(key: str, path: str) -> Iterator[Cause]:
-    """The rules for a key of `data`."""
+    """Validate a key of `data`."""
     for why in names.config_key(key):
         yield causes.invalid(f"{path}[{key}]", key, why)
 
 
 def size(encoded: str) -> int:
-    """The bytes that a canonical base64 text stands for."""
+    """Return the decoded size of canonical base64, in bytes."""
     return len(encoded) // 4 * 3 - encoded.count("=", -2) if encoded else 0
 
 
@@ -84,14 +84,14 @@ def _docker(key: str) -> Callable[[Mapping[str, str]], Iterator[Cause]]:
     def demand(data: Mapping[str, str]) -> Iterator[Cause]:
         if key not in data:
             yield causes.required(f"data[{key}]")
-        elif why := _no_object(base64.b64decode(data[key])):
+        elif why := _json_object_error(base64.b64decode(data[key])):
             yield causes.invalid(f"data[{key}]", "<secret contents redacted>", why)
 
     return demand
 
 
-def _no_object(text: bytes) -> str:
-    """Why a text is no JSON object. Go names the character at fault; only that one is told."""
+def _json_object_error(text: bytes) -> str:
+    """Return Go's error if the text is not a JSON object. As in Go, it quotes only the invalid character."""
     try:
         value = json.loads(text)
     except json.JSONDecodeError as error:
@@ -126,7 +126,7 @@ def _tls(data: Mapping[str, str]) -> Iterator[Cause]:
             yield causes.required(f"data[{key}]")
 
 
-_DEMANDS = {
+_TYPE_CHECKS = {
     "kubernetes.io/dockercfg": _docker(".dockercfg"),
     "kubernetes.io/dockerconfigjson": _docker(".dockerconfigjson"),
     "kubernetes.io/basic-auth": _basic,

@@ -18,7 +18,7 @@ _MOST_QUEUES = 10_000_000
 
 
 def webhooks(obj: Manifest) -> Iterator[Cause]:
-    """A webhook configuration of either kind."""
+    """Validate a mutating or validating webhook configuration."""
     seen: set[str] = set()
     for index, hook in enumerate(obj.get("webhooks", ())):
         at = f"webhooks[{index}]"
@@ -66,18 +66,18 @@ def _reviews(hook: Manifest, path: str) -> Iterator[Cause]:
 
 
 def _rule(rule: Manifest, path: str) -> Iterator[Cause]:
-    yield from _some(rule.get("operations"), f"{path}.operations", "operations")
+    yield from _values_or_wildcard(rule.get("operations"), f"{path}.operations", "operations")
     for index, each in enumerate(rule.get("operations") or ()):
         if each not in _OPERATIONS:
             yield causes.not_supported(f"{path}.operations[{index}]", each, _OPERATIONS)
-    yield from _some(rule.get("apiGroups"), f"{path}.apiGroups", "API groups")
-    yield from _some(rule.get("apiVersions"), f"{path}.apiVersions", "API versions")
+    yield from _values_or_wildcard(rule.get("apiGroups"), f"{path}.apiGroups", "API groups")
+    yield from _values_or_wildcard(rule.get("apiVersions"), f"{path}.apiVersions", "API versions")
     if not rule.get("resources"):
         yield causes.required(f"{path}.resources")
     yield from values.maybe_one_of(rule, "scope", path, _SCOPES)
 
 
-def _some(given: Any, path: str, what: str) -> Iterator[Cause]:
+def _values_or_wildcard(given: Any, path: str, what: str) -> Iterator[Cause]:
     if not given:
         yield causes.required(path)
     elif len(given) > 1 and "*" in given:
@@ -107,11 +107,11 @@ def _url(text: str, path: str) -> Iterator[Cause]:
         yield causes.invalid(path, url.query, "query parameters are not permitted in the URL")
 
 
-# Priorities of requests
+# API Priority and Fairness
 
 
 def flow_schema(obj: Manifest) -> Iterator[Cause]:
-    """A FlowSchema."""
+    """Validate a FlowSchema."""
     spec = obj["spec"]
     precedence, path = spec["matchingPrecedence"], "spec.matchingPrecedence"
     if precedence <= 0:
@@ -128,7 +128,7 @@ def flow_schema(obj: Manifest) -> Iterator[Cause]:
 
 
 def priority_level(obj: Manifest) -> Iterator[Cause]:
-    """A PriorityLevelConfiguration."""
+    """Validate a PriorityLevelConfiguration."""
     spec, exempt = obj["spec"], obj["metadata"].get("name") == _EXEMPT
     kind = spec["type"]
     if exempt is not (kind == "Exempt"):
@@ -141,10 +141,10 @@ def priority_level(obj: Manifest) -> Iterator[Cause]:
     elif "limited" not in spec:
         yield causes.required("spec.limited", "must not be empty when type is Limited")
     else:
-        yield from _limited(spec["limited"], "spec.limited")
+        yield from _limited_level(spec["limited"], "spec.limited")
 
 
-def _limited(limited: Manifest, path: str) -> Iterator[Cause]:
+def _limited_level(limited: Manifest, path: str) -> Iterator[Cause]:
     shares = limited.get("nominalConcurrencyShares", 0)
     if shares < 0:
         yield causes.invalid(f"{path}.nominalConcurrencyShares", shares, "must be a non-negative integer")
@@ -170,11 +170,11 @@ def _queuing(queuing: Manifest, path: str) -> Iterator[Cause]:
         yield causes.invalid(f"{path}.handSize", queuing["handSize"], why)
 
 
-# Further servers
+# APIServices and ControllerRevisions
 
 
 def api_service(obj: Manifest) -> Iterator[Cause]:
-    """An APIService, which bears the name of what it serves."""
+    """Validate an APIService, whose name must be `<version>.<group>`."""
     spec = obj["spec"]
     group, version = spec.get("group", ""), spec.get("version", "")
     wanted = f"{version}.{group}"
@@ -201,7 +201,7 @@ def api_service(obj: Manifest) -> Iterator[Cause]:
 
 
 def controller_revision(obj: Manifest) -> Iterator[Cause]:
-    """A ControllerRevision."""
+    """Validate a ControllerRevision."""
     if obj.get("data") is None:
         yield causes.required("data", "data is mandatory")
     if obj["revision"] < 0:
@@ -209,7 +209,7 @@ def controller_revision(obj: Manifest) -> Iterator[Cause]:
 
 
 def controller_revision_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What was kept in a revision never changes."""
+    """Validate an update. `data` is immutable."""
     if new["revision"] < 0:
         yield causes.invalid("revision", new["revision"], metadata.NOT_NEGATIVE)
     yield from metadata.immutable(new.get("data"), old.get("data"), "data")
@@ -219,13 +219,13 @@ def controller_revision_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def service_cidr(obj: Manifest) -> Iterator[Cause]:
-    """A ServiceCIDR."""
+    """Validate a ServiceCIDR."""
     for index, each in enumerate(obj["spec"].get("cidrs") or ()):
         yield from values.network(each, f"spec.cidrs[{index}]")
 
 
 def ip_address(obj: Manifest) -> Iterator[Cause]:
-    """An IPAddress, which bears the address as its name."""
+    """Validate an IPAddress, whose name is the address."""
     yield from values.address(obj["metadata"].get("name", ""), "metadata.name")
     if obj["spec"].get("parentRef") is None:
         yield causes.required("spec.parentRef")

@@ -14,7 +14,7 @@ _LONGEST_AFFINITY = 86400
 
 
 def service(obj: Manifest) -> Iterator[Cause]:
-    """A Service."""
+    """Validate a Service."""
     spec = obj["spec"]
     headless = spec.get("clusterIPs") == [services.NONE]
     if not spec.get("ports") and not headless and spec["type"] != "ExternalName":
@@ -33,7 +33,7 @@ def service(obj: Manifest) -> Iterator[Cause]:
 
 
 def service_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The address of a Service stays, unless its type needs none any more."""
+    """Validate an update. The cluster IP cannot change, unless the type changes to or from ExternalName."""
     yield from _kept_addresses(new["spec"], old["spec"])
     yield from service(new)
 

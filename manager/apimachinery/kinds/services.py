@@ -13,14 +13,14 @@ from manager.apimachinery.meta.status import Cause, ObjectName, invalid
 
 ADDRESSES = IPv4Network("10.0.0.0/16")
 FIRST_ADDRESS = 10
-"""The lowest addresses are for the Services of the cluster itself (`kubernetes` has the first, DNS the tenth)."""
+"""The lowest addresses are reserved for the cluster's own Services: `kubernetes` has the first, and DNS the tenth."""
 
 NODE_PORTS = range(30000, 32768)
 NONE = "None"
 
 
 def make(service: Manifest, now: datetime) -> None:
-    """No status, and a single address under both its names."""
+    """Reset the status, copy `clusterIP` to `clusterIPs`, and default the IP families."""
     del now
     service["status"] = {"loadBalancer": {}}
     spec = service["spec"]
@@ -30,9 +30,9 @@ def make(service: Manifest, now: datetime) -> None:
 
 
 def mend(new: Manifest, old: Manifest) -> None:
-    """What was allotted stays, also when the client does not send it; what the new type does not need goes."""
+    """Keep allocated addresses and ports that the client omits, and drop those that the new type does not need."""
     _keep(new["spec"], old["spec"])
-    _same_addresses(new["spec"], old["spec"])
+    _sync_cluster_ips(new["spec"], old["spec"])
     _drop(new["spec"], old["spec"])
     _families(new["spec"])
     if new["spec"]["type"] != "LoadBalancer":
@@ -40,9 +40,9 @@ def mend(new: Manifest, old: Manifest) -> None:
 
 
 def allot(service: Manifest, old: Manifest | None, others: Iterable[Manifest]) -> Manifest:
-    """The Service with addresses and ports of its own. `others` may hold its old form.
+    """Allocate the cluster IP and node ports of a Service. `others` may include its old version.
 
-    Raises StatusError 422 for those that are taken or out of range.
+    Raises StatusError 422 if a requested address or port is in use or out of range.
     """
     spec = dict(service["spec"])
     rest = [each for each in others if each["metadata"].get("uid") != service["metadata"].get("uid")]
@@ -56,7 +56,7 @@ def allot(service: Manifest, old: Manifest | None, others: Iterable[Manifest]) -
 
 
 def needs_address(spec: Manifest) -> bool:
-    """All but names for other hosts have one (`None` is one, too)."""
+    """Return True unless the type is ExternalName. A headless Service has the address `None`."""
     return bool(spec["type"] != "ExternalName")
 
 
@@ -69,7 +69,7 @@ def _allot_address(spec: Manifest, others: Sequence[Manifest]) -> Iterator[Cause
     if not wanted:
         spec["clusterIP"] = _free_address(taken)
         spec["clusterIPs"] = [spec["clusterIP"]]
-    elif why := _not_allocable(wanted, taken):
+    elif why := _address_error(wanted, taken):
         yield causes.invalid("spec.clusterIPs", spec.get("clusterIPs", []), f"failed to allocate IP {wanted}: {why}")
 
 
@@ -82,11 +82,11 @@ def _free_address(taken: set[str | None]) -> str:
     raise LookupError("all cluster IPs are taken")
 
 
-def _not_allocable(wanted: str, taken: set[str | None]) -> str:
+def _address_error(wanted: str, taken: set[str | None]) -> str:
     try:
         address = IPv4Address(wanted)
     except ValueError:
-        # Validation says so, in its own words.
+        # Validation reports this.
         return ""
     if address not in ADDRESSES:
         return f"the provided IP ({wanted}) is not in the valid range. The range of valid IPs is {ADDRESSES}"
@@ -108,12 +108,12 @@ def _families(spec: Manifest) -> None:
 
 
 def needs_node_ports(spec: Manifest) -> bool:
-    """Services that nodes open a port for."""
+    """Return True if the Service's type uses node ports."""
     return spec["type"] in ("NodePort", "LoadBalancer")
 
 
 def needs_health_port(spec: Manifest) -> bool:
-    """A load balancer that only sends to nodes with Pods asks the nodes."""
+    """Return True for a load balancer with `externalTrafficPolicy: Local`, which needs a health check port."""
     return spec["type"] == "LoadBalancer" and spec.get("externalTrafficPolicy") == "Local"
 
 
@@ -135,18 +135,18 @@ def _node_ports(spec: Manifest, own: set[int], taken: set[int]) -> Iterator[Caus
     by_port = {port["port"]: port["nodePort"] for port in reversed(ports) if port.get("nodePort")}
     for index, port in enumerate(ports):
         wanted = port.get("nodePort")
-        if wanted and wanted not in own and (why := _refused(wanted, taken)):
+        if wanted and wanted not in own and (why := _port_error(wanted, taken)):
             yield causes.invalid(f"spec.ports[{index}].nodePort", wanted, why)
         if wanted or not automatic:
             continue
-        # Two protocols on one port share the port of the node.
+        # Two protocols on one port share a node port.
         port["nodePort"] = by_port.setdefault(port["port"], _free_port(used))
         used.add(port["nodePort"])
     if ports:
         spec["ports"] = ports
 
 
-def _refused(wanted: int, taken: set[int]) -> str:
+def _port_error(wanted: int, taken: set[int]) -> str:
     if wanted not in NODE_PORTS:
         span = f"{NODE_PORTS.start}-{NODE_PORTS.stop - 1}"
         return f"provided port is not in the valid range. The range of valid ports is {span}"
@@ -165,7 +165,7 @@ def _ports(service: Manifest | None) -> Sequence[Manifest]:
 
 
 def _keep(new: Manifest, old: Manifest) -> None:
-    """What the client did not send, and the server had allotted."""
+    """Restore the allocated values that the client omitted."""
     if needs_address(old) and needs_address(new):
         for each in ("clusterIP", "clusterIPs"):
             if not new.get(each) and old.get(each):
@@ -186,8 +186,8 @@ def _keep_ports(new: Manifest, old: Manifest) -> None:
             port["nodePort"] = known
 
 
-def _same_addresses(new: Manifest, old: Manifest) -> None:
-    """A client that knows `clusterIP` only changes `clusterIPs` with it."""
+def _sync_cluster_ips(new: Manifest, old: Manifest) -> None:
+    """Update `clusterIPs` if an older client changed only `clusterIP`."""
     if new.get("clusterIP") == old.get("clusterIP") or new.get("clusterIPs") != old.get("clusterIPs"):
         return
     if new.get("clusterIP"):
@@ -197,7 +197,7 @@ def _same_addresses(new: Manifest, old: Manifest) -> None:
 
 
 def _drop(new: Manifest, old: Manifest) -> None:
-    """What the old type needed, the new one does not, and the client did not change."""
+    """Remove the fields that only the old type needed, unless the client changed them."""
     if needs_address(old) and not needs_address(new):
         if all(new.get(each) == old.get(each) for each in ("clusterIP", "clusterIPs")):
             _pop(new, "clusterIP", "clusterIPs")
@@ -216,7 +216,7 @@ def _drop(new: Manifest, old: Manifest) -> None:
 
 
 def outside(spec: Manifest) -> bool:
-    """Can the Service be reached from outside of the cluster?"""
+    """Return True if the Service is reachable from outside the cluster."""
     return needs_node_ports(spec) or (spec["type"] == "ClusterIP" and bool(spec.get("externalIPs")))
 
 

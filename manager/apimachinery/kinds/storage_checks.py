@@ -29,7 +29,7 @@ _PATHS = {"hostPath": ("path",), "nfs": ("server", "path"), "local": ("path",), 
 
 
 def volume(obj: Manifest) -> Iterator[Cause]:
-    """A PersistentVolume."""
+    """Validate a PersistentVolume."""
     spec = obj["spec"]
     if not spec.get("accessModes"):
         yield causes.required("spec.accessModes")
@@ -43,7 +43,7 @@ def volume(obj: Manifest) -> Iterator[Cause]:
 
 
 def volume_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Where a volume is never changes."""
+    """Validate an update. The volume source and `volumeMode` are immutable."""
     yield from metadata.standard_finalizers(new)
     yield from volume(new)
     if _sources(new["spec"]) != _sources(old["spec"]):
@@ -52,7 +52,7 @@ def volume_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def access_modes(modes: Any, path: str) -> Iterator[Cause]:
-    """How a volume may be used; by one Pod means by nobody else."""
+    """Validate access modes. ReadWriteOncePod cannot be combined with another mode."""
     for each in modes:
         if each not in MODES:
             yield causes.not_supported(path, each, MODES)
@@ -90,33 +90,33 @@ def _source(spec: Manifest) -> Iterator[Cause]:
 
 
 def storage_class(obj: Manifest) -> Iterator[Cause]:
-    """A StorageClass."""
+    """Validate a StorageClass."""
     yield from values.required_name(obj["provisioner"].lower(), "provisioner", names.qualified)
     yield from values.maybe_one_of(obj, "reclaimPolicy", "", ("Delete", "Retain"))
     yield from values.maybe_one_of(obj, "volumeBindingMode", "", ("Immediate", "WaitForFirstConsumer"))
 
 
 def storage_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What a class stands for never changes."""
+    """Validate an update. The provisioner, the parameters and the policies are immutable."""
     for each in ("parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"):
         yield from metadata.immutable(new.get(each), old.get(each), each)
 
 
 def attributes_class(obj: Manifest) -> Iterator[Cause]:
-    """A VolumeAttributesClass."""
+    """Validate a VolumeAttributesClass."""
     yield from values.required_name(obj["driverName"].lower(), "driverName", names.qualified)
     if not obj.get("parameters"):
         yield causes.required("parameters", "must contain at least one key/value pair")
 
 
 def attributes_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What a class stands for never changes."""
+    """Validate an update. The driver and the parameters are immutable."""
     for each in ("driverName", "parameters"):
         yield from metadata.immutable(new.get(each), old.get(each), each)
 
 
 def csi_driver(obj: Manifest) -> Iterator[Cause]:
-    """A CSIDriver."""
+    """Validate a CSIDriver."""
     spec = obj["spec"]
     yield from values.maybe_one_of(spec, "fsGroupPolicy", "spec", ("File", "None", "ReadWriteOnceWithFSType"))
     for each in spec.get("volumeLifecycleModes", ()):
@@ -125,7 +125,7 @@ def csi_driver(obj: Manifest) -> Iterator[Cause]:
 
 
 def csi_node(obj: Manifest) -> Iterator[Cause]:
-    """A CSINode."""
+    """Validate a CSINode."""
     for index, each in enumerate(obj["spec"].get("drivers") or ()):
         for field in ("name", "nodeID"):
             if not each[field]:
@@ -133,12 +133,12 @@ def csi_node(obj: Manifest) -> Iterator[Cause]:
 
 
 def storage_capacity(obj: Manifest) -> Iterator[Cause]:
-    """A CSIStorageCapacity."""
+    """Validate a CSIStorageCapacity."""
     yield from values.named(obj["storageClassName"], "storageClassName", names.subdomain)
 
 
 def attachment(obj: Manifest) -> Iterator[Cause]:
-    """A VolumeAttachment."""
+    """Validate a VolumeAttachment."""
     spec = obj["spec"]
     if not spec["attacher"]:
         yield causes.required("spec.attacher")
@@ -151,5 +151,5 @@ def attachment(obj: Manifest) -> Iterator[Cause]:
 
 
 def attachment_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """What is attached where never changes."""
+    """Validate an update. The spec is immutable."""
     yield from metadata.immutable(new["spec"], old["spec"], "spec")

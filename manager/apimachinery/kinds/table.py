@@ -175,7 +175,7 @@ KINDS: dict[str, BuiltinKind] = {
     "endpointslices.discovery.k8s.io": BuiltinKind(
         check=endpoint_checks.endpoint_slice, check_update=endpoint_checks.endpoint_slice_update, counted=("", "metadata.labels")
     ),
-    # Rights
+    # RBAC and certificates
     "roles.rbac.authorization.k8s.io": BuiltinKind(create_on_update=True, name=names.path_segment, check=rbac_checks.role),
     "rolebindings.rbac.authorization.k8s.io": BuiltinKind(
         create_on_update=True,
@@ -258,4 +258,4 @@ KINDS: dict[str, BuiltinKind] = {
     "resourceclaimtemplates.resource.k8s.io": BuiltinKind(),
     "resourceslices.resource.k8s.io": BuiltinKind(counted=_SPEC, selectable=("spec.driver", "spec.nodeName")),
 }
-"""By the name that objects are kept under: `deployments.apps`."""
+"""The kinds by storage name, such as `deployments.apps`."""

@@ -16,13 +16,13 @@ UNSET = "<unset>"
 
 
 def plain(obj: Manifest, now: datetime) -> list[Any]:
-    """Name and creation time: what every kind has."""
+    """Return the default cells: the name and the creation time."""
     del now
     return [obj["metadata"]["name"], obj["metadata"].get("creationTimestamp", UNKNOWN)]
 
 
 def custom(columns: Sequence[TableColumn], obj: Manifest, now: datetime) -> list[Any]:
-    """The cells of a custom resource: what the columns' paths find; the first column is the name, and has none."""
+    """Return the cells of a custom resource from the columns' JSONPaths. The first column has no path and shows the name."""
     return [
         _cell(column, jsonpath.parse(column.path).find(obj), now) if column.path else obj["metadata"]["name"]
         for column in columns
@@ -67,19 +67,19 @@ def _text(value: Any) -> str:
 
 
 def age(timestamp: Any, now: datetime) -> str:
-    """How long ago, as `kubectl` writes it; `<unknown>` for what never was."""
+    """Format the time since `timestamp` as `kubectl` does, or return `<unknown>` if it is unset."""
     moment = times.parse(timestamp) if timestamp else None
     return UNKNOWN if moment is None else duration(int((now - moment).total_seconds()))
 
 
 def seconds_between(start: str, end: str | None, now: datetime) -> int:
-    """From one time to another, or to now."""
+    """Return the seconds from `start` to `end`, or to `now` if there is no end."""
     began, ended = times.parse(start), times.parse(end) if end else now
     return int((ended - began).total_seconds()) if began and ended else 0
 
 
 def duration(seconds: int) -> str:
-    """A span in one or two units, the fewer the longer it is (apimachinery's HumanDuration)."""
+    """Format a duration in one or two units, like apimachinery's HumanDuration."""
     if seconds < -1:
         return "<invalid>"
     if seconds < 0:

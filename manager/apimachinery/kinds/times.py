@@ -4,15 +4,15 @@ import re
 from datetime import UTC, datetime, timedelta, timezone
 
 SECONDS = "2006-01-02T15:04:05Z07:00"
-"""What Go calls the form of a Time, in its errors."""
+"""The Go layout of a Time, as it appears in errors."""
 MICROSECONDS = "2006-01-02T15:04:05.000000Z07:00"
-"""The form of a MicroTime, which has six decimals, neither more nor fewer."""
+"""The Go layout of a MicroTime, which has exactly six decimals."""
 
 _PARTS = re.compile(r"(\d{4})-(\d{2})-(\d{2})T(\d{1,2}):(\d{2}):(\d{2})(?:[.,](\d+))?(?:(Z)|([+-])(\d{2}):(\d{2}))", re.ASCII)
 
 
 def parse(text: str) -> datetime | None:
-    """Read an RFC 3339 time; None when it is none."""
+    """Parse an RFC 3339 time, or return None if it is invalid."""
     found = _PARTS.fullmatch(text)
     if found is None:
         return None
@@ -21,27 +21,27 @@ def parse(text: str) -> datetime | None:
     try:
         return datetime(*(int(part) for part in found.groups()[:6]), micro, tzinfo=zone).astimezone(UTC)  # type: ignore[misc,arg-type]
     except (ValueError, OverflowError):
-        # The thirtieth of February, or a zone that leads out of the calendar.
+        # An invalid date such as February 30, or an offset that moves the time out of range.
         return None
 
 
 def seconds(moment: datetime) -> str:
-    """As `metav1.Time` is written."""
+    """Format a `metav1.Time`."""
     return moment.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ").rjust(20, "0")
 
 
 def microseconds(moment: datetime) -> str:
-    """As `metav1.MicroTime` is written."""
+    """Format a `metav1.MicroTime`."""
     return f"{moment.astimezone(UTC).strftime('%Y-%m-%dT%H:%M:%S').rjust(19, '0')}.{moment.microsecond:06}Z"
 
 
 def refused(text: str, form: str) -> str:
-    """Go's words for a text that is no time in `form`."""
+    """Return Go's error for a text that does not match the layout `form`."""
     return f'parsing time "{text}" as "{form}": {_reason(text)}'
 
 
 def has_microseconds(text: str) -> bool:
-    """Does a time have exactly six decimals? Go reads a fraction of another length as an error here."""
+    """Return True if the time has exactly six decimals. Go rejects any other number for a MicroTime."""
     found = _PARTS.fullmatch(text)
     return found is not None and len(found[7] or "") == 6
 
@@ -68,7 +68,7 @@ _STEPS = (
 
 
 def _reason(text: str) -> str:
-    """The first step of the form that the text does not take."""
+    """Describe the first layout element that the text does not match."""
     rest = text
     for pattern, step in _STEPS:
         taken = re.match(pattern, rest, re.ASCII)

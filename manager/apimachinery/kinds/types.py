@@ -17,12 +17,12 @@ import orjson
 FILE = Path(__file__).parent.with_name("data") / "gotypes.z"
 
 CUSTOM = "custom"
-"""What `Facts.named` says of a type that reads itself from JSON."""
+"""The value in `Facts.named` for a type with its own UnmarshalJSON."""
 
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A field of a struct. `embedded` names the structs that it came with, outermost first."""
+    """A field of a struct. `embedded` names the embedded structs that contain it, outermost first."""
 
     type: str
     embedded: tuple[str, ...] = ()
@@ -32,26 +32,26 @@ class Field:
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """`kinds`: "group/version/kind" to its struct. `named`: the underlying type of what is no struct, or `CUSTOM`."""
+    """The recorded types. `kinds` maps "group/version/kind" to a struct. `named` maps other types to their base or `CUSTOM`."""
 
     kinds: Mapping[str, str]
     structs: Mapping[str, Mapping[str, str]]
     named: Mapping[str, str]
 
     def fields(self, struct: str) -> dict[str, Field]:
-        """The fields of a struct by their JSON names, those of embedded structs among them."""
+        """Return the fields of a struct by JSON name, including those of embedded structs."""
         return {name: _field(written) for name, written in self.structs[struct].items()}
 
 
 @cache
 def facts() -> Facts:
-    """The facts, read once."""
+    """Load the recorded types, once."""
     read = orjson.loads(zlib.decompress(FILE.read_bytes()))
     return Facts(read["kinds"], read["structs"], read["named"])
 
 
 def pack(told: Mapping[str, Any]) -> bytes:
-    """As the file is kept."""
+    """Encode and compress the recorded types for their file."""
     return zlib.compress(json.dumps(told, sort_keys=True, separators=(",", ":")).encode(), 9)
 
 

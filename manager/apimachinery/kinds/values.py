@@ -25,14 +25,14 @@ _NOT_WHOLE = "must be an integer"
 
 
 def not_negative(obj: Manifest, path: str, *fields: str) -> Iterator[Cause]:
-    """Numbers of 0 and more, where they are given."""
+    """Reject a negative number in any of the fields."""
     for each in fields:
         if (obj.get(each) or 0) < 0:
             yield causes.invalid(f"{path}.{each}", obj[each], NOT_NEGATIVE)
 
 
 def one_of(value: str, path: str, supported: Iterable[str]) -> Iterator[Cause]:
-    """A word of an enumeration; none at all is a required value."""
+    """Validate a required enum value."""
     supported = tuple(supported)
     if not value:
         yield causes.required(path)
@@ -41,20 +41,20 @@ def one_of(value: str, path: str, supported: Iterable[str]) -> Iterator[Cause]:
 
 
 def maybe_one_of(obj: Manifest, field: str, path: str, supported: Iterable[str]) -> Iterator[Cause]:
-    """A word of an enumeration, where one is given."""
+    """Validate an optional enum field."""
     supported = tuple(supported)
     if field in obj and obj[field] not in supported:
         yield causes.not_supported(causes.child(path, field), obj[field], supported)
 
 
 def named(value: str, path: str, rule: names.Rule) -> Iterator[Cause]:
-    """A name of something."""
+    """Validate a name with a rule."""
     for why in rule(value):
         yield causes.invalid(path, value, why)
 
 
 def required_name(value: str, path: str, rule: names.Rule) -> Iterator[Cause]:
-    """A name of something that has to have one."""
+    """Validate a required name with a rule."""
     if not value:
         yield causes.required(path)
     else:
@@ -65,19 +65,19 @@ def required_name(value: str, path: str, rule: names.Rule) -> Iterator[Cause]:
 
 
 def port_number(value: int, path: str) -> Iterator[Cause]:
-    """A port."""
+    """Validate a port number."""
     if value not in _PORTS:
         yield causes.invalid(path, value, _NOT_PORT)
 
 
 def port_name(value: str, path: str) -> Iterator[Cause]:
-    """The name of a port (RFC 6335)."""
+    """Validate a port name (RFC 6335)."""
     for why in _port_name_faults(value):
         yield causes.invalid(path, value, why)
 
 
 def port(value: int | str, path: str) -> Iterator[Cause]:
-    """A port, by number or by name."""
+    """Validate a port number or name."""
     yield from port_name(value, path) if isinstance(value, str) else port_number(value, path)
 
 
@@ -98,7 +98,7 @@ def _port_name_faults(value: str) -> Iterator[str]:
 
 
 def share(value: int | str, path: str, *, limited: bool = True) -> Iterator[Cause]:
-    """A number of 0 and more, or a percentage, of 100 at most if `limited`."""
+    """Validate a non-negative number or a percentage. With `limited`, the percentage must be at most 100."""
     if isinstance(value, int):
         if value < 0:
             yield causes.invalid(path, value, NOT_NEGATIVE)
@@ -109,7 +109,7 @@ def share(value: int | str, path: str, *, limited: bool = True) -> Iterator[Caus
 
 
 def is_nothing(value: int | str | None) -> bool:
-    """0 or 0%."""
+    """Return True for 0, 0% or None."""
     if isinstance(value, str):
         return bool(_PERCENT.fullmatch(value)) and int(value[:-1]) == 0
     return not value
@@ -119,22 +119,22 @@ def is_nothing(value: int | str | None) -> bool:
 
 
 def address(value: str, path: str) -> Iterator[Cause]:
-    """An IP address."""
+    """Validate an IP address."""
     try:
-        ip_address(_sloppy(value))
+        ip_address(_without_leading_zeros(value))
     except ValueError:
         yield causes.invalid(path, value, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)")
         return
-    if _sloppy(value) != value:
+    if _without_leading_zeros(value) != value:
         yield causes.invalid(path, value, "must not have leading 0s")
 
 
 def network(value: str, path: str) -> Iterator[Cause]:
-    """A CIDR: a network, of which no bit behind the prefix is set."""
+    """Validate a CIDR, in which no host bits may be set."""
     parsed, (base, _, bits) = parsed_network(value), value.partition("/")
     if parsed is None:
         yield causes.invalid(path, value, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")
-    elif _sloppy(base) != base or bits != str(int(bits)):
+    elif _without_leading_zeros(base) != base or bits != str(int(bits)):
         yield causes.invalid(path, value, "must not have leading 0s in IP or prefix length")
     elif parsed.network_address != ip_address(base):
         yield causes.invalid(path, value, "must not have bits set beyond the prefix length")
@@ -146,17 +146,17 @@ def parsed_network(value: str) -> Any:
     if not slash or not bits.isdigit():
         return None
     try:
-        return ip_network(f"{_sloppy(base)}/{bits}", strict=False)
+        return ip_network(f"{_without_leading_zeros(base)}/{bits}", strict=False)
     except ValueError:
         return None
 
 
-def _sloppy(value: str) -> str:
-    """Leading zeroes are read, and then refused by another complaint."""
+def _without_leading_zeros(value: str) -> str:
+    """Remove leading zeros, so that the address can be parsed. They are reported separately."""
     return re.sub(r"(^|\.)0+([0-9])", r"\1\2", value) if ":" not in value else value
 
 
-# Amounts of resources
+# Resource quantities
 
 _COMPUTE = ("cpu", "memory", "ephemeral-storage")
 _CONTAINER = frozenset(_COMPUTE)
@@ -179,7 +179,7 @@ _HUGE = "hugepages-"
 
 
 def resource(name: str, path: str) -> Iterator[Cause]:
-    """The name of a resource: a standard one, or qualified."""
+    """Validate a resource name, which must be standard or qualified."""
     for why in names.qualified(name):
         yield causes.invalid(path, name, why)
         return
@@ -188,39 +188,39 @@ def resource(name: str, path: str) -> Iterator[Cause]:
 
 
 def container_resource(name: str, path: str) -> Iterator[Cause]:
-    """The name of a resource that a container can ask for."""
+    """Validate the name of a resource that a container can request."""
     yield from resource(name, path)
     if "/" not in name and name not in _CONTAINER and not name.startswith(_HUGE):
         yield causes.invalid(path, name, "must be a standard resource for containers")
 
 
 def quota_resource(name: str, path: str) -> Iterator[Cause]:
-    """The name of a resource that a quota can limit."""
+    """Validate the name of a resource that a quota can limit."""
     yield from resource(name, path)
     if "/" not in name and name not in QUOTA and not name.removeprefix("requests.").startswith(_HUGE):
         yield causes.invalid(path, name, "must be a standard resource for quota")
 
 
 def amount(name: str, text: str, path: str) -> Iterator[Cause]:
-    """An amount of a resource: 0 or more, and whole where things are counted."""
+    """Validate a quantity. It must not be negative, and must be an integer for a countable resource."""
     value = quantity.parse(text)
     if value.sign < 0:
         yield causes.invalid(path, text, NOT_NEGATIVE)
-    if (name in _COUNTED or _extended(name)) and not _whole(value):
+    if (name in _COUNTED or _is_extended(name)) and not _is_integer(value):
         yield causes.invalid(path, text, _NOT_WHOLE)
 
 
-def _extended(name: str) -> bool:
-    """A resource of somebody else's: it is counted."""
+def _is_extended(name: str) -> bool:
+    """Return True for an extended resource, whose quantity must be an integer."""
     return "/" in name and "kubernetes.io/" not in name and not name.startswith("requests.") and not name.startswith("count/")
 
 
-def _whole(value: Quantity) -> bool:
+def _is_integer(value: Quantity) -> bool:
     return value.exponent >= 0 or value.unscaled % 10**-value.exponent == 0
 
 
 def requirements(resources: Mapping[str, Any], path: str) -> Iterator[Cause]:
-    """What a container asks for, and what it may take: no more is asked for than may be taken."""
+    """Validate a container's requests and limits. A request must not exceed its limit."""
     limits, requests = resources.get("limits", {}), resources.get("requests", {})
     for name, text in limits.items():
         yield from container_resource(name, f"{path}.limits[{name}]")
@@ -230,18 +230,18 @@ def requirements(resources: Mapping[str, Any], path: str) -> Iterator[Cause]:
         yield from amount(name, text, f"{path}.requests[{name}]")
         if name in limits:
             yield from _within(name, text, limits[name], f"{path}.requests")
-        elif _fixed(name):
+        elif _forbids_overcommit(name):
             yield causes.required(f"{path}.limits", "Limit must be set for non overcommitable resources")
 
 
 def _within(name: str, request: str, limit: str, path: str) -> Iterator[Cause]:
     compared = quantity.parse(request).compare(quantity.parse(limit))
-    if compared != 0 and _fixed(name):
+    if compared != 0 and _forbids_overcommit(name):
         yield causes.invalid(path, request, f"must be equal to {name} limit of {limit}")
     elif compared > 0:
         yield causes.invalid(path, request, f"must be less than or equal to {name} limit of {limit}")
 
 
-def _fixed(name: str) -> bool:
-    """A resource that nobody gets more of than he asked for."""
-    return _extended(name) or name.startswith(_HUGE)
+def _forbids_overcommit(name: str) -> bool:
+    """Return True for a resource whose request must equal its limit."""
+    return _is_extended(name) or name.startswith(_HUGE)

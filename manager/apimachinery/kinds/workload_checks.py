@@ -15,7 +15,7 @@ _NO_MATCH = "`selector` does not match template `labels`"
 
 
 def deployment(obj: Manifest) -> Iterator[Cause]:
-    """A Deployment."""
+    """Validate a Deployment."""
     spec = obj["spec"]
     yield from values.not_negative(spec, "spec", "replicas")
     yield from _selector(spec, "deployment")
@@ -28,13 +28,13 @@ def deployment(obj: Manifest) -> Iterator[Cause]:
 
 
 def deployment_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The selector of a Deployment never changes."""
+    """Validate an update. The selector is immutable."""
     yield from deployment(new)
     yield from _same_selector(new, old)
 
 
 def replica_set(obj: Manifest) -> Iterator[Cause]:
-    """A ReplicaSet."""
+    """Validate a ReplicaSet."""
     spec = obj["spec"]
     yield from values.not_negative(spec, "spec", "replicas", "minReadySeconds")
     yield from _selector(spec, "deployment")
@@ -42,34 +42,34 @@ def replica_set(obj: Manifest) -> Iterator[Cause]:
 
 
 def replica_set_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The selector of a ReplicaSet never changes."""
+    """Validate an update. The selector is immutable."""
     yield from replica_set(new)
     yield from _same_selector(new, old)
 
 
 def daemon_set(obj: Manifest) -> Iterator[Cause]:
-    """A DaemonSet."""
+    """Validate a DaemonSet."""
     spec = obj["spec"]
     yield from metadata.selector(spec.get("selector"), "spec.selector")
     if not _matches(spec):
         yield causes.invalid("spec.template.metadata.labels", _template_labels(spec), _NO_MATCH)
-    if spec.get("selector") is not None and not _says_something(spec["selector"]):
+    if spec.get("selector") is not None and not _has_requirements(spec["selector"]):
         yield metadata.as_struct("spec.selector", spec["selector"], SELECTOR_ORDER, "empty selector is invalid for daemonset")
     yield from podspec.template(spec["template"], "spec.template")
-    yield from _always(spec["template"]["spec"], "DaemonSet")
+    yield from _long_running_pod(spec["template"]["spec"], "DaemonSet")
     yield from values.not_negative(spec, "spec", "minReadySeconds")
     yield from _daemon_strategy(spec["updateStrategy"])
     yield from values.not_negative(spec, "spec", "revisionHistoryLimit")
 
 
 def daemon_set_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """The selector of a DaemonSet never changes."""
+    """Validate an update. The selector is immutable."""
     yield from daemon_set(new)
     yield from _same_selector(new, old)
 
 
 def stateful_set(obj: Manifest) -> Iterator[Cause]:
-    """A StatefulSet."""
+    """Validate a StatefulSet."""
     spec = obj["spec"]
     policy = spec["podManagementPolicy"]
     if policy not in ("OrderedReady", "Parallel"):
@@ -81,7 +81,7 @@ def stateful_set(obj: Manifest) -> Iterator[Cause]:
 
 
 def stateful_set_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Of a StatefulSet, only a few fields change."""
+    """Validate an update. Only the fields in `_CHANGEABLE` may change."""
     yield from _stateful_strategy(new["spec"]["updateStrategy"])
     yield from _stateful_rest(new["spec"])
     if _fixed_part(new["spec"]) != _fixed_part(old["spec"]):
@@ -91,7 +91,7 @@ def stateful_set_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 
 def replication_controller(obj: Manifest) -> Iterator[Cause]:
-    """A ReplicationController."""
+    """Validate a ReplicationController."""
     spec = obj["spec"]
     yield from values.not_negative(spec, "spec", "minReadySeconds")
     if not spec.get("selector"):
@@ -103,11 +103,11 @@ def replication_controller(obj: Manifest) -> Iterator[Cause]:
     if spec.get("selector") and not Selector.of(spec["selector"]).matches(_template_labels(spec)):
         yield causes.invalid("spec.template.metadata.labels", _template_labels(spec), _NO_MATCH)
     yield from podspec.template(spec["template"], "spec.template")
-    yield from _always(spec["template"]["spec"], "ReplicationController")
+    yield from _long_running_pod(spec["template"]["spec"], "ReplicationController")
 
 
 def pod_template(obj: Manifest) -> Iterator[Cause]:
-    """A PodTemplate."""
+    """Validate a PodTemplate."""
     yield from podspec.template(obj["template"], "template")
 
 
@@ -143,7 +143,7 @@ def _selector(spec: Manifest, kind: str) -> Iterator[Cause]:
         yield causes.required("spec.selector")
         return
     yield from metadata.selector(selector, "spec.selector")
-    if not _says_something(selector):
+    if not _has_requirements(selector):
         yield metadata.as_struct("spec.selector", selector, SELECTOR_ORDER, f"empty selector is invalid for {kind}")
 
 
@@ -155,19 +155,19 @@ def _same_selector(new: Manifest, old: Manifest) -> Iterator[Cause]:
 
 def _template(spec: Manifest, owner: str, *, more_volumes: Collection[str] = ()) -> Iterator[Cause]:
     template = spec["template"]
-    if not _readable(spec.get("selector")):
+    if not _is_valid_selector(spec.get("selector")):
         yield metadata.as_struct("spec.selector", spec["selector"], SELECTOR_ORDER, "invalid label selector")
         return
-    if spec.get("selector") is None or (_says_something(spec["selector"]) and not _matches(spec)):
+    if spec.get("selector") is None or (_has_requirements(spec["selector"]) and not _matches(spec)):
         yield causes.invalid("spec.template.metadata.labels", _template_labels(spec) or None, _NO_MATCH)
     of = template.get("metadata", {})
     yield from metadata.labels(of.get("labels", {}), "spec.template.labels")
     yield from metadata.annotations(of.get("annotations", {}), "spec.template.annotations")
     yield from podspec.spec(template["spec"], "spec.template.spec", more_volumes=more_volumes)
-    yield from _always(template["spec"], owner)
+    yield from _long_running_pod(template["spec"], owner)
 
 
-def _always(spec: Manifest, owner: str) -> Iterator[Cause]:
+def _long_running_pod(spec: Manifest, owner: str) -> Iterator[Cause]:
     policy = spec.get("restartPolicy", "")
     if policy != "Always":
         yield causes.not_supported("spec.template.spec.restartPolicy", policy, ("Always",))
@@ -176,7 +176,7 @@ def _always(spec: Manifest, owner: str) -> Iterator[Cause]:
         yield causes.forbidden("spec.template.spec.activeDeadlineSeconds", why)
 
 
-def _says_something(selector: Manifest) -> bool:
+def _has_requirements(selector: Manifest) -> bool:
     return bool(selector.get("matchLabels") or selector.get("matchExpressions"))
 
 
@@ -189,18 +189,18 @@ _OPERATORS = {"In": True, "NotIn": True, "Exists": False, "DoesNotExist": False}
 """The operators of selectors, and whether they take values."""
 
 
-def _readable(selector: Manifest | None) -> bool:
-    """Can a selector be made of it? What is wrong with it was told before."""
+def _is_valid_selector(selector: Manifest | None) -> bool:
+    """Return True if the selector's operators and values are consistent. Its errors are reported elsewhere."""
     given = (selector or {}).get("matchExpressions", ())
     return all(_OPERATORS.get(each["operator"]) is bool(each.get("values")) for each in given)
 
 
 def _matches(spec: Manifest) -> bool:
-    """Does the selector pick what the template makes? One that cannot be read does."""
+    """Return True if the selector matches the template's labels, or if it is invalid."""
     selector = spec.get("selector")
     if selector is None:
         return False
-    return not _readable(selector) or selects(selector, _template_labels(spec))
+    return not _is_valid_selector(selector) or selects(selector, _template_labels(spec))
 
 
 def _strategy(strategy: Manifest, path: str) -> Iterator[Cause]:
@@ -219,7 +219,7 @@ def _strategy(strategy: Manifest, path: str) -> Iterator[Cause]:
     if values.is_nothing(rolling["maxUnavailable"]) and values.is_nothing(rolling["maxSurge"]):
         why = "may not be 0 when `maxSurge` is 0"
         yield causes.invalid(f"{path}.rollingUpdate.maxUnavailable", rolling["maxUnavailable"], why)
-    yield from _not_more_than_all(rolling["maxUnavailable"], f"{path}.rollingUpdate.maxUnavailable")
+    yield from _at_most_100_percent(rolling["maxUnavailable"], f"{path}.rollingUpdate.maxUnavailable")
 
 
 def _unsupported_struct(path: str, shown: str, supported: tuple[str, ...]) -> Cause:
@@ -227,7 +227,7 @@ def _unsupported_struct(path: str, shown: str, supported: tuple[str, ...]) -> Ca
     return Cause(causes.NOT_SUPPORTED, f"Unsupported value: {shown}: supported values: {listed}", path)
 
 
-def _not_more_than_all(value: Any, path: str) -> Iterator[Cause]:
+def _at_most_100_percent(value: Any, path: str) -> Iterator[Cause]:
     if isinstance(value, str) and value[:-1].isdigit() and int(value[:-1]) > 100:
         yield causes.invalid(path, value, "must not be greater than 100%")
 

@@ -7,13 +7,13 @@ from manager.apimachinery.kinds.defaults import TEMPLATE_GENERATION
 
 
 def make_daemon_set(daemon_set: Manifest, now: datetime) -> None:
-    """The first one."""
+    """Set the template generation to 1."""
     del now
     _annotate(daemon_set, 1)
 
 
 def mend_daemon_set(new: Manifest, old: Manifest) -> None:
-    """Each change of the template is counted."""
+    """Increment the template generation if the template changed."""
     counted = int(old["metadata"].get("annotations", {}).get(TEMPLATE_GENERATION, "0"))
     _annotate(new, counted + (new["spec"]["template"] != old["spec"]["template"]))
 

@@ -12,7 +12,7 @@ MASTERS = "system:masters"
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Somebody whom the server knows (after impersonation: whom he acts as)."""
+    """An authenticated user, or the impersonated user."""
 
     name: str
     uid: str = ""
@@ -29,7 +29,7 @@ def user_info(user: User) -> Manifest:
 
 @dataclass(frozen=True, slots=True)
 class RequestAttributes:
-    """A request, as RBAC sees it. `path` alone is set when it is about no resource (`/healthz`, `/apis`)."""
+    """The attributes of a request for RBAC. A non-resource request (`/healthz`, `/apis`) has a `path` and no resource."""
 
     user: User
     verb: str  # get, list, watch, create, update, patch, delete, deletecollection; also bind, escalate, impersonate, assign ...

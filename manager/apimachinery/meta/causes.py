@@ -18,11 +18,11 @@ TOO_MANY = "FieldValueTooMany"
 INTERNAL = "InternalError"
 
 NOWHERE = "<nil>"
-"""The field of a cause that is about no field."""
+"""The field of a cause that refers to no field."""
 
 
 class Omitted:
-    """Stands for a value that is not shown."""
+    """A marker for a value that is omitted from the message."""
 
 
 OMITTED = Omitted()
@@ -39,12 +39,12 @@ def type_invalid(field: str, value: Any, detail: str) -> Cause:
 
 
 def required(field: str, detail: str = "") -> Cause:
-    """A field that is not there."""
-    return Cause(REQUIRED, _joined("Required value", detail), field)
+    """A required field that is missing."""
+    return Cause(REQUIRED, _with_detail("Required value", detail), field)
 
 
 def duplicate(field: str, value: Any) -> Cause:
-    """A value that stands there twice."""
+    """A duplicate value."""
     return _with_value(DUPLICATE, "Duplicate value", field, value, "")
 
 
@@ -55,12 +55,12 @@ def not_supported(field: str, value: Any, supported: Iterable[str]) -> Cause:
 
 
 def forbidden(field: str, detail: str) -> Cause:
-    """A value that may not be there now."""
-    return Cause(FORBIDDEN, _joined("Forbidden", detail), field)
+    """A field that is not allowed in the current state."""
+    return Cause(FORBIDDEN, _with_detail("Forbidden", detail), field)
 
 
 def too_long(field: str, most: int) -> Cause:
-    """More than `most` bytes (which is said of characters, too)."""
+    """A value longer than `most`. The message says bytes even if the limit is in characters."""
     return Cause(TOO_LONG, f"Too long: may not be more than {most} {'byte' if most == 1 else 'bytes'}", field)
 
 
@@ -71,7 +71,7 @@ def too_many(field: str, found: int, most: int) -> Cause:
 
 def internal(field: str, detail: str) -> Cause:
     """A failure of the server."""
-    return Cause(INTERNAL, _joined("Internal error", detail), field)
+    return Cause(INTERNAL, _with_detail("Internal error", detail), field)
 
 
 def child(path: str, name: str) -> str:
@@ -91,15 +91,15 @@ def index(path: str, place: int) -> str:
 
 def _with_value(reason: str, word: str, field: str, value: Any, detail: str) -> Cause:
     said = word if value is OMITTED else f"{word}: {shown(value)}"
-    return Cause(reason, _joined(said, detail), field)
+    return Cause(reason, _with_detail(said, detail), field)
 
 
-def _joined(said: str, detail: str) -> str:
+def _with_detail(said: str, detail: str) -> str:
     return f"{said}: {detail}" if detail else said
 
 
 def shown(value: Any) -> str:
-    """A value as it stands in a message."""
+    """Format a value for a message."""
     match value:
         case str():
             return quote(value)
@@ -116,11 +116,11 @@ _ESCAPES = {'"': '\\"', "\\": "\\\\", "\a": "\\a", "\b": "\\b", "\f": "\\f", "\n
 
 
 def quote(text: str) -> str:
-    """As Go's strconv.Quote does it."""
-    return f'"{"".join(_escaped(each) for each in text)}"'
+    """Quote a string as Go's strconv.Quote does."""
+    return f'"{"".join(_escape(each) for each in text)}"'
 
 
-def _escaped(each: str) -> str:
+def _escape(each: str) -> str:
     if each in _ESCAPES:
         return _ESCAPES[each]
     if each == " " or each.isprintable():
@@ -148,7 +148,7 @@ def _float(value: float, small: float, large: float) -> str:
 
 
 def _digits(value: float) -> tuple[str, int]:
-    """The shortest digits that mean this value, and the power of ten of the first one."""
+    """Return the fewest digits that identify the value, and the decimal exponent of the first digit."""
     mantissa, _, power = f"{abs(value)!r}".partition("e")
     whole, _, fraction = mantissa.partition(".")
     fraction = "" if fraction == "0" else fraction
@@ -182,7 +182,7 @@ def printed(value: Any) -> str:
 
 
 def to_json(value: Any) -> str:
-    """As Go's json.Marshal writes it: keys sorted, no spaces, and `<`, `>` and `&` escaped."""
+    """Encode as Go's json.Marshal does: with sorted keys, without spaces, and with `<`, `>` and `&` escaped."""
     match value:
         case None:
             return "null"
@@ -193,7 +193,7 @@ def to_json(value: Any) -> str:
         case int():
             return str(value)
         case float():
-            # Go leaves out the zero of an exponent of one digit here, and only here.
+            # Only in JSON, Go omits the leading zero of a one-digit exponent.
             return _float(value, 1e-6, 1e21).replace("e-0", "e-")
         case dict():
             names = value if isinstance(value, Struct) else sorted(value)

@@ -7,7 +7,7 @@ from apis.meta import Manifest
 
 CORE, EVENTS = "v1", "events.k8s.io/v1"
 STORED = {"events.events.k8s.io": "events"}
-"""Under which name the objects of a resource are kept, where it is not its own."""
+"""The storage name of each resource that is stored under another resource's name."""
 
 _CORE_NAMES = {
     "note": "message",
@@ -20,7 +20,7 @@ _CORE_NAMES = {
 }
 _EVENTS_NAMES = {core: name for name, core in _CORE_NAMES.items()}
 
-# What each version writes although nobody set it.
+# The fields that each version encodes even when they are unset.
 _CORE_ALWAYS: Manifest = {
     "involvedObject": {},
     "source": {},
@@ -41,7 +41,7 @@ _OPTIONAL_IN_EVENTS = ("reportingController", "reportingInstance")
 
 
 def stored(event: Manifest) -> Manifest:
-    """An Event in the form that is kept; one that has it stays as it is."""
+    """Convert an Event to core v1, the storage version."""
     if event["apiVersion"] == CORE:
         return event
     renamed = {_CORE_NAMES.get(field, field): value for field, value in event.items()}
@@ -49,7 +49,7 @@ def stored(event: Manifest) -> Manifest:
 
 
 def shown(event: Manifest, api_version: str) -> Manifest:
-    """A kept Event in the version that is asked for."""
+    """Convert a stored Event to the requested version."""
     if api_version == CORE:
         return event
     renamed = {_EVENTS_NAMES.get(field, field): value for field, value in event.items()}

@@ -26,7 +26,7 @@ _MARKED = re.compile("[<>&\u2028\u2029]")
 
 
 class BadFieldSet(ValueError):
-    """Text that is no field set."""
+    """An invalid `fieldsV1`."""
 
 
 class FieldSet:
@@ -37,16 +37,16 @@ class FieldSet:
     def __init__(self, tree: Tree, json: dict[str, Any] | None = None) -> None:
         self.tree = tree
         self._json = json
-        self.fitting: object = None  # the type in which `typed.reconcile` found nothing to do
+        self.fitting: object = None  # the type for which `typed.reconcile` last found no change
 
     @classmethod
     def parse(cls, fields: Mapping[str, Any]) -> "FieldSet":
-        """Read a `fieldsV1`; elements of a kind that nobody knows are left out. Raises Malformed."""
+        """Parse a `fieldsV1`. Elements of an unknown kind are ignored. Raises BadFieldSet."""
         return _parse(orjson.dumps(fields))
 
     @classmethod
     def of(cls, *paths: Iterable[str]) -> "FieldSet":
-        """The set of these paths, each a row of field names: `FieldSet.of(("status",), ("metadata", "labels"))`."""
+        """Build a set from sequences of field names: `FieldSet.of(("status",), ("metadata", "labels"))`."""
         tree: Tree = {}
         for path in paths:
             single: Tree = LEAF
@@ -56,33 +56,33 @@ class FieldSet:
         return cls(tree)
 
     def fields_v1(self) -> dict[str, Any]:
-        """As `fieldsV1`, in the server's order; the same dict at every call, so it is not to be changed."""
+        """Return the set as `fieldsV1`, in the server's order. The dict is cached, so do not modify it."""
         if self._json is None:
             self._json = _encode(self.tree)
         return self._json
 
     def union(self, other: "FieldSet") -> "FieldSet":
-        """The paths of either."""
+        """Return the paths that are in either set."""
         return FieldSet(union(self.tree, other.tree))
 
     def intersection(self, other: "FieldSet") -> "FieldSet":
-        """The paths of both."""
+        """Return the paths that are in both sets."""
         return FieldSet(intersection(self.tree, other.tree))
 
     def difference(self, other: "FieldSet") -> "FieldSet":
-        """The paths that the other one does not have; those below a path of the other stay."""
+        """Return the paths that are not in `other`. Paths below a path of `other` are kept."""
         return FieldSet(difference(self.tree, other.tree))
 
     def without(self, other: "FieldSet") -> "FieldSet":
-        """The paths that neither are in the other one nor stand below one of its paths."""
+        """Return the paths that are neither in `other` nor below one of its paths."""
         return FieldSet(without(self.tree, other.tree))
 
     def leaves(self) -> "FieldSet":
-        """The paths below which no other path stands."""
+        """Return the paths that have no other path below them."""
         return FieldSet(_leaves(self.tree))
 
     def contains(self, path: Iterable[str]) -> bool:
-        """Is this path, a row of elements (`["f:data", "f:a"]`), a member?"""
+        """Return True if the path, a sequence of elements such as `["f:data", "f:a"]`, is a member."""
         tree = self.tree
         for element in path:
             if element not in tree:
@@ -149,7 +149,7 @@ def difference(one: Tree, other: Tree) -> Tree:
 
 
 def without(one: Tree, other: Tree) -> Tree:
-    """The paths of the first tree that neither are in the second nor stand below one of its paths."""
+    """The paths of the first tree that are neither in the second nor below one of its paths."""
     if not other:
         return one
     out: Tree = {}
@@ -162,7 +162,7 @@ def without(one: Tree, other: Tree) -> Tree:
 
 
 def within(one: Tree, other: Tree) -> bool:
-    """Does the second tree have all paths of the first?"""
+    """Return True if the second tree contains all paths of the first."""
     return one is other or all(
         element in other and (not below or within(below, other[element])) for element, below in one.items()
     )
@@ -173,8 +173,8 @@ def _leaves(tree: Tree) -> Tree:
 
 
 def paths(tree: Tree, prefix: str = "") -> Iterator[str]:
-    """The members of a tree as the server lists them: those of a level, then those below each."""
-    elements = _ordered(tree)
+    """Yield the members in the server's order: those of one level first, then the descendants of each."""
+    elements = _sorted_elements(tree)
     for element in elements:
         if HERE in tree[element]:
             yield prefix + readable(element)
@@ -186,7 +186,7 @@ def paths(tree: Tree, prefix: str = "") -> Iterator[str]:
 
 
 def json_text(value: Any) -> str:
-    """A value as Go's encoder writes it inside an element: marks of HTML escaped, keys sorted, 80.0 as 80."""
+    """Encode a value for an element as Go does: HTML characters are escaped, keys are sorted, and 80.0 is 80."""
     text = orjson.dumps(_plain(value), option=orjson.OPT_SORT_KEYS).decode()
     return text.translate(_MARKS) if _MARKED.search(text) else text
 
@@ -202,7 +202,7 @@ def _plain(value: Any) -> Any:
 
 
 def key_element(keys: Iterable[tuple[str, Any]]) -> str:
-    """The element of an item of an associative list, by its keys in the order of their names."""
+    """Return the element for an item of an associative list. The keys must be sorted by name."""
     return f"k:{{{','.join([f'{_text(name)}:{scalar_text(value)}' for name, value in keys])}}}"
 
 
@@ -217,14 +217,14 @@ def _text(value: str) -> str:
 
 
 def scalar_text(value: Any) -> str:
-    """`json_text` for the values that keys and items of sets mostly are."""
+    """`json_text`, with fast paths for strings and integers."""
     kind = value.__class__
     return _text(value) if kind is str else str(value) if kind is int else json_text(value)
 
 
 @lru_cache(maxsize=8192)
 def readable(element: str) -> str:
-    """An element as it stands in messages: `.name`, `[port=80,protocol="TCP"]`, `[="value"]`, `[0]`."""
+    """Format an element for a message: `.name`, `[port=80,protocol="TCP"]`, `[="value"]` or `[0]`."""
     kind, text = element[0], element[2:]
     if kind == "f":
         return f".{text}"
@@ -246,13 +246,13 @@ def _readable(value: Any) -> str:
 
 
 def quoted(text: str) -> str:
-    """A string as Go's %q writes it, for the printable ones."""
+    """Quote a string. For printable strings, the result equals Go's %q."""
     return orjson.dumps(text).decode()
 
 
-def _ordered(tree: Tree) -> list[str]:
+def _sorted_elements(tree: Tree) -> list[str]:
     elements = [element for element in tree if element != HERE]
-    # Field names sort as they are, and most levels have nothing else.
+    # Most levels have only field names, which sort as plain strings.
     if all(element[0] == "f" for element in elements):
         return sorted(elements)
     return sorted(elements, key=_rank)
@@ -260,19 +260,19 @@ def _ordered(tree: Tree) -> list[str]:
 
 @lru_cache(maxsize=8192)
 def _rank(element: str) -> tuple[Any, ...]:
-    """The place of an element among its siblings: fields, keys, values, indices, each in the order of its kind."""
+    """Return the sort key of an element: fields first, then keys, values and indexes."""
     kind, text = element[0], element[2:]
     if kind == "f":
         return (0, text)
     if kind == "i":
         return (3, int(text))
     if kind == "v":
-        return (2, _weight(orjson.loads(text)))
-    return (1, tuple((name, _weight(value)) for name, value in orjson.loads(text).items()))
+        return (2, _value_sort_key(orjson.loads(text)))
+    return (1, tuple((name, _value_sort_key(value)) for name, value in orjson.loads(text).items()))
 
 
-def _weight(value: Any) -> tuple[Any, ...]:
-    """The order of values of any type: numbers, strings, booleans, lists, maps, null."""
+def _value_sort_key(value: Any) -> tuple[Any, ...]:
+    """Return a sort key for a value of any type: numbers first, then strings, booleans, lists, maps and null."""
     if isinstance(value, bool):
         return (2, value)
     if isinstance(value, int | float):
@@ -280,9 +280,9 @@ def _weight(value: Any) -> tuple[Any, ...]:
     if isinstance(value, str):
         return (1, value)
     if isinstance(value, list):
-        return (3, tuple(map(_weight, value)))
+        return (3, tuple(map(_value_sort_key, value)))
     if isinstance(value, dict):
-        return (4, tuple((name, _weight(value[name])) for name in sorted(value)))
+        return (4, tuple((name, _value_sort_key(value[name])) for name in sorted(value)))
     return (5,)
 
 
@@ -291,14 +291,14 @@ def _weight(value: Any) -> tuple[Any, ...]:
 
 def _encode(tree: Tree) -> dict[str, Any]:
     out: dict[str, Any] = {HERE: {}} if HERE in tree and len(tree) > 1 else {}
-    for element in _ordered(tree):
+    for element in _sorted_elements(tree):
         out[element] = _encode(tree[element])
     return out
 
 
 @lru_cache(maxsize=4096)
 def _parse(text: bytes) -> FieldSet:
-    # The same few sets stand in thousands of objects: every copy of a ConfigMap is owned alike.
+    # Thousands of objects have the same few sets, such as all copies of one ConfigMap.
     return FieldSet(_decode(orjson.loads(text)))
 
 
@@ -313,7 +313,7 @@ def _decode(fields: Any) -> Tree:
         if element is None:
             continue
         node = _decode(below)
-        # Nothing below: then the place itself is what is owned.
+        # An element without children is itself a member.
         if HERE in below or not node:
             node = {HERE: {}, **node}
         out[element] = union(out.get(element, {}), node)
@@ -322,7 +322,7 @@ def _decode(fields: Any) -> Tree:
 
 @lru_cache(maxsize=8192)
 def _canonical(key: str) -> str | None:
-    """An element as we write it; None for a kind of element that is not known."""
+    """Return the canonical form of an element, or None for an unknown kind of element."""
     if key[1:2] != ":":
         raise BadFieldSet(f"missing colon: {key}")
     kind, text = key[0], key[2:]

@@ -33,7 +33,7 @@ TYPES = {"google.protobuf.Duration": "duration", "google.protobuf.Timestamp": "t
 
 
 def failed(error: CelError) -> str:
-    """Why an evaluation has no result."""
+    """Return cel-go's message for a failed evaluation."""
     for ours, theirs in _RUNTIME:
         found = re.fullmatch(ours, error.message, re.DOTALL)
         if found:
@@ -42,21 +42,21 @@ def failed(error: CelError) -> str:
 
 
 def refused(error: CelError, text: str) -> str:
-    """Why a text is not compiled: each mistake with its line and a mark below the place."""
+    """Return cel-go's message for a failed compilation: each error with its line and a caret under its position."""
     return "\n".join(_issue(each, text) for each in (error, *error.others))
 
 
 def _issue(error: CelError, text: str) -> str:
     lines = text.splitlines()
     line = lines[error.line - 1] if 0 < error.line <= len(lines) else ""
-    said = _said(error.message, _around(line, error.column - 1))
+    said = _translate(error.message, _context_at(line, error.column - 1))
     column = max(1, error.column) + said.later
     return f"ERROR: <input>:{max(1, error.line)}:{column}: {said.message}\n | {line}\n | {'.' * (column - 1)}^"
 
 
 @dataclass(frozen=True, slots=True)
-class _Complaint:
-    """A message as cel-go has it, and how many characters later than ours it points."""
+class _Translation:
+    """A cel-go message, and the number of characters by which its position follows that of `policy.cel`."""
 
     message: str
     later: int = 0
@@ -64,7 +64,7 @@ class _Complaint:
 
 @dataclass(frozen=True, slots=True)
 class _Place:
-    """What stands around the place of an error: `member` after a dot, `later` as far as a parenthesis follows a name."""
+    """The context of an error. `member` is set after a dot, and `later` is the distance to the parenthesis of a call."""
 
     member: bool
     later: int
@@ -73,33 +73,33 @@ class _Place:
 _NAMED = re.compile(r"\.?\w+\(")
 
 
-def _around(line: str, at: int) -> _Place:
+def _context_at(line: str, at: int) -> _Place:
     found = _NAMED.match(line, at)
     return _Place(line[at : at + 1] == "." or line[at - 1 : at] == ".", found.end() - 1 - at if found else 0)
 
 
-def _said(message: str, place: _Place) -> _Complaint:
+def _translate(message: str, place: _Place) -> _Translation:
     for ours, theirs in TYPES.items():
         message = message.replace(ours, theirs)
     for pattern, words in _COMPILED:
         found = pattern.fullmatch(message)
         if found is not None:
             return words(found, place)
-    return _Complaint(message)
+    return _Translation(message)
 
 
-def _overload(found: re.Match[str], place: _Place) -> _Complaint:
+def _overload(found: re.Match[str], place: _Place) -> _Translation:
     name, types = found[1], list(_parameters(found[2]))
     shown, given = name, f"({', '.join(types)})"
     if name == "in" or not name.replace(".", "").isidentifier():
         shown = UNARY.get(name, name) if len(types) == 1 else OPERATORS.get(name, f"_{name}_")
     elif place.member:
         given = f"{types[0]}.({', '.join(types[1:])})"
-    return _Complaint(f"found no matching overload for '{shown}' applied to '{given}'", place.later)
+    return _Translation(f"found no matching overload for '{shown}' applied to '{given}'", place.later)
 
 
 def _parameters(types: str) -> Iterator[str]:
-    """Types that are listed, each as it is written: `map(string, int)` is one."""
+    """Split a list of types at the top-level commas, so that `map(string, int)` stays one type."""
     depth = start = 0
     for at, character in enumerate(types):
         depth += {"(": 1, ")": -1}.get(character, 0)
@@ -109,21 +109,21 @@ def _parameters(types: str) -> Iterator[str]:
     yield types[start:].strip()
 
 
-def _words(template: str, later: int = 0) -> Callable[[re.Match[str], _Place], _Complaint]:
-    return lambda found, _: _Complaint(template.format(*found.groups()), later)
+def _fixed_translation(template: str, later: int = 0) -> Callable[[re.Match[str], _Place], _Translation]:
+    return lambda found, _: _Translation(template.format(*found.groups()), later)
 
 
-def _at_parenthesis(template: str) -> Callable[[re.Match[str], _Place], _Complaint]:
-    """A call is where its parenthesis is."""
-    return lambda found, place: _Complaint(template.format(*found.groups()), place.later)
+def _at_parenthesis(template: str) -> Callable[[re.Match[str], _Place], _Translation]:
+    """Build a translation that points at the parenthesis of a call, as cel-go does."""
+    return lambda found, place: _Translation(template.format(*found.groups()), place.later)
 
 
-def _argument(found: re.Match[str], place: _Place) -> _Complaint:
-    """A literal that is converted is where it begins."""
-    return _Complaint(f"invalid {found[1] or found[2]} argument", place.later + 1)
+def _argument(found: re.Match[str], place: _Place) -> _Translation:
+    """Translate the error for an invalid literal in a conversion. cel-go points at the start of the literal."""
+    return _Translation(f"invalid {found[1] or found[2]} argument", place.later + 1)
 
 
-_COMPILED: tuple[tuple[re.Pattern[str], Callable[[re.Match[str], _Place], _Complaint]], ...] = tuple(
+_COMPILED: tuple[tuple[re.Pattern[str], Callable[[re.Match[str], _Place], _Translation]], ...] = tuple(
     (re.compile(pattern, re.DOTALL), words)
     for pattern, words in (
         (
@@ -135,32 +135,32 @@ _COMPILED: tuple[tuple[re.Pattern[str], Callable[[re.Match[str], _Place], _Compl
         (r"a value of type (.+) has no fields", _at_parenthesis("type '{}' does not support field selection")),
         (
             r"`\w+` goes over a list or a map, and this is of type (.+)",
-            _words("expression of type '{}' cannot be range of a comprehension (must be list, map, or dynamic)"),
+            _fixed_translation("expression of type '{}' cannot be range of a comprehension (must be list, map, or dynamic)"),
         ),
         (
             r"(?:an operand of `.+`|the test of `.+`) has to be a bool, and this is of type (.+)",
-            _words("expected type 'bool' but found '{}'"),
+            _fixed_translation("expected type 'bool' but found '{}'"),
         ),
         (
             r"this is of type (.+), and what stands before it of type (.+): make .+ of them dyn\(\)",
-            _words("expected type '{1}' but found '{0}'"),
+            _fixed_translation("expected type '{1}' but found '{0}'"),
         ),
         (
             r"after `\?` stands an optional value, and this is of type (.+)",
-            _words("expected type 'optional_type({0})' but found '{0}'"),
+            _fixed_translation("expected type 'optional_type({0})' but found '{0}'"),
         ),
         (r"the text is not a valid (duration|timestamp) .*|the (duration|timestamp) is out of range", _argument),
-        (r"the regular expression is malformed or too large", _words("invalid matches argument")),
+        (r"the regular expression is malformed or too large", _fixed_translation("invalid matches argument")),
         (
             r"the syntax is wrong here: expected an expression, found the end",
-            lambda _found, _place: _Complaint(f"Syntax error: mismatched input '<EOF>' expecting {STARTS}"),
+            lambda _found, _place: _Translation(f"Syntax error: mismatched input '<EOF>' expecting {STARTS}"),
         ),
         (
             r"the syntax is wrong here: expected an operator or the end, found `(.+)`",
-            _words("Syntax error: extraneous input '{}' expecting <EOF>"),
+            _fixed_translation("Syntax error: extraneous input '{}' expecting <EOF>"),
         ),
-        (r"`has` takes the selection of a field.*", _words("invalid argument to has() macro", 4)),
-        (r"`\w+` takes a variable here: a name without a dot", _words("argument must be a simple name")),
-        (r"the number does not fit in a signed integer of 64 bits", _words("invalid int literal")),
+        (r"`has` takes the selection of a field.*", _fixed_translation("invalid argument to has() macro", 4)),
+        (r"`\w+` takes a variable here: a name without a dot", _fixed_translation("argument must be a simple name")),
+        (r"the number does not fit in a signed integer of 64 bits", _fixed_translation("invalid int literal")),
     )
 )

@@ -8,7 +8,7 @@ _Shape: TypeAlias = "tuple[str, str, Callable[[Any], Any]]"
 
 
 class Struct(dict[str, Any]):
-    """Fields in their order; maps are printed in the order of their keys."""
+    """A dict that is printed in field order. Other dicts are printed with sorted keys."""
 
 
 def _struct(shape: tuple[_Shape, ...], raw: _Raw) -> Struct:
@@ -35,7 +35,7 @@ def _schemas(value: Any) -> Any:
     return [schema(each) for each in value] if value else None
 
 
-def _named(value: Any) -> Any:
+def _schema_map(value: Any) -> Any:
     return {name: schema(each) for name, each in value.items()} if value else None
 
 
@@ -98,12 +98,12 @@ _SCHEMA: tuple[_Shape, ...] = (
     ("OneOf", "oneOf", _schemas),
     ("AnyOf", "anyOf", _schemas),
     ("Not", "not", _one),
-    ("Properties", "properties", _named),
+    ("Properties", "properties", _schema_map),
     ("AdditionalProperties", "additionalProperties", _additional),
-    ("PatternProperties", "patternProperties", _named),
+    ("PatternProperties", "patternProperties", _schema_map),
     ("Dependencies", "dependencies", _list),
     ("AdditionalItems", "additionalItems", _additional),
-    ("Definitions", "definitions", _named),
+    ("Definitions", "definitions", _schema_map),
     ("ExternalDocs", "externalDocs", _plain),
     ("Example", "example", _plain),
     ("XPreserveUnknownFields", "x-kubernetes-preserve-unknown-fields", _plain),
@@ -168,5 +168,5 @@ def schema(raw: _Raw) -> Struct:
 
 
 def version(raw: _Raw, common: set[str]) -> Struct:
-    """A version of a definition, without what all versions have in `common`."""
+    """A CRD version, without the fields in `common`, which all versions share."""
     return _struct(_VERSION, {word: value for word, value in raw.items() if word not in common})

@@ -14,7 +14,7 @@ def from_manifest(selector: Manifest) -> Selector:
 
 
 def selects(selector: Manifest, labels: Mapping[str, str]) -> bool:
-    """Does the selector match these labels?"""
+    """Return True if the selector matches the labels."""
     try:
         return from_manifest(selector).matches(labels)
     except ValueError:  # an unknown operator matches nothing

@@ -20,7 +20,7 @@ class ListType(StrEnum):
 
 @dataclass(eq=False, slots=True)
 class Schema:
-    """One node. It is filled while it is read, because it may contain itself, and never changed afterwards."""
+    """One schema node. It is mutable only while it is built, because it may contain itself."""
 
     type: str = ""  # object, array, string, integer, number, boolean; "" is anything (or int-or-string, see below)
     properties: dict[str, "Schema"] = field(default_factory=dict)
@@ -50,13 +50,13 @@ class Schema:
 
     @property
     def closed(self) -> bool:
-        """True for an object whose fields are all named: others are unknown fields."""
+        """True for an object that allows only its declared fields."""
         return self.type == "object" and self.additional is None and not self.preserve_unknown and bool(self.properties)
 
     def child(self, name: str) -> "Schema | None":
-        """The node of a field, or None when the schema does not know it."""
+        """Return the node of a field, or None if the field is unknown."""
         return self.properties.get(name, self.additional)
 
 
 ANYTHING = Schema(preserve_unknown=True)
-"""Any value; for server-side apply, one atomic field... unless it is a map, whose keys are then fields of their own."""
+"""Accepts any value. For server-side apply, each key of a map is a separate field, and any other value is atomic."""

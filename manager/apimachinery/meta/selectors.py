@@ -14,7 +14,7 @@ from apis.selector import Requirement, Selector
 from manager.apimachinery.meta.status import StatusError, bad_request
 
 Test = Callable[[Mapping[str, str]], bool]
-"""Does it hold for these labels?"""
+"""Returns True if the labels match."""
 
 _KEY = r"(?:[a-z0-9](?:[-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?"
 _VALUE = r"(?:[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?)?"
@@ -41,7 +41,7 @@ def everything(_: Mapping[str, str]) -> bool:
 
 @lru_cache(maxsize=1024)
 def labels(text: str) -> Test:
-    """Read a label selector. Raises 400."""
+    """Parse a label selector to a test function. Raises 400."""
     selector = parse(text)
     if not selector.requirements:
         return everything
@@ -54,7 +54,7 @@ def parse(text: str, *, strict: bool = True) -> Selector:
 
 
 def of_object(item: Manifest, test: Test) -> bool:
-    """Does a label selector hold for an object?"""
+    """Return True if the object's labels pass the test."""
     return test is everything or test(item["metadata"].get("labels") or {})
 
 
@@ -104,23 +104,23 @@ class _Reader:
                 return Requirement(key, "NotIn" if operator == "notin" else "In", self.values())
             case "<" | ">":
                 return self.compared(key, operator)
-        raise _unreadable(f"found '{operator}', expected: in, notin, =, ==, !=, gt, lt")
+        raise _parse_error(f"found '{operator}', expected: in, notin, =, ==, !=, gt, lt")
 
     def compared(self, key: str, operator: str) -> Requirement:
         bound = self.value()
         if not re.fullmatch(r"-?\d+", bound):
             said = "for 'Gt', 'Lt' operators, the value must be an integer"
-            raise _unreadable(f'values[0]: Invalid value: "{bound}": {said}')
+            raise _parse_error(f'values[0]: Invalid value: "{bound}": {said}')
         return _Comparison(key, operator, (bound,))
 
     def key(self) -> str:
         token = self.peek()
         if token in _OPERATORS or token in (None, ","):
             if self.at and self.tokens[self.at - 1] == "!":
-                raise _unreadable(f"found '{token or ''}', expected: identifier")
+                raise _parse_error(f"found '{token or ''}', expected: identifier")
             raise bad_request(f"found '{token or ''}', expected: !, identifier, or 'end of string'")
         if self.strict and not re.fullmatch(_KEY, str(token)):
-            raise _unreadable(f'<nil>: Invalid value: "{token}": {_KEY_RULE}')
+            raise _parse_error(f'<nil>: Invalid value: "{token}": {_KEY_RULE}')
         self.at += 1
         self.about = str(token)
         return self.about
@@ -130,41 +130,41 @@ class _Reader:
         if token in (None, ","):
             return ""
         if token in _OPERATORS:
-            raise _unreadable(f"found '{token}', expected: identifier")
+            raise _parse_error(f"found '{token}', expected: identifier")
         self.at += 1
         return self.checked(str(token))
 
     def values(self) -> tuple[str, ...]:
         if self.peek() != "(":
-            raise _unreadable(f"found '{self.peek() or ''}' expected: '('")
+            raise _parse_error(f"found '{self.peek() or ''}' expected: '('")
         found: list[str] = []
         while self.peek() != ")":
             self.at += 1
             token = self.peek()
             if token is None:
-                raise _unreadable("found '', expected: ',', ')' or identifier")
+                raise _parse_error("found '', expected: ',', ')' or identifier")
             if token in (",", ")"):
                 found.append("")
                 continue
             found.append(self.checked(str(token)))
             self.at += 1
             if self.peek() not in (",", ")"):
-                raise _unreadable(f"found '{self.peek() or ''}', expected: ',' or ')'")
+                raise _parse_error(f"found '{self.peek() or ''}', expected: ',' or ')'")
         self.at += 1
         return tuple(found)
 
     def checked(self, value: str) -> str:
         if self.strict and len(value) > _LONGEST_VALUE:
-            raise _unreadable(f'values[0][{self.about}]: Invalid value: "{value}": must be no more than {_LONGEST_VALUE} bytes')
+            raise _parse_error(f'values[0][{self.about}]: Invalid value: "{value}": must be no more than {_LONGEST_VALUE} bytes')
         if self.strict and not re.fullmatch(_VALUE, value):
-            raise _unreadable(f'values[0][{self.about}]: Invalid value: "{value}": {_LABEL_RULE}')
+            raise _parse_error(f'values[0][{self.about}]: Invalid value: "{value}": {_LABEL_RULE}')
         return value
 
     def peek(self) -> str | None:
         return self.tokens[self.at] if self.at < len(self.tokens) else None
 
 
-def _unreadable(why: str) -> StatusError:
+def _parse_error(why: str) -> StatusError:
     return bad_request(f"unable to parse requirement: {why}")
 
 
@@ -172,7 +172,7 @@ def _tokens(text: str, strict: bool) -> list[str]:
     found, at, end = [], 0, len(text.rstrip())
     while at < end:
         match = (None if strict else _ANY_VALUE.match(text, at)) or _TOKEN.match(text, at)
-        if match is None:  # nothing is left out: each character is a token or a part of one
+        if match is None:  # unreachable: every character is part of a token
             raise bad_request(f"unable to parse requirement: {text!r}")
         found.append(match[1])
         at = match.end()
@@ -190,7 +190,7 @@ class FieldTerm:
 
 @lru_cache(maxsize=1024)
 def fields(text: str, selectable: tuple[str, ...]) -> tuple[FieldTerm, ...]:
-    """Read a field selector. `selectable` are the paths that the kind offers. Raises 400, also for a path that is not offered."""
+    """Parse a field selector. Raises 400 if it is invalid or uses a path that is not in `selectable`."""
     terms = tuple(_term(part) for part in _split(text, ",") if part)
     for term in terms:
         if term.path not in selectable:
@@ -200,12 +200,12 @@ def fields(text: str, selectable: tuple[str, ...]) -> tuple[FieldTerm, ...]:
 
 
 def matches(item: Manifest, terms: Sequence[FieldTerm]) -> bool:
-    """Do all terms hold for an object?"""
+    """Return True if the object matches all terms."""
     return all((field_value(item, term.path) == term.value) == term.equal for term in terms)
 
 
 def field_value(item: Manifest, path: str) -> str:
-    """The text of a field; "" where there is none."""
+    """Return the value of a field as a string, or "" if it is missing."""
     at: Any = item
     for part in path.strip(".").split("."):
         at = at.get(part) if isinstance(at, dict) else None

@@ -20,7 +20,7 @@ class TableColumn:
 
 @dataclass(frozen=True, slots=True)
 class Served:
-    """A served kind. `storage` is the version in which its objects are kept, for all versions of the resource the same."""
+    """One served version of a kind. `storage` is the storage version, which is the same for all versions of the resource."""
 
     group: str
     version: str
@@ -32,12 +32,12 @@ class Served:
     categories: tuple[str, ...] = ()
     verbs: frozenset[str] = frozenset()
     subresources: frozenset[str] = frozenset()  # "status", "scale", "token", "finalize" ...
-    scale: Any = None  # the scale subresource of a definition: specReplicasPath, statusReplicasPath, labelSelectorPath
+    scale: Any = None  # a CRD's scale subresource: specReplicasPath, statusReplicasPath, labelSelectorPath
     storage: str = ""
     schema: Schema = field(default=ANYTHING, repr=False)
     columns: tuple[TableColumn, ...] = ()
     definition: str = ""  # the name of the CustomResourceDefinition; "" for a built-in kind
-    ending: bool = False  # the definition is being deleted: nothing new is taken
+    ending: bool = False  # the CRD is being deleted, so creates are rejected
     selectable: tuple[str, ...] = ()  # further paths for fieldSelector: `status.phase`, `spec.nodeName`
 
     @property
@@ -47,10 +47,10 @@ class Served:
 
     @property
     def resource(self) -> str:
-        """`configmaps` or `deployments.apps`: what objects are kept under, whatever the version."""
+        """The storage name, such as `configmaps` or `deployments.apps`. It is the same for all versions."""
         return f"{self.plural}.{self.group}" if self.group else self.plural
 
     @property
     def custom(self) -> bool:
-        """True for a kind that a definition brought."""
+        """True for a kind that a CRD defines."""
         return bool(self.definition)

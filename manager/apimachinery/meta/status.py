@@ -18,13 +18,13 @@ class Cause:
     field: str = ""
 
     def manifest(self) -> Manifest:
-        """As it is sent."""
+        """Return the JSON form."""
         return {"reason": self.reason, "message": self.message} | ({"field": self.field} if self.field else {})
 
 
 @dataclass(frozen=True, slots=True)
 class ObjectName:
-    """What an answer is about: `resource` is the plural (in errors of validation, the kind)."""
+    """The object that a Status refers to. `resource` is the plural, or the kind in validation errors."""
 
     group: str
     resource: str
@@ -36,7 +36,7 @@ class ObjectName:
 
 
 class StatusError(Exception):
-    """A request that fails. `retry_after` is in seconds; `details` are those of a `Status`."""
+    """A failed request, with the fields of a `Status`. `retry_after` is in seconds."""
 
     def __init__(
         self,
@@ -72,7 +72,7 @@ class StatusError(Exception):
 
 
 def not_found(about: ObjectName) -> StatusError:
-    """404: the object is not there."""
+    """404: the object does not exist."""
     return StatusError(404, "NotFound", f'{about} "{about.name}" not found', about)
 
 
@@ -82,7 +82,7 @@ def no_such_path() -> StatusError:
 
 
 def already_exists(about: ObjectName) -> StatusError:
-    """409: a create of what is there."""
+    """409: the object already exists."""
     return StatusError(409, "AlreadyExists", f'{about} "{about.name}" already exists', about)
 
 
@@ -90,7 +90,7 @@ MODIFIED = "the object has been modified; please apply your changes to the lates
 
 
 def conflict(about: ObjectName, why: str = MODIFIED) -> StatusError:
-    """409: a precondition does not hold."""
+    """409: a precondition failed."""
     return StatusError(409, "Conflict", f'Operation cannot be fulfilled on {about} "{about.name}": {why}', about)
 
 
@@ -101,7 +101,7 @@ def forbidden(about: ObjectName, why: str, causes: Sequence[Cause] = ()) -> Stat
 
 
 def unauthorized() -> StatusError:
-    """401: nobody whom the server knows."""
+    """401: the user is not authenticated."""
     return StatusError(401, "Unauthorized", "Unauthorized")
 
 
@@ -124,7 +124,7 @@ def not_allowed(method: str) -> StatusError:
 
 
 def not_acceptable(offered: Sequence[str]) -> StatusError:
-    """406: no such media type for this answer."""
+    """406: none of the accepted media types is available."""
     listed = ", ".join(offered)
     return StatusError(406, "NotAcceptable", f"only the following media types are accepted: {listed}")
 
@@ -140,15 +140,15 @@ def unsupported(accepted: Sequence[str]) -> StatusError:
 
 
 def expired(message: str) -> StatusError:
-    """410: that revision, or that page, is not kept any more."""
+    """410: the revision or the continue token has expired."""
     return StatusError(410, "Expired", message)
 
 
 def too_large(message: str) -> StatusError:
-    """413: more than the server takes."""
+    """413: the request is too large."""
     return StatusError(413, "RequestEntityTooLarge", message)
 
 
 def internal(message: str) -> StatusError:
-    """500: the server failed, or says so of a manifest that does not fit its schema under server-side apply."""
+    """500: an internal error. Server-side apply also returns it for a manifest that does not match its schema."""
     return StatusError(500, "InternalError", message)

@@ -38,12 +38,12 @@ _WORDS = RESERVED | {"in", "true", "false", "null"}
 
 
 def check_policy(policy: Manifest) -> list[Cause]:
-    """The causes for which a ValidatingAdmissionPolicy is refused, with defaults filled in."""
+    """Validate a defaulted ValidatingAdmissionPolicy."""
     return list(_policy(policy))
 
 
 def check_binding(binding: Manifest) -> list[Cause]:
-    """The causes for which a ValidatingAdmissionPolicyBinding is refused."""
+    """Validate a ValidatingAdmissionPolicyBinding."""
     return list(_binding(binding.get("spec") or {}))
 
 
@@ -57,7 +57,7 @@ def _policy(policy: Manifest) -> Iterator[Cause]:
     if (constraints := spec.get("matchConstraints")) is None:
         yield required("spec.matchConstraints")
     else:
-        yield from _matched(constraints, "spec.matchConstraints")
+        yield from _match_resources(constraints, "spec.matchConstraints")
         if not constraints.get("resourceRules"):
             yield required("spec.matchConstraints.resourceRules")
     yield from _expressions(policy)
@@ -65,7 +65,7 @@ def _policy(policy: Manifest) -> Iterator[Cause]:
 
 def _expressions(policy: Manifest) -> Iterator[Cause]:
     spec = policy["spec"]
-    compiled = compile_policy(_complete(policy))
+    compiled = compile_policy(_with_empty_defaults(policy))
     yield from _conditions(spec.get("matchConditions") or (), compiled.conditions)
     yield from _variables(spec.get("variables") or (), compiled.variables)
     validations, annotations = spec.get("validations") or (), spec.get("auditAnnotations") or ()
@@ -77,13 +77,13 @@ def _expressions(policy: Manifest) -> Iterator[Cause]:
     yield from _annotations(annotations, compiled.annotations, policy["metadata"].get("name") or "")
 
 
-def _complete(policy: Manifest) -> Manifest:
-    """The policy with empty texts for those that are missing, so that the rest can be compiled."""
+def _with_empty_defaults(policy: Manifest) -> Manifest:
+    """Return the policy with empty strings for missing expressions, so that the others can be compiled."""
     spec = policy["spec"]
     texts = {"matchConditions": "expression", "variables": "expression", "validations": "expression"}
     texts["auditAnnotations"] = "valueExpression"
     lists = {name: [{"name": "", text: "", **each} for each in spec.get(name) or ()] for name, text in texts.items()}
-    # Selectors are checked elsewhere; a wrong one must not keep the expressions from being read.
+    # Selectors are checked elsewhere. An invalid one must not prevent compiling the expressions.
     return {**policy, "spec": {**spec, **lists, "matchConstraints": {}}}
 
 
@@ -159,7 +159,7 @@ def _binding(spec: Manifest) -> Iterator[Cause]:
     if (reference := spec.get("paramRef")) is not None:
         yield from _param_ref(reference)
     if (resources := spec.get("matchResources")) is not None:
-        yield from _matched(resources, "spec.matchResources")
+        yield from _match_resources(resources, "spec.matchResources")
     yield from _actions(spec.get("validationActions") or [])
 
 
@@ -193,7 +193,7 @@ def _actions(actions: list[str]) -> Iterator[Cause]:
         yield required(path, "at least one validation action is required")
 
 
-def _matched(constraints: Manifest, path: str) -> Iterator[Cause]:
+def _match_resources(constraints: Manifest, path: str) -> Iterator[Cause]:
     if constraints.get("matchPolicy", "Equivalent") not in MATCH_POLICIES:
         yield not_supported(child(path, "matchPolicy"), constraints["matchPolicy"], MATCH_POLICIES)
     for name in ("namespaceSelector", "objectSelector"):

@@ -16,12 +16,12 @@ OVER_LIMIT = "operation cancelled: actual cost limit exceeded"
 
 
 class NoResult(Exception):
-    """An expression that fails; the text is what a user is told."""
+    """An expression failed. The message is shown to the user."""
 
 
 @dataclass(frozen=True, slots=True)
 class CelExpression:
-    """A text with its program; without one, `problem` says what is wrong with the text."""
+    """An expression and its program. If it does not compile, `program` is None and `problem` is the error."""
 
     text: str
     program: Program | None
@@ -33,7 +33,7 @@ class CelExpression:
         return DYN if self.program is None else self.program.result_type
 
     def value(self, scope: VariableScope) -> Any:
-        """What the text says in a scope. Raises NoResult, and OutOfBudget when nothing more may be evaluated there."""
+        """Evaluate the expression in a scope. Raises NoResult, and OutOfBudget if the scope's budget is used up."""
         if self.program is None:
             raise NoResult(f"compilation error: {self.problem}")
         try:
@@ -42,7 +42,7 @@ class CelExpression:
             raise NoResult(f"expression '{self.text}' resulted in error: {gocel.failed(error)}") from error
 
     def compute(self, scope: VariableScope) -> Any:
-        """The same for who reads it as a variable. Raises CelError and OutOfBudget."""
+        """Evaluate the expression as a policy variable. Raises CelError and OutOfBudget."""
         if self.program is None:
             raise CelError(self.problem)
         budget = Budget(min(LIMIT, scope.left))
@@ -59,7 +59,7 @@ class CelExpression:
 
 
 def compiled(text: str, variables: Mapping[str, Type], results: Collection[Type] = ()) -> CelExpression:
-    """Compile a text that sees these variables and must result in one of the types; without any, in whatever it likes."""
+    """Compile an expression with these variables. If `results` is not empty, its result must have one of those types."""
     try:
         found = program(text, Environment(variables, default()))
     except CelError as error:

@@ -16,7 +16,7 @@ NamespaceLabels = Callable[[str], Labels]
 
 @dataclass(frozen=True, slots=True)
 class Matched:
-    """The version in which a policy wants to see the request."""
+    """The resource and kind, in the version that a policy matched."""
 
     resource: VersionedResource
     kind: VersionedKind
@@ -47,7 +47,7 @@ class MatchRule:
         )
 
     def concerns(self, operation: Operation, resource: VersionedResource, subresource: str) -> bool:
-        """Is it about such requests, in some place and with some name?"""
+        """Return True if the rule matches the operation and the resource, regardless of scope and name."""
         return (
             _has(self.operations, operation)
             and _has(self.groups, resource.group)
@@ -56,7 +56,7 @@ class MatchRule:
         )
 
     def fits(self, request: AdmissionRequest) -> bool:
-        """Are scope and name of a request that it concerns those it wants?"""
+        """Return True if the rule matches the scope and the name of the request."""
         clustered = request.of_namespaces or not request.namespace
         in_scope = self.scope == ALL or clustered == (self.scope == "Cluster")
         return in_scope and (not self.names or request.name in self.names)
@@ -68,7 +68,7 @@ def _has(values: frozenset[str], value: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Constraints:
-    """`matchConstraints` of a policy, or `matchResources` of a binding (which may have no rules, and then match all)."""
+    """The `matchConstraints` of a policy, or the `matchResources` of a binding. Without rules, every resource matches."""
 
     rules: tuple[MatchRule, ...]
     excluded: tuple[MatchRule, ...]
@@ -78,7 +78,7 @@ class Constraints:
 
     @classmethod
     def of(cls, manifest: Manifest) -> "Constraints":
-        """Read them. Raises ValueError for an operator of a selector that does not exist."""
+        """Parse the constraints. Raises ValueError for an unknown selector operator."""
         return cls(
             rules=tuple(map(MatchRule.of, manifest.get("resourceRules") or ())),
             excluded=tuple(map(MatchRule.of, manifest.get("excludeResourceRules") or ())),
@@ -88,23 +88,23 @@ class Constraints:
         )
 
     def concern(self, operation: Operation, resources: Sequence[VersionedResource], subresource: str) -> bool:
-        """Might a request of this sort match? `resources` are its own and those of the other versions."""
+        """Return True if such a request could match. `resources` are the requested version, then the other versions."""
         if not self.rules:
             return True
         seen = resources if self.equivalent else resources[:1]
         return any(rule.concerns(operation, resource, subresource) for rule in self.rules for resource in seen)
 
     def match(self, request: AdmissionRequest, labels_of: NamespaceLabels) -> Matched | None:
-        """The version in which the request is to be seen, or None when they are not about it.
+        """Return the matched version of the request, or None if the constraints do not match.
 
-        Raises StatusError 404 when the namespace, whose labels are asked for, does not exist.
+        Raises StatusError 404 if the namespace's labels are needed and the namespace does not exist.
         """
         if not self._selects_object(request):
             return None
         if self._rule(self.excluded, request) is not None:
             return None
         matched = Matched(request.resource, request.kind) if not self.rules else self._rule(self.rules, request)
-        # Last, because an absent namespace is an error only of a request that the rules are about.
+        # Check the namespace last, because a missing namespace is an error only if the rules match.
         return matched if matched is not None and self._selects_namespace(request, labels_of) else None
 
     def _rule(self, rules: tuple[MatchRule, ...], request: AdmissionRequest) -> Matched | None:
@@ -129,7 +129,7 @@ class Constraints:
             return True
         if request.of_namespaces and not request.subresource and request.operation in (Operation.CREATE, Operation.UPDATE):
             return request.object is not None and self.namespaces.matches(labels(request.object))
-        # What is in no namespace is never exempt.
+        # A namespace selector never excludes a cluster-scoped object.
         return not request.namespace or self.namespaces.matches(labels_of(request.namespace))
 
 
@@ -140,5 +140,5 @@ def labels(manifest: Manifest) -> Labels:
 
 
 def selector(manifest: Manifest | None) -> Selector:
-    """A `metav1.LabelSelector`; nothing selects everything."""
+    """Parse a `metav1.LabelSelector`. A missing selector matches everything."""
     return from_manifest(manifest or {})

@@ -15,7 +15,7 @@ from policy.cel.types import BOOL, NULL, STRING, Type
 BUDGET = 10_000_000
 """Units for all validations of one request, variables included."""
 CONDITIONS_BUDGET = 2_500_000
-LONGEST_MESSAGE = 5 * 1024  # bytes of what a messageExpression says
+LONGEST_MESSAGE = 5 * 1024  # the maximum bytes of the result of a messageExpression
 
 INVALID = "Invalid"
 
@@ -25,7 +25,7 @@ UNPROCESSABLE = 422
 
 @dataclass(frozen=True, slots=True)
 class Denial:
-    """What a policy has against a request; `reason` is that of the answer."""
+    """A policy's denial of a request. `reason` is the reason in the response."""
 
     message: str
     reason: str = INVALID
@@ -33,7 +33,7 @@ class Denial:
 
 @dataclass(frozen=True, slots=True)
 class CelValidation:
-    """What must be true, and what is said when it is not."""
+    """One validation: its expression, and the message for a failure."""
 
     must: CelExpression
     message: str
@@ -41,11 +41,11 @@ class CelValidation:
     reason: str
 
     def denial(self, messages: VariableScope) -> Denial:
-        """The words for a request that breaks it: those of `explain`, else the fixed ones, else the expression."""
-        said = self._explained(messages) or self.message.strip() or f"failed expression: {self.must.text.strip()}"
+        """Build the denial. Its message is the result of `explain`, or else the fixed message, or else the expression."""
+        said = self._evaluate_message(messages) or self.message.strip() or f"failed expression: {self.must.text.strip()}"
         return Denial(said, self.reason)
 
-    def _explained(self, messages: VariableScope) -> str:
+    def _evaluate_message(self, messages: VariableScope) -> str:
         if self.explain is None:
             return ""
         try:
@@ -58,7 +58,7 @@ class CelValidation:
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """What a policy is asked about. `known` are the variables of the request, `rights` those that ask the authorizer."""
+    """The inputs of a policy. `known` are the variables of the request, and `rights` are the authorizer variables."""
 
     known: Mapping[str, Any]
     rights: Mapping[str, Any]
@@ -66,32 +66,32 @@ class Subject:
 
 @dataclass(frozen=True, slots=True)
 class CompiledPolicy:
-    """A stored policy, compiled. `lenient` is failurePolicy Ignore: an expression that fails then lets the request pass."""
+    """A compiled policy. `lenient` means failurePolicy Ignore, which admits the request if an expression fails."""
 
     name: str
     lenient: bool
     constraints: Constraints
     param_kind: Manifest | None
     conditions: tuple[CelExpression, ...]
-    variables: Mapping[str, CelExpression]  # its own
+    variables: Mapping[str, CelExpression]  # `spec.variables`
     validations: tuple[CelValidation, ...]
     annotations: tuple[CelExpression, ...]
 
     def denials(self, subject: Subject) -> Iterator[Denial]:
-        """What it has against a request that its constraints are about."""
+        """Yield the denials for a request that matches the policy's constraints."""
         try:
-            if not self._concerned(subject):
+            if not self._matches_conditions(subject):
                 return
-            yield from self._broken(subject)
-            yield from self._unpublished(subject)
+            yield from self._validation_denials(subject)
+            yield from self._annotation_denials(subject)
         except (NoResult, OutOfBudget) as error:
             if not self.lenient:
                 yield Denial(str(error))
 
-    def _concerned(self, subject: Subject) -> bool:
+    def _matches_conditions(self, subject: Subject) -> bool:
         return holds(self.conditions, {**subject.known, **subject.rights})
 
-    def _broken(self, subject: Subject) -> Iterator[Denial]:
+    def _validation_denials(self, subject: Subject) -> Iterator[Denial]:
         scope = VariableScope({**subject.known, **subject.rights}, self.variables, BUDGET)
         results: list[tuple[CelValidation, Any]] = []
         for validation in self.validations:
@@ -99,23 +99,23 @@ class CompiledPolicy:
                 results.append((validation, validation.must.value(scope)))
             except NoResult as error:
                 results.append((validation, error))
-        # Messages do not ask for rights, so they have a scope of their own, with what is left of the budget.
+        # Messages cannot use the authorizer, so they get their own scope with the remaining budget.
         messages = VariableScope(subject.known, self.variables, scope.left)
         for validation, result in results:
             if isinstance(result, NoResult):
                 if not self.lenient:
                     yield Denial(str(result))
             elif result is not True:
-                yield self._said(validation, messages)
+                yield self._denial(validation, messages)
 
-    def _said(self, validation: CelValidation, messages: VariableScope) -> Denial:
+    def _denial(self, validation: CelValidation, messages: VariableScope) -> Denial:
         try:
             return validation.denial(messages)
         except OutOfBudget as error:
             return Denial(f"failed messageExpression: {error}")
 
-    def _unpublished(self, subject: Subject) -> Iterator[Denial]:
-        """Audit annotations go nowhere here, but one that cannot be computed is a reason to refuse."""
+    def _annotation_denials(self, subject: Subject) -> Iterator[Denial]:
+        """Evaluate the audit annotations. Their values are discarded, but a failure denies the request."""
         if self.lenient or not self.annotations:
             return
         scope = VariableScope({**subject.known, **subject.rights}, self.variables, BUDGET)
@@ -127,9 +127,9 @@ class CompiledPolicy:
 
 
 def holds(conditions: Sequence[CelExpression], known: Mapping[str, Any]) -> bool:
-    """Do all match conditions hold? One that is false decides, whatever the others do. They see no namespace.
+    """Return True if all match conditions are true. A false one overrides errors in others. `namespaceObject` is null.
 
-    Raises NoResult when none is false and some have no result, and OutOfBudget.
+    Raises NoResult if none is false and one fails, and OutOfBudget.
     """
     if not conditions:
         return True
@@ -147,14 +147,14 @@ def holds(conditions: Sequence[CelExpression], known: Mapping[str, Any]) -> bool
 
 
 def compile_policy(manifest: Manifest) -> CompiledPolicy:
-    """Compile a stored policy. What is wrong with its expressions is told when they are evaluated; see `checks`."""
+    """Compile a stored policy. Errors in its expressions are reported when they are evaluated; see also `checks`."""
     spec = manifest["spec"]
     params = spec.get("paramKind")
     visible = declared(params=params is not None, authorizer=True)
     conditions = tuple(compiled(each["expression"].strip(), visible, (BOOL,)) for each in spec.get("matchConditions") or ())
     variables: dict[str, CelExpression] = {}
     for each in spec.get("variables") or ():
-        # A variable sees those before it.
+        # A variable can use the variables before it.
         variables[each["name"]] = compiled(each["expression"], visible)
         visible = {**visible, VARIABLES: structures.variables({name: known.type for name, known in variables.items()})}
     in_messages = {name: kind for name, kind in visible.items() if not name.startswith("authorizer")}

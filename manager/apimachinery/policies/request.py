@@ -13,7 +13,7 @@ NAMESPACES = ("", "namespaces")
 
 
 class Operation(StrEnum):
-    """What is done."""
+    """The operation of an admission request."""
 
     CREATE = "CREATE"
     UPDATE = "UPDATE"
@@ -33,7 +33,7 @@ class VersionedKind:
     kind: str
 
     def manifest(self) -> Manifest:
-        """As a request shows it."""
+        """Return the JSON form in an admission request."""
         return {"group": self.group, "version": self.version, "kind": self.kind}
 
     def __str__(self) -> str:
@@ -49,7 +49,7 @@ class VersionedResource:
     plural: str
 
     def manifest(self) -> Manifest:
-        """As a request shows it."""
+        """Return the JSON form in an admission request."""
         return {"group": self.group, "version": self.version, "resource": self.plural}
 
 
@@ -57,10 +57,10 @@ class VersionedResource:
 class AdmissionRequest:
     """A write, before it is stored.
 
-    `object` is None for a DELETE, `old` for a CREATE. `namespace` of a Namespace is its own name, as in the real server; `name`
-    is empty for a create whose name the server makes up. `kind` is that of the body: of the subresource `scale`, `Scale`.
-    `options` is the CreateOptions, UpdateOptions, PatchOptions or DeleteOptions. `others` are the further versions in which the
-    same resource is served: a policy with matchPolicy Equivalent may name one of them.
+    `object` is None for a DELETE, and `old` is None for a CREATE. As in the real server, the `namespace` of a Namespace is its
+    own name. `name` is empty if the server generates it. `kind` is the kind of the body, such as `Scale` for the subresource
+    `scale`. `options` is the CreateOptions, UpdateOptions, PatchOptions or DeleteOptions. `others` are the other served versions
+    of the resource, which a policy with matchPolicy Equivalent may match.
     """
 
     operation: Operation
@@ -78,7 +78,7 @@ class AdmissionRequest:
 
     @property
     def about(self) -> ObjectName:
-        """What a refusal calls the object."""
+        """The object's name in a denial."""
         name = self.name or "Unknown"
         if not self.name and self.object is not None:
             metadata = self.object.get("metadata") or {}
@@ -87,18 +87,18 @@ class AdmissionRequest:
 
     @property
     def home(self) -> str:
-        """The namespace that the object is in: none for a Namespace itself."""
+        """The namespace that contains the object. It is empty for a Namespace."""
         is_namespace = self.kind.kind == "Namespace" and not self.kind.group
         return "" if is_namespace else self.namespace
 
     @property
     def of_namespaces(self) -> bool:
-        """Is it about a Namespace?"""
+        """True if the request is for a Namespace."""
         return (self.resource.group, self.resource.plural) == NAMESPACES
 
     @property
     def _options(self) -> Manifest | None:
-        """The options as admission sees them: those of a PATCH become those of what it does."""
+        """The options for admission. PatchOptions become CreateOptions or UpdateOptions."""
         kind = _OPTIONS.get(self.operation)
         if kind is None or not self.options:
             return self.options or None

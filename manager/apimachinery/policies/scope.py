@@ -7,25 +7,25 @@ from manager.apimachinery.meta import gocel
 from policy.cel.error import CelError, Exhausted
 
 VARIABLES = "variables"
-"""The name under which a policy's own variables are: `variables.x`."""
+"""The prefix of a policy's own variables, as in `variables.x`."""
 
 
 class OutOfBudget(Exception):
-    """All expressions of one evaluation together cost too much."""
+    """The expressions of one evaluation exceeded their shared budget."""
 
     def __str__(self) -> str:
         return "validation failed due to running out of cost budget, no further validation rules will be run"
 
 
 class Computed(Protocol):
-    """How a variable is computed."""
+    """The expression of a policy variable."""
 
     def compute(self, scope: "VariableScope") -> Any:
-        """Its value, as CEL has it. Raises CelError."""
+        """Return the CEL value. Raises CelError."""
 
 
 class VariableScope(dict[str, Any]):
-    """Names and their values. One scope is one evaluation, with one budget of `left` units for everything in it."""
+    """The variables of one evaluation. All its expressions share one budget, of which `left` units remain."""
 
     def __init__(self, known: Mapping[str, Any], variables: Mapping[str, Computed], budget: int) -> None:
         super().__init__(known)
@@ -33,14 +33,14 @@ class VariableScope(dict[str, Any]):
         self.left = budget
 
     def pay(self, units: int) -> None:
-        """Take what an expression cost. Raises OutOfBudget."""
+        """Charge `units`. Raises OutOfBudget."""
         self.left -= units
         if self.left < 0:
             raise OutOfBudget
 
 
 class Variables(Mapping[str, Any]):
-    """A policy's own variables: each is computed once, when it is first asked for; a failure is kept, too."""
+    """A policy's own variables. Each is evaluated on first use, and its value or error is cached."""
 
     def __init__(self, scope: VariableScope, computed: Mapping[str, Computed]) -> None:
         self._scope = scope

@@ -16,14 +16,14 @@ _AUTHORIZER = {"authorizer": cel.AUTHORIZER, "authorizer.requestResource": cel.R
 
 
 class AccessChecker(Protocol):
-    """Who knows the rights of users."""
+    """An authorizer."""
 
     def decide(self, asked: RequestAttributes) -> AuthDecision:
-        """Whether the user may."""
+        """Decide whether the request is allowed."""
 
 
 def declared(*, params: bool, authorizer: bool) -> dict[str, Type]:
-    """The variables of an expression, before the policy's own."""
+    """Return the types of the built-in variables, without the policy's own."""
     return {**_ALWAYS, **({"params": DYN} if params else {}), **(_AUTHORIZER if authorizer else {})}
 
 
@@ -40,7 +40,7 @@ def values(request: AdmissionRequest, matched: Matched, params: Manifest | None,
 
 
 def questions(request: AdmissionRequest, authorizer: AccessChecker) -> dict[str, Any]:
-    """The variables that ask about rights, of the one who sends the request."""
+    """Return the authorizer variables for the requesting user."""
     check = _check(request.user, authorizer)
     about = cel.request_resource(
         check,
@@ -74,7 +74,7 @@ def _check(user: User, authorizer: AccessChecker) -> Callable[[cel.Attributes], 
 
 
 def _account(namespace: str, name: str) -> User:
-    """A ServiceAccount that somebody asks about; unlike one that sends a request, it is not in `system:authenticated`."""
+    """Return the user for a ServiceAccount that an expression checks. It is not in `system:authenticated`."""
     groups = ("system:serviceaccounts", f"system:serviceaccounts:{namespace}")
     return User(f"{ACCOUNT_PREFIX}{namespace}:{name}", groups=groups)
 
