@@ -47,9 +47,8 @@ class Schemas:
         self._index: dict[str, str] = {}  # "apis/apps/v1" -> its URL, which contains its hash
         self._read_at = float("-inf")
         self._trees: OrderedDict[str, tuple[str, Tree]] = OrderedDict()
-        self._first_requested: OrderedDict[tuple[str, str], float] = (
-            OrderedDict()
-        )  # when each kind without a schema was first requested
+        # When each kind without a schema was first requested.
+        self._first_requested: OrderedDict[tuple[str, str], float] = OrderedDict()
         self._reading = asyncio.Lock()
 
     async def coerce(self, ref: "Ref", manifest: "Manifest", scalars: "Sequence[Path]", source: str = "") -> "Manifest":
