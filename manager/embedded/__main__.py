@@ -13,7 +13,7 @@ from manager.embedded.storage.journal import InUse
 
 
 def main() -> int:
-    """Start one, print where its kubeconfig is, and wait."""
+    """Start the cluster, print the path of its kubeconfig, and wait for a signal."""
     parser = argparse.ArgumentParser(prog="python -m manager.embedded", description=__doc__)
     parser.add_argument("--port", type=int, default=0, help="on loopback; any free one by default")
     parser.add_argument("--data", type=Path, help="a folder that keeps everything; in memory by default")

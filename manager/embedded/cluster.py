@@ -29,17 +29,17 @@ ADMIN = "admin"
 
 
 def utc_now() -> datetime:
-    """The real time."""
+    """Return the current time in UTC."""
     return datetime.now(UTC)
 
 
 class Embedded:
-    """An API server with its controllers, on the event loop in which it is entered.
+    """An API server and its controllers. They run on the event loop that enters this context manager.
 
-    `users` are further users, or their groups: `{"alice": ()}`. `window` is how many changes are kept for watches. `clock` is the
-    time that objects get and tokens are judged by. `unserved` are built-in resources that it does not know (`deployments.apps`).
-
-    Raises OSError when the port is taken, InUse when the folder is.
+    `users` maps the names of additional users to their groups, as in `{"alice": ()}`, or to a User. `window` is the number of
+    changes to keep for watches. `clock` provides the time for object timestamps and token expiry. `unserved` lists built-in
+    resources to disable, such as `deployments.apps`.
+    Raises OSError if the port is in use, and InUse if another process uses the data directory.
     """
 
     def __init__(
@@ -65,7 +65,7 @@ class Embedded:
     controllers: Controllers
     url: str
     ca: str
-    """The certificate of its CA, as PEM."""
+    """The CA certificate, in PEM format."""
     tokens: Mapping[str, str]
     """A token for each user."""
 
@@ -76,12 +76,12 @@ class Embedded:
 
     @property
     def store(self) -> Store:
-        """What it holds."""
+        """The store that holds all objects."""
         return self.server.store
 
     @property
     def intercept(self) -> Intercept | None:
-        """What tests do to requests; it may be set at any time."""
+        """The hook through which tests inject faults into requests. It can be set at any time."""
         return self._face.intercept
 
     @intercept.setter
@@ -99,7 +99,7 @@ class Embedded:
         return self
 
     async def _start(self, journal: Journal | None) -> None:
-        facts = _Facts(journal)
+        facts = _Credentials(journal)
         store = Store(window=self._window, keeping=journal is not None)
         if journal is not None:
             journal.load(store)
@@ -128,7 +128,7 @@ class Embedded:
                 self._journal.close()
 
     def kubeconfig(self, path: Path, *, user: str = ADMIN, namespace: str = "default") -> Path:
-        """Write a kubeconfig for a user, that only its owner may read. Raises Invalid over a file that is not one of ours."""
+        """Write a kubeconfig for a user, with mode 0600. Raises Invalid instead of overwriting an unrelated file."""
         kubeconfig.write(path, kubeconfig.document(self.url, self.ca, self.tokens[user], namespace))
         return path
 
@@ -137,26 +137,26 @@ def _user(name: str, given: Sequence[str] | User) -> User:
     return given if isinstance(given, User) else User(name, uid=name, groups=tuple(given))
 
 
-class _Facts:
-    """What makes a cluster the same one after a restart; made when it is not there yet."""
+class _Credentials:
+    """The CA, signing key and tokens. They are created on first use, and persist across restarts."""
 
     def __init__(self, journal: Journal | None) -> None:
         self._journal = journal
 
     def authority(self) -> Authority:
-        return Authority.load(self._kept("ca", lambda: new_authority().dump()))
+        return Authority.load(self._load_or_create("ca", lambda: new_authority().dump()))
 
     def key(self) -> bytes:
-        return self._kept("account-key", lambda: secrets.token_bytes(32))
+        return self._load_or_create("account-key", lambda: secrets.token_bytes(32))
 
     def tokens(self, users: Sequence[str]) -> dict[str, str]:
-        known: dict[str, str] = orjson.loads(self._kept("tokens", lambda: b"{}"))
+        known: dict[str, str] = orjson.loads(self._load_or_create("tokens", lambda: b"{}"))
         missing = {user: secrets.token_urlsafe(32) for user in users if user not in known}
         if missing and self._journal is not None:
             self._journal.keep("tokens", orjson.dumps(known | missing))
         return {user: (known | missing)[user] for user in users}
 
-    def _kept(self, key: str, make: Callable[[], bytes]) -> bytes:
+    def _load_or_create(self, key: str, make: Callable[[], bytes]) -> bytes:
         found = self._journal.fact(key) if self._journal is not None else None
         if found is not None:
             return found

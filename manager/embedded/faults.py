@@ -44,23 +44,23 @@ _REASONS = {
 
 
 def status_error(code: int, retry_after: int = 0) -> StatusError:
-    """What a server in trouble says. `retry_after` is in seconds, 0 for none."""
+    """Build a typical server error with this code. `retry_after` is in seconds, or 0 for no Retry-After header."""
     reason, message = _REASONS.get(code, ("", f"the server answers {code}"))
     return StatusError(code, reason, message, retry_after=retry_after)
 
 
-# Which requests.
+# Selecting requests.
 
 
 @dataclass(frozen=True, slots=True)
 class Match:
-    """Which requests are meant; what is empty means any.
+    """Selects requests. An empty field matches everything.
 
-    `sender` is a bearer token, `user` the user who is impersonated. `page` means the later pages of lists.
+    `sender` is a bearer token, and `user` is the impersonated user. `page` matches only requests with a continue token.
     """
 
     method: str = ""
-    verb: str = ""  # as RBAC has them: get, list, watch, create, update, patch, delete
+    verb: str = ""  # an RBAC verb: get, list, watch, create, update, patch, delete
     resource: str = ""  # the plural
     namespace: str = ""
     name: str = ""
@@ -69,7 +69,7 @@ class Match:
     page: bool = False
 
     def __call__(self, request: Request) -> bool:
-        """Is this one of them?"""
+        """Return True if the request matches."""
         if self.sender and request.header("authorization") != f"Bearer {self.sender}":
             return False
         if self.method not in ("", request.method) or self.user not in ("", request.header("impersonate-user")):
@@ -87,40 +87,43 @@ class Match:
 ANY = Match()
 
 Make = Callable[[], Fault]
-"""Makes a fault for one request: a class, or a function that fills in its arguments."""
+"""Creates the fault for one request. It is a Fault class, or a function that supplies the arguments."""
 
 
 @dataclass(slots=True)
 class _Rule:
     match: Match
     make: Make
-    number: int  # 0: every such request
+    number: int  # 0 means every matching request
     seen: int = 0
 
 
 @dataclass
 class Faults:
-    """An `Intercept`: what happens to which request. `hits` has the requests that were struck, in order."""
+    """An `Intercept` that injects faults by rules. `hits` lists the affected requests in order."""
 
     hits: list[Request] = field(default_factory=list)
     _rules: list[_Rule] = field(default_factory=list)
 
     def at(self, number: int, make: Make, match: Match = ANY) -> Self:
-        """Strike once, at the n-th such request from now on; the first is 1."""
+        """Inject a fault once, into the n-th matching request from now. The first is 1."""
         self._rules.append(_Rule(match, make, number))
         return self
 
     def always(self, make: Make, match: Match = ANY) -> Self:
-        """Strike every such request until `clear`."""
+        """Inject a fault into every matching request, until `clear` is called."""
         self._rules.append(_Rule(match, make, 0))
         return self
 
     def clear(self) -> None:
-        """Strike no more."""
+        """Remove all rules."""
         self._rules.clear()
 
     def __call__(self, request: Request) -> Fault | None:
-        """What happens to this request; every rule counts it, and the first that is due decides."""
+        """Return the fault for a request, or None.
+
+        Every matching rule counts the request, and the first rule that is due applies.
+        """
         due: _Rule | None = None
         for rule in self._rules:
             if rule.match(request):
@@ -133,11 +136,11 @@ class Faults:
         return due.make()
 
 
-# What happens to them.
+# The faults.
 
 
 class Drop(Fault):
-    """Nothing is done, and nothing answered."""
+    """Closes the connection without executing the request."""
 
     async def before(self, request: Request) -> Reply | None:
         """Close the connection."""
@@ -145,7 +148,7 @@ class Drop(Fault):
 
 
 class Delay(Fault):
-    """It takes a while. `seconds` pass before anything is done."""
+    """Executes the request after a delay of `seconds`."""
 
     def __init__(self, seconds: float) -> None:
         self._seconds = seconds
@@ -157,45 +160,45 @@ class Delay(Fault):
 
 
 class Fail(Fault):
-    """Nothing is done, and the server says that it failed. `retry_after` is in seconds, 0 for none."""
+    """Returns an error without executing the request. `retry_after` is in seconds, or 0 for no Retry-After header."""
 
     def __init__(self, code: int, *, retry_after: int = 0) -> None:
         self._error = status_error(code, retry_after)
 
     async def before(self, request: Request) -> Reply | None:
-        """Say so."""
+        """Return the error."""
         return failure(self._error)
 
 
 class CutAnswer(Fault):
-    """It is done, and the answer is lost."""
+    """Executes the request, and closes the connection without a response."""
 
     async def after(self, request: Request, answer: Answer) -> Answer:
         """Close the connection."""
-        _ended(answer)
+        _stop_if_watch(answer)
         raise Cut
 
 
 class FailAnswer(Fault):
-    """It is done, and the server says that it failed."""
+    """Executes the request, but returns an error."""
 
     def __init__(self, code: int) -> None:
         self._error = status_error(code)
 
     async def after(self, request: Request, answer: Answer) -> Answer:
-        """Say so."""
-        _ended(answer)
+        """Return the error."""
+        _stop_if_watch(answer)
         return failure(self._error)
 
 
 class CutStream(Fault):
-    """A watch breaks off after some lines; anything else is answered as usual."""
+    """Closes the connection of a watch after `lines` events. Other requests are not affected."""
 
     def __init__(self, lines: int = 0) -> None:
         self._left = lines
 
     def line(self, line: bytes) -> bytes | None:
-        """Count, and close the connection."""
+        """Pass the event, or close the connection if the limit is reached."""
         if self._left == 0:
             raise Cut
         self._left -= 1
@@ -203,7 +206,7 @@ class CutStream(Fault):
 
 
 class Gap(Fault):
-    """A watch leaves out every event after some lines, and ends in good order `seconds` after the first that is missing."""
+    """Drops all events of a watch after the first `lines`. The watch ends normally `seconds` after the first dropped event."""
 
     def __init__(self, lines: int = 0, seconds: float = 0.2) -> None:
         self._left = lines
@@ -216,21 +219,21 @@ class Gap(Fault):
         return answer
 
     def line(self, line: bytes) -> bytes | None:
-        """Count, and leave out."""
+        """Pass the event, or drop it if the limit is reached."""
         if self._left > 0:
             self._left -= 1
             return line
         if self._watch is not None:
-            asyncio.get_running_loop().call_later(self._seconds, _end, self._watch)
+            asyncio.get_running_loop().call_later(self._seconds, _end_stream, self._watch)
             self._watch = None
         return None
 
 
 class ExpireWatch(Fault):
-    """A watch begins, and says that its resourceVersion is too old."""
+    """Makes a watch fail because its resourceVersion is too old."""
 
     async def after(self, request: Request, answer: Answer) -> Answer:
-        """The error as the only line."""
+        """Replace the stream with one ERROR event."""
         if not isinstance(answer, Watch):
             return answer
         answer.end()
@@ -238,43 +241,43 @@ class ExpireWatch(Fault):
 
 
 class Strike(Fault):
-    """Something of the test's own happens (the client dies, the server restarts), and the connection closes."""
+    """Runs a callback of the test, which may stop the client or restart the server, and then closes the connection."""
 
     def __init__(self, blow: Callable[[], object], *, late: bool = False) -> None:
-        self._blow = blow
-        self._late = late  # after it was done
+        self._callback = blow
+        self._late = late  # execute the request first
 
     async def before(self, request: Request) -> Reply | None:
-        """Now, or later."""
+        """Unless `late` is set, run the callback and close the connection."""
         if self._late:
             return None
-        self._blow()
+        self._callback()
         raise Cut
 
     async def after(self, request: Request, answer: Answer) -> Answer:
-        """It was done: now."""
-        _ended(answer)
-        self._blow()
+        """Run the callback and close the connection."""
+        _stop_if_watch(answer)
+        self._callback()
         raise Cut
 
 
-def _ended(answer: Answer) -> None:
+def _stop_if_watch(answer: Answer) -> None:
     if isinstance(answer, Watch):
         answer.end()
 
 
-def _end(watch: Watch) -> None:
+def _end_stream(watch: Watch) -> None:
     watch.ended = True
     watch.wake()
 
 
-# A server that comes back.
+# Restarting the server.
 
 
 class Reborn:
-    """An embedded cluster with its data in a folder, which can be started again: same objects, port, CA and tokens.
+    """An embedded cluster with persistent data. It can restart with the same objects, port, CA and tokens.
 
-    `intercept` holds for every life and may be set at any time.
+    `intercept` stays in effect across restarts, and can be set at any time.
     """
 
     cluster: Embedded
@@ -285,7 +288,7 @@ class Reborn:
         self._data = data
         self._users = users
         self.intercept = intercept
-        self._life = 0
+        self._generation = 0
         self._restarting: asyncio.Task[None] | None = None
 
     async def __aenter__(self) -> Self:
@@ -297,28 +300,28 @@ class Reborn:
         await self.cluster.__aexit__(None, None, None)
 
     async def _start(self, port: int) -> None:
-        intercept = partial(self._intercepted, self._life)
+        intercept = partial(self._fault_for, self._generation)
         self.cluster = Embedded(port=port, data=self._data, users=self._users, intercept=intercept)
         await self.cluster.__aenter__()
 
-    def _intercepted(self, life: int, request: Request) -> Fault | None:
-        if life != self._life:
-            return Drop()  # a connection that was being made when that server ended: it has no future
+    def _fault_for(self, life: int, request: Request) -> Fault | None:
+        if life != self._generation:
+            return Drop()  # this connection belongs to a server that has stopped
         return self.intercept(request) if self.intercept is not None else None
 
-    async def _again(self, pause: float) -> None:
+    async def _restart(self, pause: float) -> None:
         port = int(self.cluster.url.rpartition(":")[2])
-        self._life += 1
+        self._generation += 1
         await self.cluster.__aexit__(None, None, None)
         await asyncio.sleep(pause)
         await self._start(port)
 
     def restart(self, pause: float = 0.0) -> None:
-        """Stop and start again, `pause` seconds later, in a task of its own: for `Strike`. Not while it is restarting."""
+        """Restart in a background task, with `pause` seconds of downtime. Does nothing during a restart. Use it with `Strike`."""
         if self._restarting is None or self._restarting.done():
-            self._restarting = asyncio.get_running_loop().create_task(self._again(pause))
+            self._restarting = asyncio.get_running_loop().create_task(self._restart(pause))
 
     async def settled(self) -> None:
-        """Wait until a restart is over."""
+        """Wait until a running restart has finished."""
         if self._restarting is not None:
             await self._restarting

@@ -12,18 +12,18 @@ from apis.reasons import Reason
 from manager.yaml_writer import to_yaml
 
 NAME = "copyhold"
-"""What cluster, user and context are called; by it we know our own files again."""
+"""The name of the cluster, user and context. It identifies the files that Copyhold wrote."""
 
 
 def default() -> Path:
-    """Where it is written unless a place is named: a folder of the user's own that outlives no reboot, else his state folder."""
+    """Return the default path: in XDG_RUNTIME_DIR, which is cleared on reboot, or else in the user's state directory."""
     runtime = os.environ.get("XDG_RUNTIME_DIR")
     state = os.environ.get("XDG_STATE_HOME") or str(Path.home() / ".local" / "state")
     return Path(runtime or state) / NAME / "kubeconfig"
 
 
 def document(url: str, ca: str, token: str, namespace: str = "") -> Manifest:
-    """A kubeconfig for the server at `url`, whose certificate `ca` (PEM) has signed. `namespace` is where its user is at home."""
+    """Build a kubeconfig for the server at `url`. `ca` is its CA certificate (PEM), and `namespace` is the default namespace."""
     home = {"namespace": namespace} if namespace else {}
     authority = base64.b64encode(ca.encode()).decode()
     return {
@@ -37,7 +37,7 @@ def document(url: str, ca: str, token: str, namespace: str = "") -> Manifest:
 
 
 def write(path: Path, config: Manifest) -> None:
-    """Write it with mode 0600, whole or not at all. Raises Invalid, with the remedy, over a file that is not one of ours."""
+    """Write the file atomically, with mode 0600. Raises Invalid if that fails or would overwrite an unrelated file."""
     check(path)
     partial = path.with_name(f".{path.name}.{os.getpid()}")
     try:
@@ -46,23 +46,23 @@ def write(path: Path, config: Manifest) -> None:
             file.write(to_yaml(config))
         partial.replace(path)
     except OSError as error:
-        raise _wrong(f"{path}: cannot be written ({error.strerror}): name another place with --kubeconfig FILE") from error
+        raise _invalid(f"{path}: cannot be written ({error.strerror}): name another place with --kubeconfig FILE") from error
 
 
 def check(path: Path) -> None:
-    """Raise Invalid, with the remedy, when something else than a kubeconfig of ours is there."""
-    if path.exists() and not _ours(path):
+    """Raise Invalid if the path exists and is not the kubeconfig of an embedded cluster."""
+    if path.exists() and not _is_embedded_kubeconfig(path):
         why = "holds something else than a kubeconfig of an embedded cluster, and would be overwritten"
-        raise _wrong(f"{path}: {why}: name another place with --kubeconfig FILE")
+        raise _invalid(f"{path}: {why}: name another place with --kubeconfig FILE")
 
 
 def remove(path: Path, config: Manifest) -> None:
-    """Remove the file if it still is what was written: by now, another cluster's may be there."""
+    """Remove the file if it still contains `config`. Another embedded cluster may have overwritten it."""
     if _read(path) == config:
         path.unlink(missing_ok=True)
 
 
-def _ours(path: Path) -> bool:
+def _is_embedded_kubeconfig(path: Path) -> bool:
     config = _read(path)
     parts = [config.get(part) for part in ("clusters", "users", "contexts")] if isinstance(config, dict) else []
     return bool(parts) and all(
@@ -74,8 +74,8 @@ def _read(path: Path) -> object:
     try:
         return yaml.safe_load(path.read_text())
     except (OSError, UnicodeDecodeError, yaml.YAMLError):
-        return None  # not there, or nothing that we wrote
+        return None  # missing, or not written by Copyhold
 
 
-def _wrong(message: str) -> Invalid:
+def _invalid(message: str) -> Invalid:
     return Invalid(Reason.INVALID, message)

@@ -25,7 +25,7 @@ TERMINATING = "NamespaceTerminating"
 
 @dataclass(frozen=True, slots=True)
 class Attempt:
-    """A write that is about to happen. `new` is None for a deletion, `old` for a creation."""
+    """A write that has not been admitted yet. `new` is None for a delete, and `old` is None for a create."""
 
     operation: str
     target: Target
@@ -37,22 +37,22 @@ class Attempt:
 
 
 class Judge(Protocol):
-    """Something that may refuse a write, by a StatusError; the answer is warnings for the client."""
+    """A validating admission step."""
 
     def __call__(self, attempt: Attempt) -> list[str]:
-        """Judge."""
+        """Return warnings for the client, or raise StatusError to reject the write."""
 
 
 class Shaper(Protocol):
-    """Something that may change what is about to be written; the answer is the object, and warnings for the client."""
+    """A mutating admission step."""
 
     def __call__(self, attempt: Attempt) -> tuple[Manifest, list[str]]:
-        """Change, or refuse by a StatusError."""
+        """Return the mutated object and warnings for the client, or raise StatusError to reject the write."""
 
 
 @dataclass(frozen=True, slots=True)
 class Admission:
-    """All that is asked before a write."""
+    """The admission steps that run before a write."""
 
     store: Store
     guards: tuple[Judge, ...] = ()
@@ -60,7 +60,7 @@ class Admission:
     shaper: Shaper | None = None
 
     def arrive(self, target: Target) -> None:
-        """Refuse a creation of a kind that goes away, or in a namespace that is not there or does."""
+        """Reject a create if the CRD is terminating, or if the namespace is missing or terminating."""
         if target.served.ending:
             raise forbidden(target.about, "create not allowed while custom resource definition is terminating")
         if not target.namespace or not target.served.namespaced:
@@ -74,24 +74,24 @@ class Admission:
             raise forbidden(target.about, said, [cause])
 
     def leave(self, target: Target) -> None:
-        """Refuse the deletion of a namespace without which nothing works."""
+        """Reject the deletion of a namespace that the cluster needs."""
         if target.key.resource == "namespaces" and target.name in IMMORTAL:
             raise forbidden(target.about, "this namespace may not be deleted")
 
     def shape(self, attempt: Attempt, new: Manifest) -> tuple[Manifest, tuple[str, ...]]:
-        """The new object as it shall be, and warnings. Raises what the shaper raises."""
+        """Run the mutating step. Return the resulting object and warnings."""
         if self.shaper is None:
             return new, ()
         made, warnings = self.shaper(attempt)
         return made, tuple(warnings)
 
     def guard(self, attempt: Attempt) -> None:
-        """Ask all guards. Raises what they raise."""
+        """Run the steps that come before the object is validated."""
         for guard in self.guards:
             guard(attempt)
 
     def judge(self, attempt: Attempt) -> tuple[str, ...]:
-        """Ask all judges; their warnings. Raises what they raise."""
+        """Run the steps that come after the object is validated, and return their warnings."""
         return tuple(warning for judge in self.judges for warning in judge(attempt))
 
 

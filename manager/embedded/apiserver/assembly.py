@@ -33,9 +33,10 @@ _VERBS = {"CREATE": "create", "UPDATE": "update", "DELETE": "delete"}
 def assemble(
     store: Store, *, users: Mapping[str, User], key: bytes, clock: Callable[[], datetime], unserved: Collection[str] = ()
 ) -> ApiServer:
-    """A server on a store. `users` are the owners of its tokens; `key` signs those of ServiceAccounts (32 bytes).
+    """Build a server on a store.
 
-    `unserved` are built-in resources that it does not know, as `deployments.apps`.
+    `users` maps static tokens to their users. `key` (32 bytes) signs ServiceAccount tokens. `unserved` lists built-in resources
+    to disable, such as `deployments.apps`.
     """
     registry = Registry(served for served in openapi.builtin() if served.resource not in unserved)
     authorizer = RbacAuthorizer(store)
@@ -46,13 +47,13 @@ def assemble(
 
     def escalate(attempt: Attempt) -> list[str]:
         if attempt.target.served.group == "rbac.authorization.k8s.io" and attempt.new is not None:
-            check_escalation(_asked(attempt), attempt.new, attempt.old, authorizer)
+            check_escalation(_request_attributes(attempt), attempt.new, attempt.old, authorizer)
         return []
 
     def may_create(attempt: Attempt) -> list[str]:
-        # Who only writes over what is there, and finds nothing, creates: that is a right of its own.
+        # An update or apply that creates the object also needs the `create` permission.
         if attempt.operation == CREATE and attempt.options.get("kind") != "CreateOptions":
-            authorizer.require(_asked(attempt))
+            authorizer.require(_request_attributes(attempt))
         return []
 
     def judge(attempt: Attempt) -> list[str]:
@@ -63,7 +64,7 @@ def assemble(
 
     def shape(attempt: Attempt) -> tuple[Manifest, list[str]]:
         new = attempt.new or {}
-        if not webhooks.present or attempt.target.subresource in _OF_SUBRESOURCES:
+        if not webhooks.present or attempt.target.subresource in _SUBRESOURCE_KINDS:
             return new, []
         made, warnings = webhooks.mutate(_request(attempt, registry))
         return made or new, warnings
@@ -83,7 +84,7 @@ def assemble(
 
 
 class _Strategies:
-    """One strategy for each served kind, made when it is first needed."""
+    """A cache of the strategy of each served kind."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
@@ -91,7 +92,7 @@ class _Strategies:
         self._made: dict[tuple[str, str, str], Strategy] = {}
 
     def of(self, served: Served) -> Strategy:
-        """The strategy of a kind."""
+        """Return the strategy of a kind."""
         if self._version != self._registry.version:
             self._version = self._registry.version
             self._made.clear()
@@ -101,10 +102,10 @@ class _Strategies:
         return self._made[place]
 
 
-def _asked(attempt: Attempt) -> RequestAttributes:
+def _request_attributes(attempt: Attempt) -> RequestAttributes:
     target = attempt.target
     served = target.served
-    # A POST alone has no name in its path; an apply and a PUT that create have.
+    # A POST has no name in its path. An apply or a PUT that creates the object has one.
     name = "" if attempt.options.get("kind") == "CreateOptions" else target.name
     return RequestAttributes(
         attempt.user,
@@ -118,7 +119,7 @@ def _asked(attempt: Attempt) -> RequestAttributes:
     )
 
 
-_OF_SUBRESOURCES = {
+_SUBRESOURCE_KINDS = {
     "scale": VersionedKind("autoscaling", "v1", "Scale"),
     "eviction": VersionedKind("policy", "v1", "Eviction"),
     "token": VersionedKind("authentication.k8s.io", "v1", "TokenRequest"),
@@ -127,7 +128,7 @@ _OF_SUBRESOURCES = {
 
 def _kind(attempt: Attempt) -> VersionedKind:
     served = attempt.target.served
-    return _OF_SUBRESOURCES.get(attempt.target.subresource) or VersionedKind(served.group, served.version, served.kind)
+    return _SUBRESOURCE_KINDS.get(attempt.target.subresource) or VersionedKind(served.group, served.version, served.kind)
 
 
 def _request(attempt: Attempt, registry: Registry) -> AdmissionRequest:
@@ -139,24 +140,24 @@ def _request(attempt: Attempt, registry: Registry) -> AdmissionRequest:
         kind=_kind(attempt),
         resource=VersionedResource(served.group, served.version, served.plural),
         user=attempt.user,
-        object=_seen(attempt.new, target),
-        old=_seen(attempt.old, target),
+        object=_admission_object(attempt.new, target),
+        old=_admission_object(attempt.old, target),
         name=target.name,
         namespace=namespace,
         subresource=target.subresource,
         options=attempt.options,
         dry_run=attempt.dry_run,
-        others=_others(served, registry) if target.subresource not in _OF_SUBRESOURCES else {},
+        others=_other_versions(served, registry) if target.subresource not in _SUBRESOURCE_KINDS else {},
     )
 
 
-def _seen(state: Manifest | None, target: Target) -> Manifest | None:
-    """An object as admission sees it: through its scale, as that."""
+def _admission_object(state: Manifest | None, target: Target) -> Manifest | None:
+    """Return the object that admission receives. For the `scale` subresource, that is a Scale."""
     return scale_of(state, target.served) if state is not None and target.subresource == "scale" else state
 
 
-def _others(served: Served, registry: Registry) -> dict[VersionedResource, VersionedKind]:
-    """The further versions of a resource, which a policy may name instead."""
+def _other_versions(served: Served, registry: Registry) -> dict[VersionedResource, VersionedKind]:
+    """Return the other versions of a resource. A policy that names one of them can match too."""
     if not served.custom:
         return {}
     same = (each for each in registry if each.definition == served.definition and each.version != served.version)
@@ -167,22 +168,22 @@ def _others(served: Served, registry: Registry) -> dict[VersionedResource, Versi
 
 
 def _document(store: Store, served: Iterable[Served]) -> Manifest:
-    """The OpenAPI document of a group version of definitions: those of all its kinds in one."""
+    """Build the OpenAPI document of a custom group version, by merging the documents of its CRDs."""
     whole: Manifest = {}
     for each in served:
         definition = store.read(StoreKey(CRDS, "", each.definition))
         if definition is not None:
             part = openapi_of(definition, each.version)
-            whole = _merged(whole, part)
+            whole = _merge(whole, part)
     return whole
 
 
-def _merged(whole: Manifest, part: Manifest) -> Manifest:
-    """Two documents in one: maps are merged, everything else is the same in both."""
+def _merge(whole: Manifest, part: Manifest) -> Manifest:
+    """Merge two documents recursively. Values that are not maps are assumed to be equal in both."""
     if not whole:
         return part
     merged = dict(whole)
     for key, value in part.items():
         known = merged.get(key)
-        merged[key] = _merged(known, value) if isinstance(known, dict) and isinstance(value, dict) else value
+        merged[key] = _merge(known, value) if isinstance(known, dict) and isinstance(value, dict) else value
     return merged

@@ -20,7 +20,7 @@ from manager.embedded.meta.request import JSON
 from manager.embedded.storage.target import APPLY
 
 LIMIT = 3 * 1024 * 1024
-"""Bytes of a body, as the real server takes them."""
+"""The maximum size of a body in bytes, as on the real server."""
 
 MERGE = "application/merge-patch+json"
 STRATEGIC = "application/strategic-merge-patch+json"
@@ -31,16 +31,16 @@ OBJECTS = (JSON, "application/yaml", protobuf.MEDIA)
 
 
 def media_type(content_type: str) -> str:
-    """`application/json; charset=utf-8` -> `application/json`; JSON when nothing is said."""
+    """Return the media type without parameters such as `charset`. The default is JSON."""
     return content_type.partition(";")[0].strip().lower() or JSON
 
 
 def read(body: bytes, content_type: str, kind: str = "") -> Any:
-    """The body of a create, an update or (without `kind`) the options of a deletion. Raises 400, 413, 415."""
+    """Decode the body of a create or update, or the options of a delete (without `kind`). Raises 400, 413, 415."""
     media = media_type(content_type)
     if media not in (JSON, protobuf.MEDIA, *YAML_TYPES):
         raise unsupported(OBJECTS)
-    _bound(body)
+    _check_size(body)
     if media == protobuf.MEDIA:
         return _protobuf(body, kind)
     if media in YAML_TYPES:
@@ -52,7 +52,7 @@ def read(body: bytes, content_type: str, kind: str = "") -> Any:
 
 
 def _check_depth(value: Any, body: bytes, kind: str) -> None:
-    """What is read must be written again, and the writer takes some 250 levels."""
+    """Reject a value that is nested too deeply to encode again. orjson allows about 250 levels."""
     try:
         orjson.dumps(value)
     except TypeError as error:
@@ -60,7 +60,7 @@ def _check_depth(value: Any, body: bytes, kind: str) -> None:
 
 
 def _check_floats(value: Any, body: bytes, kind: str) -> None:
-    """A number beyond what a float can be is 400."""
+    """Raise 400 for a number that overflows a float."""
     found = _HUGE.search(body)
     if found is None or not _has_infinity(value):
         return
@@ -69,7 +69,7 @@ def _check_floats(value: Any, body: bytes, kind: str) -> None:
     raise bad_request(f'{kind} in version "{version}" cannot be handled as a {kind}: {said}')
 
 
-# Looked for from the first digit of a number on, and never back: a number of many digits takes no longer than it is.
+# The pattern starts only at the first digit of a number and never backtracks, so it runs in linear time.
 _HUGE = re.compile(rb"(?<!\d)-?\d++(?:\.\d++)?[eE]\+?\d{3,}")
 
 
@@ -82,21 +82,21 @@ def _has_infinity(value: Any) -> bool:
 
 
 def read_patch(body: bytes, media: str, accepted: Sequence[str]) -> Any:
-    """The body of a patch. Raises 400, 413, 415."""
+    """Decode the body of a patch. Raises 400, 413, 415."""
     if media not in PATCHES:
         raise StatusError(415, "UnsupportedMediaType", "415: Unsupported Media Type")
     if media not in accepted:
         raise unsupported(accepted)
-    _bound(body)
+    _check_size(body)
     if media == APPLY:
-        return _applied(body)
+        return _read_apply_body(body)
     try:
         return loads(body)
     except ValueError as error:
         raise bad_request(str(error) if media == STRATEGIC else f"error decoding patch: {error}") from error
 
 
-def _bound(body: bytes) -> None:
+def _check_size(body: bytes) -> None:
     if len(body) > LIMIT:
         raise too_large(f"Request entity too large: limit is {LIMIT}")
 
@@ -109,7 +109,10 @@ def _json(body: bytes, kind: str) -> Any:
 
 
 def loads(body: bytes) -> Any:
-    """JSON as Go reads it: broken characters become U+FFFD, numbers may have any length. Raises ValueError in Go's words."""
+    """Parse JSON like Go: invalid characters become U+FFFD, and numbers can have any length.
+
+    Raises ValueError with Go's message.
+    """
     try:
         return orjson.loads(body)
     except orjson.JSONDecodeError as error:
@@ -123,7 +126,7 @@ def loads(body: bytes) -> Any:
 
 
 def _number(text: str) -> int | float:
-    """A number of any length: Python refuses to read very long ones as integers."""
+    """Parse an integer. A very long one becomes a float, because Python's `int` rejects it."""
     return int(text) if len(text) < _LONG else float(text)
 
 
@@ -152,39 +155,39 @@ def _yaml(body: bytes, kind: str) -> Any:
     try:
         return load_yaml(body)
     except (yaml.YAMLError, UnicodeDecodeError) as error:
-        raise _unrecognized(_yaml_fault(error), body, kind) from error
+        raise _unrecognized(_yaml_error_message(error), body, kind) from error
 
 
 def _unrecognized(said: str, body: bytes, kind: str) -> StatusError:
     if not kind:
         return bad_request(said)
-    return bad_request(f"the object provided is unrecognized (must be of type {kind}): {said} ({_shown(body)})")
+    return bad_request(f"the object provided is unrecognized (must be of type {kind}): {said} ({_excerpt(body)})")
 
 
 _NO_HEAD = "couldn't get version/kind; json parse error: "
-_SHOWN = 30
-"""Bytes of a body that an error shows."""
+_EXCERPT_BYTES = 30
+"""How many bytes of a body an error message includes."""
 
 
-def _shown(body: bytes) -> str:
-    """The beginning of a body in an error: as text when it is JSON, else in hexadecimal."""
+def _excerpt(body: bytes) -> str:
+    """Format the start of a body for an error message: as text if it looks like JSON, otherwise in hexadecimal."""
     if not body.strip():
         return "<empty>"
-    more = " ..." if len(body) > _SHOWN else ""
-    text = body[:_SHOWN]
-    return (text.decode("utf-8", "replace") if text.lstrip()[:1] == b"{" else body[:_SHOWN].hex()) + more
+    more = " ..." if len(body) > _EXCERPT_BYTES else ""
+    text = body[:_EXCERPT_BYTES]
+    return (text.decode("utf-8", "replace") if text.lstrip()[:1] == b"{" else body[:_EXCERPT_BYTES].hex()) + more
 
 
-def _applied(body: bytes) -> Any:
-    """Most clients apply JSON, which is YAML; the rest is read as such."""
+def _read_apply_body(body: bytes) -> Any:
+    """Decode the body of an apply request. Try JSON first, because most clients send it."""
     try:
         return _object(orjson.loads(body))
     except orjson.JSONDecodeError:
-        pass  # it is YAML then
+        pass  # try YAML
     try:
         return _object(load_yaml(body))
     except (yaml.YAMLError, UnicodeDecodeError) as error:
-        raise bad_request(f"error decoding YAML: error converting YAML to JSON: {_yaml_fault(error)}") from error
+        raise bad_request(f"error decoding YAML: error converting YAML to JSON: {_yaml_error_message(error)}") from error
 
 
 def _object(config: Any) -> Any:
@@ -194,8 +197,8 @@ def _object(config: Any) -> Any:
     raise bad_request(f"error decoding YAML: error unmarshaling JSON: while decoding JSON: {said}")
 
 
-def _yaml_fault(error: Exception) -> str:
-    """As Go's YAML has it: scanners count lines from one, parsers from zero, and line zero is not told."""
+def _yaml_error_message(error: Exception) -> str:
+    """Format an error like Go's YAML library. Scanners count lines from one and parsers from zero. Line zero is omitted."""
     mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
     if not isinstance(error, yaml.MarkedYAMLError) or mark is None:
         return f"yaml: {' '.join(str(error).split())}"
@@ -205,28 +208,31 @@ def _yaml_fault(error: Exception) -> str:
 
 
 def duplicates(body: bytes, value: Any) -> tuple[str, ...]:
-    """What strict validation says of keys that a text has twice. JSON that is as long as it need be has none."""
+    """Return the strict validation messages about duplicate keys.
+
+    A body that is as long as its compact JSON encoding has no duplicates, so it is not parsed again.
+    """
     if len(orjson.dumps(value)) == len(body.strip()) or body.startswith(protobuf.MAGIC):
         return ()
     if not body.lstrip().startswith((b"{", b"[")):
-        return _twice_in_yaml(body)
+        return _yaml_duplicates(body)
     try:
         pairs = json.loads(body, object_pairs_hook=_Pairs)
     except (ValueError, RecursionError):
-        return _twice_in_yaml(body)  # it may be YAML that begins like JSON
-    return tuple(f'duplicate field "{path}"' for path in _twice(pairs, ""))
+        return _yaml_duplicates(body)  # it may be YAML that starts like JSON
+    return tuple(f'duplicate field "{path}"' for path in _duplicate_paths(pairs, ""))
 
 
-def _twice_in_yaml(body: bytes) -> tuple[str, ...]:
+def _yaml_duplicates(body: bytes) -> tuple[str, ...]:
     try:
         root = yaml.compose(body, Loader=_Loader)
     except (yaml.YAMLError, RecursionError):
         return ()
-    found = [f'  line {line}: key "{key}" already set in map' for line, key in _twice_below(root)]
+    found = [f'  line {line}: key "{key}" already set in map' for line, key in _duplicate_yaml_keys(root)]
     return ("\n".join(["yaml: unmarshal errors:", *found]),) if found else ()
 
 
-def _twice_below(node: Any) -> Iterator[tuple[int, str]]:
+def _duplicate_yaml_keys(node: Any) -> Iterator[tuple[int, str]]:
     if isinstance(node, yaml.MappingNode):
         seen: set[str] = set()
         for key, value in node.value:
@@ -234,17 +240,17 @@ def _twice_below(node: Any) -> Iterator[tuple[int, str]]:
                 if key.value in seen:
                     yield key.start_mark.line + 1, key.value
                 seen.add(key.value)
-            yield from _twice_below(value)
+            yield from _duplicate_yaml_keys(value)
     elif isinstance(node, yaml.SequenceNode):
         for each in node.value:
-            yield from _twice_below(each)
+            yield from _duplicate_yaml_keys(each)
 
 
 class _Pairs(list[tuple[str, Any]]):
-    """An object, key by key."""
+    """A JSON object as a list of pairs, which keeps duplicate keys."""
 
 
-def _twice(value: Any, path: str) -> Iterator[str]:
+def _duplicate_paths(value: Any, path: str) -> Iterator[str]:
     if isinstance(value, _Pairs):
         seen: set[str] = set()
         for key, each in value:
@@ -252,14 +258,14 @@ def _twice(value: Any, path: str) -> Iterator[str]:
             if key in seen:
                 yield inner
             seen.add(key)
-            yield from _twice(each, inner)
+            yield from _duplicate_paths(each, inner)
     elif isinstance(value, list):
         for index, each in enumerate(value):
-            yield from _twice(each, f"{path}[{index}]")
+            yield from _duplicate_paths(each, f"{path}[{index}]")
 
 
 class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
-    """YAML as JSON has it: dates are text."""
+    """A YAML loader that keeps dates as strings."""
 
 
 _Loader.yaml_implicit_resolvers = {
@@ -269,7 +275,7 @@ _Loader.yaml_implicit_resolvers = {
 
 
 def load_yaml(body: bytes) -> Any:
-    """One YAML document as JSON would have it. Raises YAMLError, UnicodeDecodeError."""
+    """Parse one YAML document into JSON-compatible values. Raises YAMLError, UnicodeDecodeError."""
     return _with_text_keys(yaml.load(body.decode(), Loader=_Loader))  # noqa: S506 - a safe loader
 
 
@@ -284,7 +290,7 @@ def _text(key: Any) -> str:
 
 
 def check_kind(given: Any, served: Served) -> Manifest:
-    """The body as an object of the kind of its path. Raises 400."""
+    """Check that the body has the kind and apiVersion of the request path, and return it. Raises 400, 422."""
     if given is None:
         given = {}
     if not isinstance(given, dict):
@@ -299,18 +305,18 @@ def check_kind(given: Any, served: Served) -> Manifest:
         return _check_custom(given, served, api_version, kind)
     if (api_version or served.api_version) == served.api_version and (kind or served.kind) == served.kind:
         return given if api_version and kind else given | {"apiVersion": served.api_version, "kind": served.kind}
-    raise _another_kind(api_version or served.api_version, kind or served.kind, served)
+    raise _wrong_kind_error(api_version or served.api_version, kind or served.kind, served)
 
 
 _HEAD = r"""struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }"""
 
 
 def registered(api_version: str, kind: str) -> bool:
-    """Is it a built-in kind?"""
+    """Return True for a built-in kind."""
     return "/".join((*split_api_version(api_version), kind)) in facts().kinds
 
 
-def _another_kind(api_version: str, kind: str, served: Served) -> StatusError:
+def _wrong_kind_error(api_version: str, kind: str, served: Served) -> StatusError:
     version = split_api_version(api_version)[1]
     if registered(api_version, kind):
         internal = served.group.partition(".")[0] or "core"

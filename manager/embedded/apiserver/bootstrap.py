@@ -14,12 +14,12 @@ NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
 
 
 def bootstrap(server: ApiServer, port: int) -> None:
-    """Create what is not there. Roles that an administrator changed stay as they are."""
+    """Create the missing objects. Existing objects, such as roles that an administrator changed, are not modified."""
     options = RequestOptions(SERVER, manager="kube-apiserver")
     for manifest in _objects(port):
         group, _, version = manifest["apiVersion"].rpartition("/")
         served = server.registry.of_kind(group, version, manifest["kind"])
-        if served is None:  # a kind that the data names and discovery does not
+        if served is None:  # this kind is not served
             continue
         metadata = manifest["metadata"]
         target = Target(served, metadata.get("namespace", ""))
@@ -30,7 +30,7 @@ def bootstrap(server: ApiServer, port: int) -> None:
 def _objects(port: int) -> Iterator[Manifest]:
     for name in NAMESPACES:
         yield {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
-    # Namespaces come first: others are in them.
+    # The namespaces come first, because these objects are in them.
     yield from openapi.bootstrap()
     yield {
         "apiVersion": "v1",

@@ -12,7 +12,7 @@ from manager.embedded.patch import jsonpatch
 
 
 def patched(media: str, live: Manifest, change: Any, served: Served) -> Any:
-    """An object after a patch of this media type; not yet known to be one. Raises 400, 422."""
+    """Apply a patch of the given media type. The result may not be a valid object. Raises 400, 422."""
     if media == JSON_PATCH:
         if not isinstance(change, list):
             said = f"json: cannot unmarshal {_go_type(change)} into Go value of type []handlers.jsonPatchOp"
@@ -32,7 +32,7 @@ def _go_type(value: Any) -> str:
 
 
 def with_metadata(new: Manifest, given: Manifest) -> Manifest:
-    """The decoded object with what decoding left out and still means something: metadata, and an empty managedFields."""
+    """Restore the parts that decoding drops but that are still needed: `metadata`, and an empty `managedFields` list."""
     metadata = new.get("metadata")
     if not isinstance(metadata, dict):
         return new | {"metadata": {}}
@@ -43,13 +43,13 @@ def with_metadata(new: Manifest, given: Manifest) -> Manifest:
 
 
 def go_json(patched: Any) -> str:
-    """The JSON of a patched object, as Go writes a map."""
+    """Encode a patched object as JSON, with its top-level keys sorted as in Go."""
     ordered = dict(sorted(patched.items())) if isinstance(patched, dict) else patched
     return orjson.dumps(ordered).decode()
 
 
 def go_text(value: Any) -> str:
-    """A value as Go prints it: `map[data:map[a:1]]`."""
+    """Format a value like Go's `%v`: `map[data:map[a:1]]`."""
     if isinstance(value, dict):
         return f"map[{' '.join(f'{key}:{go_text(each)}' for key, each in sorted(value.items()))}]"
     if isinstance(value, list):

@@ -14,62 +14,62 @@ CRDS = "customresourcedefinitions.apiextensions.k8s.io"
 
 
 class CrdStrategy(Strategy):
-    """A definition has a status from its first moment, and is checked as a whole."""
+    """The strategy for CRDs. A CRD has a status as soon as it is created."""
 
     def default(self, obj: Manifest) -> Manifest:
-        """The defaults of a definition, and of its names."""
+        """Add the defaults of a CRD, including its names."""
         return definitions.default_crd(super().default(obj))
 
     def prepare_create(self, obj: Manifest, now: datetime) -> Manifest:
-        """No names yet: the controller gives them."""
+        """Set the initial status. The CRD controller fills in the accepted names later."""
         new = super().prepare_create(obj, now)
         fresh = {"conditions": None, "acceptedNames": {"plural": "", "kind": ""}}
         return new | {"status": fresh | {"storedVersions": definitions.stored_versions(new | {"status": {}})}}
 
     def prepare_update(self, new: Manifest, old: Manifest) -> Manifest:
-        """A new storage version is one of those in which objects may be stored."""
+        """Add the current storage version to `status.storedVersions`."""
         new = super().prepare_update(new, old)
         status = new.get("status") or {}
         return new | {"status": status | {"storedVersions": definitions.stored_versions(new)}}
 
     def validate(self, obj: Manifest) -> list[Cause]:
-        """The rules of every kind, and those of definitions."""
+        """Apply the generic rules and the rules for CRDs."""
         return [*super().validate(obj), *definitions.validate_crd(obj)]
 
     def validate_update(self, new: Manifest, old: Manifest) -> list[Cause]:
-        """The same for a change."""
+        """Apply the generic rules and the rules for CRDs to an update."""
         return [*super().validate_update(new, old), *definitions.validate_crd(new, old)]
 
 
 class PolicyStrategy(Strategy):
-    """A policy is compiled when it is written."""
+    """The strategy for ValidatingAdmissionPolicies. A policy is compiled when it is written."""
 
     def validate(self, obj: Manifest) -> list[Cause]:
-        """The rules of every kind, and those of policies."""
+        """Apply the generic rules and the rules for policies."""
         return [*super().validate(obj), *check_policy(obj)]
 
     def validate_update(self, new: Manifest, old: Manifest) -> list[Cause]:
-        """The same for a change."""
+        """Apply the generic rules and the rules for policies to an update."""
         return [*super().validate_update(new, old), *check_policy(new)]
 
 
 class Bindings(Strategy):
-    """A binding names a policy."""
+    """The strategy for ValidatingAdmissionPolicyBindings."""
 
     def validate(self, obj: Manifest) -> list[Cause]:
-        """The rules of every kind, and those of bindings."""
+        """Apply the generic rules and the rules for bindings."""
         return [*super().validate(obj), *check_binding(obj)]
 
     def validate_update(self, new: Manifest, old: Manifest) -> list[Cause]:
-        """The same for a change."""
+        """Apply the generic rules and the rules for bindings to an update."""
         return [*super().validate_update(new, old), *check_binding(new)]
 
 
-_OWN = {CRDS: CrdStrategy, POLICIES: PolicyStrategy, BINDINGS: Bindings}
+_SPECIAL_STRATEGIES = {CRDS: CrdStrategy, POLICIES: PolicyStrategy, BINDINGS: Bindings}
 
 
 def strategy_of(served: Served) -> Strategy:
-    """The strategy of any kind."""
+    """Return the strategy of any kind."""
     own = strategy(served)
-    special = _OWN.get(served.resource)
+    special = _SPECIAL_STRATEGIES.get(served.resource)
     return special(own.served, own.kind) if special is not None else own

@@ -23,74 +23,72 @@ _SUBRESOURCE_VERBS = ["get", "patch", "update"]
 
 
 class DiscoveryDocuments:
-    """The documents, made once for each state of the registry."""
+    """The discovery documents, cached until the registry changes."""
 
     def __init__(self, registry: Registry, document: Callable[[Iterable[Served]], Manifest]) -> None:
         self._registry = registry
         self._document = document
-        self._builtin = [_known(item, registry) for item in openapi.discovery()]
+        self._builtin = [_served_only(item, registry) for item in openapi.discovery()]
         self._made: dict[str, bytes] = {}
         self._version = -1
 
     def aggregated(self, root: str) -> bytes:
-        """The APIGroupDiscoveryList of `api` or `apis`."""
+        """Return the APIGroupDiscoveryList of `api` or `apis`."""
         items = self._items
         chosen = [item for item in items if bool(item["metadata"].get("name")) == (root == "apis")]
         listed = {"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "metadata": {}, "items": chosen}
-        return self._once(f"aggregated {root}", lambda: listed)
+        return self._cached(f"aggregated {root}", lambda: listed)
 
     def groups(self) -> bytes:
-        """The APIGroupList of `/apis`."""
+        """Return the APIGroupList of `/apis`."""
         groups = [_group(item) for item in self._items if item["metadata"].get("name")]
-        return self._once("groups", lambda: {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups})
+        return self._cached("groups", lambda: {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups})
 
     def group(self, name: str) -> bytes | None:
-        """The APIGroup of `/apis/<name>`, or None."""
+        """Return the APIGroup of `/apis/<name>`, or None."""
         found = next((item for item in self._items if item["metadata"].get("name") == name), None)
         return None if found is None else orjson.dumps({"kind": "APIGroup", "apiVersion": "v1"} | _group(found))
 
     def resources(self, group: str, version: str) -> bytes | None:
-        """The APIResourceList of a group version, or None."""
+        """Return the APIResourceList of a group version, or None."""
         found = next((item for item in self._items if item["metadata"].get("name", "") == group), None)
         entry = next((each for each in found["versions"] if each["version"] == version), None) if found else None
         if entry is None:
             return None
         api_version = f"{group}/{version}" if group else version
-        listed = [line for resource in entry["resources"] for line in _lines(resource)]
+        listed = [line for resource in entry["resources"] for line in _api_resources(resource)]
         head = {"kind": "APIResourceList"} | ({"apiVersion": "v1"} if group else {}) | {"groupVersion": api_version}
-        return self._once(f"resources {api_version}", lambda: head | {"resources": listed})
+        return self._cached(f"resources {api_version}", lambda: head | {"resources": listed})
 
     def openapi_index(self) -> bytes:
-        """The index of `/openapi/v3`: each path with a hash that changes when its document does."""
+        """Return the index of `/openapi/v3`. Each path has a hash that changes with its document."""
         paths = [
             openapi.root(group, version).lstrip("/")
             for group, versions in self._registry.groups().items()
             for version in versions
         ]
         index = {path: {"serverRelativeURL": f"/openapi/v3/{quote(path)}?hash={self._hash(path)}"} for path in sorted(paths)}
-        return self._once("openapi", lambda: {"paths": index})
+        return self._cached("openapi", lambda: {"paths": index})
 
     def openapi_document(self, path: str) -> bytes | None:
-        """The document of `api/v1` or `apis/<group>/<version>`, or None."""
+        """Return the OpenAPI document of `api/v1` or `apis/<group>/<version>`, or None."""
         parts = path.split("/")
         group, version = ("", parts[-1]) if parts[0] == "api" and len(parts) == 2 else ("/".join(parts[1:-1]), parts[-1])
         own = openapi.openapi_document(group, version)
         if own is not None:
             return own
         defined = self._registry.defined(group, version)
-        return self._once(f"document {path}", lambda: self._document(defined)) if defined else None
-
-    # Parts.
+        return self._cached(f"document {path}", lambda: self._document(defined)) if defined else None
 
     @cached_property
-    def _facts(self) -> Mapping[str, str]:
-        """Built-in documents do not change, so their place in the data does for a hash."""
+    def _builtin_hashes(self) -> Mapping[str, str]:
+        """The hashes of the built-in documents, which never change."""
         return {
             openapi.root(*each).lstrip("/"): _digest(openapi.unpack(openapi.document_file(*each))) for each in openapi.versions()
         }
 
     def _hash(self, path: str) -> str:
-        return self._facts.get(path) or _digest(self.openapi_document(path) or b"")
+        return self._builtin_hashes.get(path) or _digest(self.openapi_document(path) or b"")
 
     @property
     def _items(self) -> list[Manifest]:
@@ -114,15 +112,15 @@ class DiscoveryDocuments:
         served = sorted(self._registry.defined(group, version), key=lambda each: each.plural)
         return {"version": version, "resources": [_resource(each) for each in served], "freshness": "Current"}
 
-    def _once(self, key: str, make: Callable[[], Any]) -> bytes:
+    def _cached(self, key: str, make: Callable[[], Any]) -> bytes:
         self._refresh()
         if key not in self._made:
             self._made[key] = orjson.dumps(make())
         return self._made[key]
 
 
-def _known(item: Manifest, registry: Registry) -> Manifest:
-    """A built-in group with what the server serves of it."""
+def _served_only(item: Manifest, registry: Registry) -> Manifest:
+    """Remove the resources that this server does not serve from a built-in group."""
     group = item["metadata"].get("name", "")
 
     def served(version: Manifest) -> list[Manifest]:
@@ -132,7 +130,7 @@ def _known(item: Manifest, registry: Registry) -> Manifest:
 
 
 def version() -> bytes:
-    """The answer of `/version`. Generated clients require the fields about the build, even if they are empty."""
+    """Return the body of `/version`. Generated clients require the build fields, even if they are empty."""
     major, minor = VERSION.split(".")
     facts = {
         "major": major,
@@ -158,7 +156,7 @@ _PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
 
 def openapi_v2(accept: str) -> Reply:
-    """The older document, empty: kubectl reads it only for a kind that `/openapi/v3` does not know."""
+    """Return an empty OpenAPI v2 document. kubectl reads it only for a kind that is missing from `/openapi/v3`."""
     if "protobuf" in accept:
         return Reply(200, _SWAGGER_PROTOBUF, _PROTOBUF)
     return Reply(200, orjson.dumps(_SWAGGER))
@@ -175,7 +173,7 @@ def _group(item: Manifest) -> Manifest:
 
 
 def _resource(served: Served) -> Manifest:
-    """A custom resource in aggregated discovery."""
+    """Build the aggregated discovery entry of a custom resource."""
     own = {"group": served.group, "version": served.version, "kind": served.kind}
     scale = {"group": "autoscaling", "version": "v1", "kind": "Scale"}
     kinds = {"status": own, "scale": scale}
@@ -198,8 +196,8 @@ def _resource(served: Served) -> Manifest:
     )
 
 
-def _lines(resource: Manifest) -> Iterable[Manifest]:
-    """A resource and its subresources in an APIResourceList, from their entry in the aggregated form."""
+def _api_resources(resource: Manifest) -> Iterable[Manifest]:
+    """Convert an aggregated discovery entry to the APIResourceList entries of the resource and its subresources."""
     namespaced = resource["scope"] == "Namespaced"
     further = {key: resource[key] for key in ("shortNames", "categories") if key in resource}
     yield {

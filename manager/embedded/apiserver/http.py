@@ -30,35 +30,35 @@ from manager.transport.server import PROCEED, REFUSAL, Received, Receiver
 
 HOST: Final = "127.0.0.1"
 EARLY = 100
-"""Requests that a client may send before it has read an answer. Reading goes on meanwhile, or its end would not be noticed."""
+"""The maximum number of pipelined requests that wait on one connection. The server keeps reading, to notice a disconnect."""
 
 COMPRESSED_FROM = 128 * 1024
-"""Bytes of a body from which it is compressed for clients that ask for that, as the real server does."""
+"""A body larger than this many bytes is compressed if the client accepts gzip, as on the real server."""
 
 BOOKMARK_SECONDS = 60.0
 WATCH_SECONDS = 1800.0
-"""How long a watch lasts when the client names no time; up to twice that."""
+"""If the client sets no timeout, a watch lasts between this time and twice this time."""
 
 
 class Cut(Exception):
-    """Close the connection now, without a further word."""
+    """Raised to close the connection immediately, without a response."""
 
 
 class Fault:
-    """What a test does to one request; by itself nothing. `embedded/faults.py` has those that do something."""
+    """Hooks that let a test disturb one request. This base class changes nothing; see `embedded/faults.py` for subclasses."""
 
     async def before(self, request: Request) -> Reply | None:
-        """An answer instead of handling the request. May take its time, and raise Cut."""
+        """Return a reply to send instead of handling the request, or None. May wait, and may raise Cut."""
         del request
         return None
 
     async def after(self, request: Request, answer: Answer) -> Answer:
-        """The answer that is sent, when the request was carried out. May take its time, and raise Cut."""
+        """Return the response to send after the request was handled. May wait, and may raise Cut."""
         del request
         return answer
 
     def line(self, line: bytes) -> bytes | None:
-        """The line of a watch that is sent; None for none. May raise Cut."""
+        """Return the watch event to send, or None to drop it. May raise Cut."""
         return line
 
 
@@ -66,9 +66,9 @@ Intercept = Callable[[Request], Fault | None]
 
 
 class Commits:
-    """Brings what the store recorded to disk: one transaction at a time, for all requests that wait by then.
+    """Writes the store's changes to disk, one transaction at a time. A transaction includes all pending changes.
 
-    Caveat: when the disk fails, the memory is ahead of it for good, so everything is refused until a restart.
+    If a disk write fails, the state in memory is ahead of the disk, so requests fail until a restart.
     """
 
     def __init__(self, store: Store, journal: Journal | None) -> None:
@@ -79,31 +79,31 @@ class Commits:
         self._running: asyncio.Task[None] | None = None
         self.listeners: set[Callable[[], None]] = set()
         if journal is not None:
-            # Controllers write without a request that would wait for the disk; watches wait for it all the same.
-            store.listen(self._recorded)
+            # Controllers write outside of requests. Their changes must be committed too, because watches wait for the disk.
+            store.listen(self._on_change)
 
-    def _recorded(self, _: StoreChange) -> None:
+    def _on_change(self, _: StoreChange) -> None:
         if self._journal is not None:
             self._begin(self._journal)
 
     @property
     def durable(self) -> int:
-        """The newest revision that survives this process, or simply the newest one when there is no disk."""
+        """The latest revision on disk, or the latest revision in memory if there is no persistent storage."""
         return self._store.revision if self._journal is None else self._durable
 
     @property
     def settled(self) -> bool:
-        """Is everything that was recorded on disk?"""
+        """True if all changes are on disk."""
         return self._journal is None or self._durable == self._store.revision
 
     async def settle(self) -> None:
-        """Wait until everything that is recorded now is on disk. Raises what the disk says."""
+        """Wait until all changes made so far are on disk. Raises the error of a failed write."""
         wanted = self._store.revision
         while self._journal is not None and self._durable < wanted:
             await asyncio.shield(self._begin(self._journal))
 
     def _begin(self, journal: Journal) -> asyncio.Task[None]:
-        """The transaction that runs, or the next one; a new one takes all that is recorded until the loop comes to it."""
+        """Return the running transaction, or schedule a new one. It includes all changes made before it starts."""
         if self._running is None or self._running.done():
             self._running = asyncio.get_running_loop().create_task(self._commit(journal))
         return self._running
@@ -116,17 +116,17 @@ class Commits:
         for listener in tuple(self.listeners):
             listener()
         if self._store.journal:
-            # What came meanwhile; this task is not done yet, so it cannot be begun by others.
+            # More changes arrived meanwhile. `_begin` cannot start a transaction until this task is done.
             asyncio.get_running_loop().call_soon(self._begin, journal)
 
     async def close(self) -> None:
-        """Bring the rest to disk and stop."""
+        """Write the remaining changes to disk, and stop the thread."""
         await self.settle()
         self._thread.shutdown()
 
 
 class HttpServer:
-    """What all connections share."""
+    """The listener, and the state that all connections share."""
 
     def __init__(self, server: ApiServer, journal: Journal | None = None, *, intercept: Intercept | None = None) -> None:
         self.server = server
@@ -137,14 +137,14 @@ class HttpServer:
         self._listener: asyncio.Server | None = None
 
     async def listen(self, context: ssl.SSLContext, port: int = 0) -> int:
-        """Start; the port. Raises OSError when it is taken."""
+        """Start listening, and return the port. Raises OSError if the port is in use."""
         loop = asyncio.get_running_loop()
         self._listener = await loop.create_server(lambda: ServerConnection(self), HOST, port, ssl=context)
         number: int = self._listener.sockets[0].getsockname()[1]
         return number
 
     async def close(self) -> None:
-        """Stop listening, cut all connections, bring everything to disk."""
+        """Stop listening, abort all connections, and write all changes to disk."""
         self.closed = True
         if self._listener is not None:
             self._listener.close()
@@ -154,11 +154,11 @@ class HttpServer:
 
 
 class ServerConnection(asyncio.Protocol):
-    """One client: its requests are answered one after the other."""
+    """One client connection. Its requests are answered in order."""
 
     def __init__(self, face: HttpServer) -> None:
-        self._face = face
-        self._receiver = Receiver(self._whole, lambda: self._transport.write(PROCEED), longest=LIMIT)
+        self._http = face
+        self._receiver = Receiver(self._on_request, lambda: self._transport.write(PROCEED), longest=LIMIT)
         self._waiting: deque[tuple[Request, bool]] = deque()
         self._task: asyncio.Task[None] | None = None
         self._writable = asyncio.Event()
@@ -167,46 +167,43 @@ class ServerConnection(asyncio.Protocol):
     # asyncio.Protocol
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """A client is there."""
-        self._transport = cast(asyncio.Transport, transport)  # uvloop's is one in all but its bases
-        if self._face.closed:  # its handshake was under way when everything ended
+        """Register the connection."""
+        self._transport = cast(asyncio.Transport, transport)  # uvloop's transport has this interface, but not this base class
+        if self._http.closed:  # the server closed during the TLS handshake
             self._transport.abort()
             return
-        self._face.connections.add(self)
+        self._http.connections.add(self)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """A client is gone, and what it waited for with it."""
+        """Unregister the connection, and cancel its running request."""
         del exc
-        self._face.connections.discard(self)
+        self._http.connections.discard(self)
         self._writable.set()
         self.stop()
 
     def data_received(self, data: bytes) -> None:
-        """Read on."""
+        """Parse the data. Close the connection if it is not valid HTTP."""
         if not self._receiver.feed(data):
             self._transport.write(REFUSAL)
             self._transport.close()
 
     def pause_writing(self) -> None:
-        """The client reads too slowly."""
+        """Pause the watch, because the client reads too slowly."""
         self._writable.clear()
 
     def resume_writing(self) -> None:
-        """It has caught up."""
+        """Resume the watch."""
         self._writable.set()
 
     def stop(self) -> asyncio.Task[None] | None:
-        """Cut the connection; the task that may still have to end."""
+        """Abort the connection. Return its cancelled task, if any, for the caller to await."""
         if not self._transport.is_closing():
             self._transport.abort()
         if self._task is not None:
             self._task.cancel()
         return self._task
 
-    # Parts.
-
-    def _whole(self, received: Received) -> None:
-        """A request is whole."""
+    def _on_request(self, received: Received) -> None:
         path, _, query = received.target.partition(b"?")
         request = Request(
             method=received.method,
@@ -216,26 +213,26 @@ class ServerConnection(asyncio.Protocol):
             body=received.body,
         )
         self._waiting.append((request, received.keep))
-        self._next()
+        self._process_queue()
         if len(self._waiting) > EARLY:
             self._transport.abort()
 
-    def _next(self) -> None:
-        """Answer what waits, as long as that can be done at once."""
+    def _process_queue(self) -> None:
+        """Answer the queued requests, until one of them has to wait."""
         while self._waiting and (self._task is None or self._task.done()):
             request, keep = self._waiting.popleft()
-            if self._face.intercept is None and not self._face.server.webhooks.present:
-                answer = self._handled(request)
-                if isinstance(answer, Reply) and self._face.commits.settled:
+            if self._http.intercept is None and not self._http.server.webhooks.present:
+                answer = self._handle(request)
+                if isinstance(answer, Reply) and self._http.commits.settled:
                     self._write(request, answer, keep=keep)
                     continue
                 self._start(partial(self._finish, request, answer, Fault(), keep=keep))
             else:
-                self._start(partial(self._intercepted, request, keep=keep))
+                self._start(partial(self._handle_with_faults, request, keep=keep))
 
-    def _handled(self, request: Request) -> Answer:
+    def _handle(self, request: Request) -> Answer:
         try:
-            return self._face.server.handle(request)
+            return self._http.server.handle(request)
         except Unanswered:
             raise
         except Exception as error:
@@ -243,34 +240,34 @@ class ServerConnection(asyncio.Protocol):
             return failure(internal(f"{type(error).__name__} in the embedded server"))
 
     def _start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        self._task = asyncio.get_running_loop().create_task(self._working(work))
+        self._task = asyncio.get_running_loop().create_task(self._run(work))
 
-    async def _working(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        # A function, since a task that is cancelled before its first step would leave a coroutine that nobody awaits.
+    async def _run(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        # `work` is a function, because a task that is cancelled before it starts would never await a coroutine.
         try:
             await work()
         except Cut:
             self._transport.abort()
             return
-        asyncio.get_running_loop().call_soon(self._next)
+        asyncio.get_running_loop().call_soon(self._process_queue)
 
-    async def _intercepted(self, request: Request, *, keep: bool) -> None:
-        fault = (self._face.intercept(request) if self._face.intercept else None) or Fault()
+    async def _handle_with_faults(self, request: Request, *, keep: bool) -> None:
+        fault = (self._http.intercept(request) if self._http.intercept else None) or Fault()
         answer: Answer | None = await fault.before(request)
         if answer is None:
-            answer = await fault.after(request, await self._answered(request))
+            answer = await fault.after(request, await self._handle_with_webhooks(request))
         await self._finish(request, answer, fault, keep=keep)
 
-    async def _answered(self, request: Request) -> Answer:
-        """Handle a request for which webhooks may have to be asked."""
+    async def _handle_with_webhooks(self, request: Request) -> Answer:
+        """Handle a request that may need calls to webhooks."""
         try:
-            return await answered(lambda: self._handled(request), ask)
+            return await answered(lambda: self._handle(request), ask)
         except StatusError as error:
             return failure(error)
 
     async def _finish(self, request: Request, answer: Answer, fault: Fault, *, keep: bool) -> None:
         try:
-            await self._face.commits.settle()
+            await self._http.commits.settle()
         except Exception as error:
             _report(error, request)
             self._write(request, failure(internal("the storage of the embedded server failed")), keep=False)
@@ -282,11 +279,11 @@ class ServerConnection(asyncio.Protocol):
 
     def _write(self, request: Request, answer: Reply, *, keep: bool) -> None:
         body = answer.body
-        head = [_LINES[answer.status], b"Content-Type: %s\r\n" % answer.content_type.encode(), _CACHE, self._date()]
+        head = [_STATUS_LINES[answer.status], b"Content-Type: %s\r\n" % answer.content_type.encode(), _CACHE, self._date()]
         if len(body) > COMPRESSED_FROM and "gzip" in request.header("accept-encoding"):
             body = gzip.compress(body, compresslevel=1)
             head.append(b"Content-Encoding: gzip\r\nVary: Accept-Encoding\r\n")
-        head += [b"Warning: 299 - %s\r\n" % _quoted(text) for text in answer.warnings]
+        head += [b"Warning: 299 - %s\r\n" % _quote(text) for text in answer.warnings]
         head += [f"{name}: {value}\r\n".encode() for name, value in answer.headers.items()]
         if not keep:
             head.append(b"Connection: close\r\n")
@@ -296,29 +293,29 @@ class ServerConnection(asyncio.Protocol):
             self._transport.close()
 
     def _date(self) -> bytes:
-        return _date(int(self._face.server.clock().timestamp()))
+        return _date(int(self._http.server.clock().timestamp()))
 
     async def _stream(self, watch: Watch, fault: Fault) -> None:
         wake = asyncio.Event()
         watch.wake = wake.set
-        commits = self._face.commits
+        commits = self._http.commits
         commits.listeners.add(wake.set)
         try:
             kind, length = b"Content-Type: application/json\r\n", b"Transfer-Encoding: chunked\r\n\r\n"
-            self._transport.write(b"".join([_LINES[200], kind, _CACHE, self._date(), length]))
-            await self._lines(watch, fault, wake)
+            self._transport.write(b"".join([_STATUS_LINES[200], kind, _CACHE, self._date(), length]))
+            await self._send_events(watch, fault, wake)
             self._transport.write(b"0\r\n\r\n")
         finally:
             commits.listeners.discard(wake.set)
             watch.end()
 
-    async def _lines(self, watch: Watch, fault: Fault, wake: asyncio.Event) -> None:
+    async def _send_events(self, watch: Watch, fault: Fault, wake: asyncio.Event) -> None:
         loop = asyncio.get_running_loop()
         end = loop.time() + (watch.seconds or WATCH_SECONDS * (1 + random.random()))  # noqa: S311 - spreads load
         bookmark = loop.time() + BOOKMARK_SECONDS
         while loop.time() < end:
             wake.clear()
-            durable = self._face.commits.durable
+            durable = self._http.commits.durable
             lines = b"".join(filter(None, map(fault.line, watch.take(durable))))
             if watch.bookmarks and loop.time() >= bookmark:
                 lines += fault.line(watch.bookmark(durable)) or b""
@@ -332,26 +329,26 @@ class ServerConnection(asyncio.Protocol):
                 async with asyncio.timeout_at(min(end, bookmark)):
                     await wake.wait()
             except TimeoutError:
-                continue  # it is time for a bookmark, or over
+                continue  # a bookmark is due, or the watch has timed out
 
 
 _CACHE = b"Cache-Control: no-cache, private\r\n"
-_LINES = {status.value: b"HTTP/1.1 %d %s\r\n" % (status.value, status.phrase.encode()) for status in HTTPStatus}
+_STATUS_LINES = {status.value: b"HTTP/1.1 %d %s\r\n" % (status.value, status.phrase.encode()) for status in HTTPStatus}
 
 
 @lru_cache(maxsize=8)
 def _date(second: int) -> bytes:
-    """The header that tells the time of the server (RFC 9110, 6.6.1)."""
+    """Build the Date header (RFC 9110, 6.6.1)."""
     return f"Date: {formatdate(second, usegmt=True)}\r\n".encode()
 
 
-def _quoted(text: str) -> bytes:
-    """A text as a quoted string of a header."""
+def _quote(text: str) -> bytes:
+    """Format a text as a quoted string for an HTTP header."""
     escaped = text.replace("\\", "\\\\").replace('"', '\\"')
     return f'"{escaped}"'.encode("ascii", "replace").replace(b"\r", b" ").replace(b"\n", b" ")
 
 
 def _report(error: Exception, request: Request) -> None:
-    """Tell whoever runs this about a defect: where it is, never what was sent."""
+    """Report a bug to the event loop's exception handler, with the method and path but never the request body."""
     told = {"message": f"embedded server: {request.method} {request.path}", "exception": error}
     asyncio.get_running_loop().call_exception_handler(told)

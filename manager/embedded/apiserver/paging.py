@@ -27,7 +27,7 @@ _EXPIRED = (
 
 @dataclass(frozen=True, slots=True)
 class Wanted:
-    """A list or watch as it was asked for. `revision` is None when none was named ("" or "0")."""
+    """The parameters of a list or watch. `revision` is None if the resourceVersion is "" or "0"."""
 
     selection: ObjectFilter
     revision: int | None = None
@@ -37,7 +37,7 @@ class Wanted:
 
 
 def selection(request: Request, target: Target, selectable: tuple[str, ...]) -> ObjectFilter:
-    """Read the selectors. Raises 400."""
+    """Parse the label and field selectors. Raises 400."""
     own = _ANY_FIELDS if target.served.namespaced else _ANY_FIELDS[:1]
     offered = (*own, *selectable)
     chosen = fields(request.parameter("fieldSelector"), offered)
@@ -47,24 +47,24 @@ def selection(request: Request, target: Target, selectable: tuple[str, ...]) -> 
 
 
 def wanted(request: Request, target: Target, selectable: tuple[str, ...] = ()) -> Wanted:
-    """Read the query of a list or watch; `selectable` are further paths for its fieldSelector. Raises 400, 422."""
+    """Parse the query of a list or watch. `selectable` lists extra paths that fieldSelector accepts. Raises 400, 422."""
     match, text, token = (request.parameter(name) for name in ("resourceVersionMatch", "resourceVersion", "continue"))
     limit = max(_number(request.parameter("limit")), 0)
     watching = request.flag("watch") or request.path.startswith(("/api/v1/watch/", "/apis/watch/"))
-    causes = _watch_faults(request, match) if watching else _list_faults(match, text, token)
+    causes = _validate_watch_options(request, match) if watching else _validate_list_options(match, text, token)
     if causes:
         raise invalid(ObjectName("meta.k8s.io", "ListOptions"), causes)
     revision = read_revision(text)
-    # An old rule: a limit with a revision, and no word about the match, means exactly that revision.
+    # Legacy rule: a limit with a resourceVersion and no resourceVersionMatch means Exact.
     exact = match == EXACT or (not match and bool(limit) and revision is not None)
     return Wanted(selection(request, target, selectable), revision, exact, limit, token)
 
 
 def page(store: Store, asked: Wanted) -> Page:
-    """The objects, or as many as were asked for. Raises 400, 410, 504."""
+    """Return one page of the matching objects. Raises 400, 410, 504."""
     if asked.revision is not None and asked.revision > store.revision:
         raise _too_new(asked.revision, store.revision)
-    revision, after = _place(asked, store)
+    revision, after = _start_position(asked, store)
     where = asked.selection
     try:
         items = store.at(where.resource, revision, where.namespace)
@@ -74,13 +74,13 @@ def page(store: Store, asked: Wanted) -> Page:
     if not asked.limit or len(found) <= asked.limit:
         return Page(found, revision)
     kept = found[: asked.limit]
-    # Nobody counts what a selector would leave.
+    # remainingItemCount is not set if there is a selector.
     remaining = len(found) - asked.limit if where.labels is everything and not where.fields else None
     return Page(kept, revision, _token(revision, kept[-1]), remaining)
 
 
 def read_revision(text: str) -> int | None:
-    """A resourceVersion of a list or watch; None for "" and "0". Raises 400."""
+    """Parse the resourceVersion of a list or watch. Return None for "" and "0". Raises 400."""
     if not text:
         return None
     if not text.isdecimal() or not text.isascii():
@@ -89,7 +89,7 @@ def read_revision(text: str) -> int | None:
     return int(text) or None
 
 
-def _place(asked: Wanted, store: Store) -> tuple[int, tuple[str, str] | None]:
+def _start_position(asked: Wanted, store: Store) -> tuple[int, tuple[str, str] | None]:
     if asked.token:
         return _read_token(asked.token)
     return asked.revision if asked.exact and asked.revision is not None else store.revision, None
@@ -119,7 +119,7 @@ def _too_new(revision: int, current: int) -> StatusError:
     return StatusError(504, "Timeout", said, causes=[cause], retry_after=1)
 
 
-def _list_faults(match: str, text: str, token: str) -> list[Cause]:
+def _validate_list_options(match: str, text: str, token: str) -> list[Cause]:
     if not match:
         if token and text not in ("", "0"):
             raise bad_request("specifying resource version is not allowed when using continue")
@@ -136,7 +136,7 @@ def _list_faults(match: str, text: str, token: str) -> list[Cause]:
     return []
 
 
-def _watch_faults(request: Request, match: str) -> list[Cause]:
+def _validate_watch_options(request: Request, match: str) -> list[Cause]:
     if not request.flag("sendInitialEvents"):
         if match and "sendInitialEvents" not in request.parameters:
             return [_forbidden("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided")]
@@ -158,5 +158,5 @@ def _number(text: str) -> int:
 
 
 def seconds(request: Request) -> float:
-    """`timeoutSeconds` of a watch; 0 when none is named. Raises 400."""
+    """Return the `timeoutSeconds` of a watch, or 0 if it is not set. Raises 400."""
     return float(max(_number(request.parameter("timeoutSeconds")), 0))

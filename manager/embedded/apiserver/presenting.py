@@ -22,13 +22,13 @@ from manager.yaml_writer import compact_yaml
 
 YAML = "application/yaml"
 OFFERED = (JSON, YAML, "application/vnd.kubernetes.protobuf")
-"""As the real server lists them. Protobuf is not spoken here, and all clients fall back to JSON."""
+"""The media types that the real server lists. This server never responds in protobuf; all clients fall back to JSON."""
 
 META = "meta.k8s.io"
 
 
 class Shape(StrEnum):
-    """What a client wants to see of objects."""
+    """The form in which a client requests objects."""
 
     WHOLE = ""
     METADATA = "PartialObjectMetadata"
@@ -38,7 +38,7 @@ class Shape(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Representation:
-    """What the Accept header came to. `include` is a table's includeObject: None, Metadata or Object."""
+    """The result of content negotiation. `include` is the includeObject of a Table: None, Metadata or Object."""
 
     shape: Shape = Shape.WHOLE
     media: str = JSON
@@ -46,13 +46,13 @@ class Representation:
     include: str = "Metadata"
 
     def including(self, include: str) -> "Representation":
-        """The same, with another includeObject; "" is the usual one."""
+        """Return a copy with this includeObject. An empty string keeps the current value."""
         return replace(self, include=include) if include else self
 
 
 @lru_cache(maxsize=512)
 def accepted(header: str) -> Representation:
-    """The first of the accepted media types that is spoken here. Raises 406."""
+    """Choose the first supported media type of an Accept header. Raises 406."""
     known = False
     for clause in _clauses(header or "*/*"):
         media, _, rest = clause.partition(";")
@@ -67,11 +67,11 @@ def accepted(header: str) -> Representation:
     if known:
         raise not_acceptable(OFFERED)
     listed = ", ".join((*OFFERED, *(f"{media};stream=watch" for media in (OFFERED[0], OFFERED[2]))))
-    raise _unfit(f"406: Not Acceptable\n\nAvailable representations: {listed}")
+    raise _not_acceptable_error(f"406: Not Acceptable\n\nAvailable representations: {listed}")
 
 
 def _clauses(header: str) -> list[str]:
-    """The parts of an Accept header, best first."""
+    """Split an Accept header into clauses, sorted by descending quality."""
     parts = [part.strip() for part in header.split(",") if part.strip()]
     return sorted(parts, key=lambda part: -_quality(part))
 
@@ -88,15 +88,15 @@ def _quality(clause: str) -> float:
 
 
 class Rows(Protocol):
-    """What a table needs to know of a kind."""
+    """Builds the Table rows of a kind."""
 
     def row(self, obj: Manifest, now: datetime) -> list[Any]:
-        """The cells of an object, one for each of the columns that are served."""
+        """Return one cell for each served column."""
 
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """Part of a list, or all of it: as of `revision`."""
+    """One page of a list, or the whole list, at `revision`."""
 
     items: Sequence[Stored]
     revision: int
@@ -105,15 +105,15 @@ class Page:
 
 
 class Decoder(Protocol):
-    """Where the decoded form of a state comes from."""
+    """Decodes stored objects."""
 
     def decode(self, stored: Stored) -> Manifest:
-        """It is shared."""
+        """Return the decoded object. It is shared, so do not modify it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Presenter:
-    """Makes the answers of one request."""
+    """Encodes the responses to one request."""
 
     served: Served
     view: Representation
@@ -122,45 +122,49 @@ class Presenter:
     now: datetime
 
     def one(self, stored: Stored) -> bytes:
-        """A stored object."""
+        """Encode a stored object."""
         if self.view.shape is Shape.WHOLE and self.view.media == JSON:
             return versioned(stored.raw, self.served)
-        return self.manifest(self._named(self.decoder.decode(stored)))
+        return self.manifest(self._in_version(self.decoder.decode(stored)))
 
     def manifest(self, manifest: Manifest) -> bytes:
-        """An object that is not stored as it is: a dry run, a subresource."""
+        """Encode an object that may not be stored, such as the result of a dry run or a subresource."""
         if self.view.shape is Shape.METADATA_LIST:
-            raise _unfit(f"you requested PartialObjectMetadataList, but the requested object is not a list ({self._go_type()})")
+            raise _not_acceptable_error(
+                f"you requested PartialObjectMetadataList, but the requested object is not a list ({self._go_type()})"
+            )
         if self.view.shape is Shape.TABLE:
             return self._dumps(self._table([manifest], {"resourceVersion": manifest["metadata"].get("resourceVersion", "")}))
         return self._dumps(self.partial(manifest) if self.view.shape is Shape.METADATA else manifest)
 
     def page(self, page: Page) -> bytes:
-        """A list."""
+        """Encode a list."""
         metadata: dict[str, Any] = {"resourceVersion": str(page.revision)}
         if page.token or self.served.custom:
             metadata |= {"continue": page.token}
         if page.remaining is not None:
             metadata |= {"remainingItemCount": page.remaining}
         if self.view.shape is Shape.METADATA:
-            raise _unfit(f"you requested PartialObjectMetadata, but the requested object is a list ({self._go_type('List')})")
+            raise _not_acceptable_error(
+                f"you requested PartialObjectMetadata, but the requested object is a list ({self._go_type('List')})"
+            )
         if self.view.shape is Shape.WHOLE and self.view.media == JSON:
-            return self._whole(page.items, metadata)
-        items = [self._named(self.decoder.decode(each)) for each in page.items]
+            return self._encode_list(page.items, metadata)
+        items = [self._in_version(self.decoder.decode(each)) for each in page.items]
         if self.view.shape is Shape.TABLE:
             return self._dumps(self._table(items, metadata))
         if self.view.shape is Shape.METADATA_LIST:
             head = {"kind": Shape.METADATA_LIST, "apiVersion": f"{META}/{self.view.version}", "metadata": metadata}
-            # As the real server has it: an empty list of metadata is null.
+            # As on the real server, an empty list of metadata is null.
             return self._dumps(head | {"items": [self.partial(item) for item in items] or None})
         head = {"kind": f"{self.served.kind}List", "apiVersion": self.served.api_version, "metadata": metadata}
         return self._dumps(head | {"items": items})
 
     def event(self, kind: str, stored: Stored, *, first: bool) -> bytes:
-        """A line of a watch. Only the `first` table of a stream has its columns."""
+        """Encode a watch event. Only the `first` Table of a stream includes the column definitions."""
         if self.view.shape is Shape.WHOLE:
             return b'{"type":"%s","object":%s}\n' % (kind.encode(), versioned(stored.raw, self.served))
-        manifest = self._named(self.decoder.decode(stored))
+        manifest = self._in_version(self.decoder.decode(stored))
         if self.view.shape is Shape.TABLE:
             seen: Manifest = self._table([manifest], {"resourceVersion": str(stored.revision)}, head=first)
         else:
@@ -168,7 +172,7 @@ class Presenter:
         return orjson.dumps({"type": kind, "object": seen}) + b"\n"
 
     def bookmark(self, revision: int, *, initial: bool) -> bytes:
-        """A line that says how far a watch is; `initial` closes the initial state."""
+        """Encode a BOOKMARK event. `initial` marks the end of the initial events."""
         metadata: dict[str, Any] = {"resourceVersion": str(revision)}
         if initial:
             metadata["annotations"] = {"k8s.io/initial-events-end": "true"}
@@ -180,19 +184,17 @@ class Presenter:
         return orjson.dumps({"type": "BOOKMARK", "object": shown}) + b"\n"
 
     def partial(self, manifest: Manifest) -> Manifest:
-        """The metadata of an object alone."""
+        """Return the PartialObjectMetadata of an object."""
         return {"kind": Shape.METADATA, "apiVersion": f"{META}/{self.view.version}", "metadata": manifest["metadata"]}
 
-    # Parts.
-
-    def _whole(self, items: Sequence[Stored], metadata: Manifest) -> bytes:
+    def _encode_list(self, items: Sequence[Stored], metadata: Manifest) -> bytes:
         kind, api_version = f"{self.served.kind}List", self.served.api_version
         if self.served.custom:
             listed = b",".join(versioned(each.raw, self.served) for each in items)
             head = orjson.dumps({"apiVersion": api_version})[:-1]
             tail = orjson.dumps({"kind": kind, "metadata": metadata})[1:]
             return head + b',"items":[' + listed + b"]," + tail
-        # Items of a built-in kind do not repeat what they are.
+        # The list items of a built-in kind omit apiVersion and kind.
         skip = len(_head(self.served.group, self.served.storage or self.served.version, self.served.kind))
         if self.served.resource in convert.STORED:
             listed = b",".join(versioned(each.raw, self.served) for each in items)
@@ -205,7 +207,7 @@ class Presenter:
             return f"*unstructured.Unstructured{suffix}"
         return f"*{self.served.group.partition('.')[0] or 'core'}.{self.served.kind}{suffix}"
 
-    def _named(self, manifest: Manifest) -> Manifest:
+    def _in_version(self, manifest: Manifest) -> Manifest:
         return in_version(manifest, self.served)
 
     def _table(self, items: Iterable[Manifest], metadata: Manifest, *, head: bool = True) -> Manifest:
@@ -215,10 +217,10 @@ class Presenter:
             "apiVersion": f"{META}/{self.view.version}",
             "metadata": metadata,
             "columnDefinitions": columns,
-            "rows": [{"cells": self.rows.row(item, self.now)} | self._included(item) for item in items],
+            "rows": [{"cells": self.rows.row(item, self.now)} | self._row_object(item) for item in items],
         }
 
-    def _included(self, item: Manifest) -> Manifest:
+    def _row_object(self, item: Manifest) -> Manifest:
         match self.view.include:
             case "None":
                 return {"object": None}
@@ -231,14 +233,14 @@ class Presenter:
 
 
 def dumps(value: Any, media: str) -> bytes:
-    """A value as JSON or YAML."""
+    """Encode a value as JSON or YAML."""
     if media == YAML:
         return compact_yaml(value, sort_keys=True).encode()
     return orjson.dumps(value)
 
 
 def in_version(kept: Manifest, served: Served) -> Manifest:
-    """A stored object in the version that is asked for."""
+    """Convert a stored object to the requested version."""
     if kept["apiVersion"] == served.api_version:
         return kept
     if served.resource in convert.STORED:
@@ -247,7 +249,7 @@ def in_version(kept: Manifest, served: Served) -> Manifest:
 
 
 def versioned(raw: bytes, served: Served) -> bytes:
-    """The same, of its JSON: all versions of a kind have one shape and differ by their name, except for Events."""
+    """Convert stored JSON to the requested version. Except for Events, versions differ only in `apiVersion`."""
     if served.resource in convert.STORED:
         return orjson.dumps(in_version(orjson.loads(raw), served))
     if served.storage in ("", served.version):
@@ -258,7 +260,7 @@ def versioned(raw: bytes, served: Served) -> bytes:
 
 @lru_cache(maxsize=1024)
 def _head(group: str, version: str, kind: str) -> bytes:
-    """How the JSON of an object begins (`Store.put` writes it so)."""
+    """Return the prefix of an object's JSON, as `Store.put` writes it."""
     api_version = f"{group}/{version}" if group else version
     return orjson.dumps({"apiVersion": api_version, "kind": kind})[:-1] + b","
 
@@ -273,5 +275,5 @@ def _column(column: TableColumn) -> Manifest:
     }
 
 
-def _unfit(message: str) -> StatusError:
+def _not_acceptable_error(message: str) -> StatusError:
     return StatusError(406, "NotAcceptable", message)

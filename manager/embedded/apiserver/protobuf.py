@@ -23,24 +23,24 @@ from manager.apimachinery.kinds.types import facts
 MEDIA = "application/vnd.kubernetes.protobuf"
 FILE = DATA / "wire.z"
 MAGIC = b"k8s\0"
-"""How such a body begins."""
+"""The prefix of a protobuf body."""
 _META = "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 Wire = dict[int, list[Any]]
-"""A message by the numbers of its fields: integers, or bytes."""
+"""A protobuf message. It maps each field number to its values, which are integers or bytes."""
 
 
 class Malformed(Exception):
-    """Bytes that are no such message, or one of a kind that has no protobuf form here."""
+    """The bytes are not a valid message, or this server cannot decode their kind from protobuf."""
 
 
 def pack(told: Mapping[str, Any]) -> bytes:
-    """As the file is kept."""
+    """Encode the field numbers in the format of `data/wire.z`."""
     return zlib.compress(json.dumps(told, sort_keys=True, separators=(",", ":")).encode(), 9)
 
 
 def read(body: bytes) -> Manifest:
-    """The object of a body. Raises Malformed."""
+    """Decode the object in a protobuf body. Raises Malformed."""
     if not body.startswith(MAGIC):
         raise Malformed("provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]")
     try:
@@ -52,7 +52,7 @@ def read(body: bytes) -> Manifest:
         if name is None:
             raise Malformed(f'no kind "{kind}" is registered for version "{api_version}"')
         content: Manifest = _struct(name, unknown.get(2, [b""])[0])
-    except (AttributeError, IndexError, KeyError, TypeError, ValueError, struct.error) as error:  # a field of another type
+    except (AttributeError, IndexError, KeyError, TypeError, ValueError, struct.error) as error:  # a field has the wrong type
         raise Malformed("unexpected EOF") from error
     return {"apiVersion": api_version, "kind": kind} | content
 
@@ -71,23 +71,23 @@ def _struct(name: str, data: bytes) -> Manifest:
     numbers = _numbers()[name]
     found: Manifest = {}
     for field, told in facts().fields(name).items():
-        values = _at(message, numbers[field]) if field in numbers else None
+        values = _field_values(message, numbers[field]) if field in numbers else None
         if values:
             found[field] = _value(told.type, values)
     return found
 
 
-def _at(message: Wire, place: str) -> list[Any] | None:
-    """The values of a field, which may be inside an embedded message: "2.1"."""
+def _field_values(message: Wire, place: str) -> list[Any] | None:
+    """Return the values of a field. A path such as "2.1" refers to a field of an embedded message."""
     first, _, rest = place.partition(".")
     values = message.get(int(first))
     if not rest:
         return values
-    return _at(_message(values[-1]), rest) if values else None
+    return _field_values(_message(values[-1]), rest) if values else None
 
 
 def _value(written: str, values: list[Any]) -> Any:
-    """The JSON of a field of a Go type."""
+    """Convert a field of the Go type `written` to JSON."""
     written = written.removeprefix("*")
     if written in _CUSTOM:
         return _CUSTOM[written](_message(values[-1]))
@@ -101,13 +101,13 @@ def _value(written: str, values: list[Any]) -> Any:
     if written in facts().structs:
         return _struct(written, values[-1])
     if written in facts().named:
-        return _named(facts().named[written], values)
+        return _named_type_value(facts().named[written], values)
     return _scalar(written, values[-1])
 
 
-def _named(underlying: str, values: list[Any]) -> Any:
+def _named_type_value(underlying: str, values: list[Any]) -> Any:
     if underlying.startswith("[]"):
-        # A list with a name is a message of its own, whose only field is the list.
+        # A named list type is encoded as a message whose only field is the list.
         return _value(underlying, _message(values[-1]).get(1, []))
     if underlying == "custom":
         raise Malformed("a field of this kind has no protobuf form here")
@@ -132,7 +132,7 @@ def _scalar(written: str, value: Any) -> Any:
     return value - (1 << 64) if value >= 1 << 63 else value
 
 
-# Types that write themselves.
+# Types with a custom JSON encoding.
 
 
 def _time(message: Wire) -> str | None:

@@ -36,13 +36,13 @@ from manager.embedded.webhooks import Webhooks
 
 TEXT = "text/plain; charset=utf-8"
 OPEN = ("/healthz", "/livez", "/readyz")
-"""Paths that anybody may ask, as on a real cluster: they say nothing but ok."""
+"""The health endpoints. They need no authentication, as on a real cluster, and return only "ok"."""
 
 Answer = Reply | Watch
 
 
 class ApiServer:
-    """The chain over its parts. It is called from one event loop, and nothing in it waits."""
+    """Handles API requests. All calls come from one event loop, and none of them blocks."""
 
     def __init__(
         self,
@@ -71,7 +71,7 @@ class ApiServer:
         self._reviews = reviews
 
     def handle(self, request: Request) -> Answer:
-        """Answer a request. Never raises for what a client did."""
+        """Handle a request. A client error is returned as a Status and never raised."""
         try:
             return self._handle(request)
         except StatusError as error:
@@ -95,10 +95,10 @@ class ApiServer:
         served = self.registry.find(where.group, where.version, where.resource)
         if served is None or where.rest:
             raise no_such_path()
-        _check_place(where, served)
+        _check_route(where, served)
         about = Target(served, where.namespace if served.namespaced else "", where.name, where.subresource)
         if where.subresource:
-            return self._beside(request, user, about, where.verb)
+            return self._subresource(request, user, about, where.verb)
         return _VERBS[where.verb](self, request, user, about)
 
     def _presenter(self, request: Request, served: Served) -> Presenter:
@@ -140,7 +140,7 @@ class ApiServer:
             return self._review(given, user, about)
         options = target.options(request, user, "CreateOptions")
         done = self.verbs.create(about, given, replace(options, doubts=body.duplicates(request.body, given)))
-        return _written(done, presenter)
+        return _write_reply(done, presenter)
 
     def _review(self, given: Any, user: User, about: Target) -> Answer:
         asked, _ = self.strategy(about.served).decode(body.check_kind(given, about.served), field_validation="Ignore")
@@ -151,25 +151,25 @@ class ApiServer:
         given = body.read(request.body, request.header("content-type"), about.served.kind)
         options = target.options(request, user, "UpdateOptions")
         done = self.verbs.update(about, given, replace(options, doubts=body.duplicates(request.body, given)))
-        return _written(done, presenter)
+        return _write_reply(done, presenter)
 
     def _patch(self, request: Request, user: User, about: Target) -> Answer:
         presenter = self._presenter(request, about.served)
         media = body.media_type(request.header("content-type"))
-        change = body.read_patch(request.body, media, _patches(about.served))
+        change = body.read_patch(request.body, media, _patch_types(about.served))
         options = target.options(request, user, "PatchOptions", patch=media)
         if media == target.APPLY:
-            return _written(self.verbs.apply(about, change, options), presenter)
+            return _write_reply(self.verbs.apply(about, change, options), presenter)
         options = replace(options, doubts=body.duplicates(request.body, change))
-        return _written(self.verbs.patch(about, media, change, options), presenter)
+        return _write_reply(self.verbs.patch(about, media, change, options), presenter)
 
     def _delete(self, request: Request, user: User, about: Target) -> Answer:
         presenter = self._presenter(request, about.served)
         how = target.delete_options(request, user, self._options_body(request))
         done = self.verbs.delete(about, how)
-        if done.deleted and about.served.resource not in _SHOWN_WHEN_GONE:
-            return Reply(200, orjson.dumps(_gone(done, about)), warnings=done.warnings)
-        answer = _written(done, presenter)
+        if done.deleted and about.served.resource not in _RETURNS_DELETED_OBJECT:
+            return Reply(200, orjson.dumps(_deleted_status(done, about)), warnings=done.warnings)
+        answer = _write_reply(done, presenter)
         return replace(answer, status=202) if how.orphan is False else answer
 
     def _delete_collection(self, request: Request, user: User, about: Target) -> Answer:
@@ -187,7 +187,7 @@ class ApiServer:
 
     # Subresources.
 
-    def _beside(self, request: Request, user: User, about: Target, verb: str) -> Answer:
+    def _subresource(self, request: Request, user: User, about: Target, verb: str) -> Answer:
         match about.subresource:
             case "scale":
                 return self._scale(request, user, about, verb)
@@ -204,7 +204,9 @@ class ApiServer:
             case "finalize":
                 given = body.read(request.body, request.header("content-type"), about.served.kind)
                 options = target.options(request, user, "UpdateOptions")
-                return _written(subresources.finalize(self.verbs, about, given, options), self._presenter(request, about.served))
+                return _write_reply(
+                    subresources.finalize(self.verbs, about, given, options), self._presenter(request, about.served)
+                )
         if verb not in ("get", "update", "patch"):
             self.verbs.read(about)
             raise bad_request(f"{about.subresource} of {about.served.plural} is not served here: there are no nodes")
@@ -217,22 +219,22 @@ class ApiServer:
             return Reply(200, presenter.manifest(scale), presenter.view.media)
         media = body.media_type(request.header("content-type")) if verb == "patch" else ""
         if media:
-            given = body.read_patch(request.body, media, _patches(about.served))
+            given = body.read_patch(request.body, media, _patch_types(about.served))
         else:
             given = body.read(request.body, request.header("content-type"), "Scale")
         options = target.options(request, user, "PatchOptions" if media else "UpdateOptions", patch=media)
-        return _written(subresources.write_scale(self.verbs, about, media, given, options), presenter)
+        return _write_reply(subresources.write_scale(self.verbs, about, media, given, options), presenter)
 
-    # What is no resource.
+    # Non-resource paths.
 
     def _document(self, request: Request) -> Reply:
         path = request.path.rstrip("/") or "/"
-        made = self._discovered(request, path)
+        made = self._discovery_reply(request, path)
         if made is None and path.startswith(("/api/", "/apis/")) and path.count("/") > 2:
             raise no_such_path()
         return made or Reply(404, b"404 page not found\n", TEXT)
 
-    def _discovered(self, request: Request, path: str) -> Reply | None:
+    def _discovery_reply(self, request: Request, path: str) -> Reply | None:
         parts = path.strip("/").split("/")
         if path in ("/api", "/apis") and "as=APIGroupDiscoveryList" in request.header("accept").split(",")[0]:
             return Reply(200, self._discovery.aggregated(parts[0]), AGGREGATED)
@@ -284,7 +286,7 @@ _SUBRESOURCE_VERBS: Mapping[str, tuple[str, ...]] = {
 
 
 def failure(error: StatusError) -> Reply:
-    """The answer to a request that failed."""
+    """Build the response to a failed request."""
     headers = {"Retry-After": str(error.retry_after)} if error.retry_after else {}
     told = error.manifest()
     if "details" not in told and error.message in _WITH_EMPTY_DETAILS:
@@ -298,7 +300,7 @@ _WITH_EMPTY_DETAILS = (
     "the server rejected our request due to an error in our request",
     "415: Unsupported Media Type",
 )
-"""What the real server says with `details` that are empty."""
+"""The messages that the real server sends with empty `details`."""
 
 
 def _or_none(document: bytes | None) -> Reply | None:
@@ -316,17 +318,17 @@ def _attributes(sender: User, request: Request, where: Route | None) -> RequestA
 
 @lru_cache(maxsize=256)
 def _selected_name(text: str) -> str:
-    """A list or watch of one name is judged as a request for that name."""
+    """Return the name that a field selector requires, or "". Such a list or watch is authorized for that name."""
     if "metadata.name" not in text:
         return ""
     try:
         terms = fields(text, ("metadata.name", "metadata.namespace"))
     except StatusError:
-        return ""  # whoever may not list is told so first
+        return ""  # a 403 takes precedence over this error
     return next((term.value for term in terms if term.path == "metadata.name" and term.equal), "")
 
 
-_SHOWN_WHEN_GONE = frozenset(
+_RETURNS_DELETED_OBJECT = frozenset(
     (
         *("namespaces", "pods", "services", "serviceaccounts", "resourcequotas", "podtemplates"),
         *("persistentvolumes", "persistentvolumeclaims"),
@@ -335,13 +337,13 @@ _SHOWN_WHEN_GONE = frozenset(
         *(f"{each}.resource.k8s.io" for each in ("resourceclaims", "resourceclaimtemplates", "resourceslices", "deviceclasses")),
     )
 )
-"""Resources whose deletion answers the object that is gone, and no Status."""
+"""Resources whose DELETE returns the deleted object instead of a Status."""
 
-_OF_COLLECTIONS = ("create", "list", "deletecollection")
+_COLLECTION_VERBS = ("create", "list", "deletecollection")
 
 
-def _check_place(where: Route, served: Served) -> None:
-    """Raises 404 for a path that is not served, 405 for a verb that the resource does not have."""
+def _check_route(where: Route, served: Served) -> None:
+    """Raise 404 for a path that is not served, and 405 for a verb that the resource does not support."""
     if not served.namespaced and where.namespace and not (where.resource == "namespaces" and where.name == where.namespace):
         raise no_such_path()
     if served.namespaced and not where.namespace and where.name:
@@ -352,7 +354,7 @@ def _check_place(where: Route, served: Served) -> None:
         if where.verb not in _SUBRESOURCE_VERBS.get(where.subresource, ("get", "update", "patch")):
             raise _not_allowed()
         return
-    if where.verb not in served.verbs or (where.verb != "watch" and (where.name == "") != (where.verb in _OF_COLLECTIONS)):
+    if where.verb not in served.verbs or (where.verb != "watch" and (where.name == "") != (where.verb in _COLLECTION_VERBS)):
         raise _not_allowed()
     if where.verb == "create" and served.namespaced and not where.namespace:
         raise _not_allowed()
@@ -362,16 +364,16 @@ def _not_allowed() -> StatusError:
     return StatusError(405, "MethodNotAllowed", "the server does not allow this method on the requested resource")
 
 
-def _patches(served: Served) -> list[str]:
+def _patch_types(served: Served) -> list[str]:
     return [each for each in body.PATCHES if not served.custom or each != body.STRATEGIC]
 
 
-def _written(done: Done, presenter: Presenter) -> Reply:
+def _write_reply(done: Done, presenter: Presenter) -> Reply:
     shown = presenter.one(done.stored) if done.stored is not None else presenter.manifest(done.manifest)
     return Reply(201 if done.created else 200, shown, presenter.view.media, done.warnings)
 
 
-def _gone(done: Done, about: Target) -> Manifest:
+def _deleted_status(done: Done, about: Target) -> Manifest:
     served = about.served
     group = {"group": served.group} if served.group else {}
     details = {"name": about.name, **group, "kind": served.plural, "uid": done.manifest["metadata"]["uid"]}

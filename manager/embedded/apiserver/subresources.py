@@ -19,7 +19,7 @@ SCALE = Served("autoscaling", "v1", "Scale", "scales", namespaced=True)
 
 @dataclass(frozen=True, slots=True)
 class ScalePaths:
-    """Where an object has its replicas and its selector."""
+    """The paths of an object's replica counts and selector."""
 
     spec: str
     status: str
@@ -27,7 +27,7 @@ class ScalePaths:
 
     @classmethod
     def of(cls, served: Served) -> "ScalePaths":
-        """Those of a definition, or the ones of built-in workloads."""
+        """Return the paths from the CRD, or those of the built-in workloads."""
         if not served.custom:
             return cls(*_BUILTIN)
         told = served.scale or {}
@@ -35,22 +35,22 @@ class ScalePaths:
 
 
 def scale_of(live: Manifest, served: Served) -> Manifest:
-    """The Scale of an object."""
+    """Build the Scale of an object."""
     paths = ScalePaths.of(served)
     metadata = live["metadata"]
     kept = {key: metadata[key] for key in ("name", "namespace", "uid", "resourceVersion", "creationTimestamp") if key in metadata}
-    selector = _at(live, paths.selector) if paths.selector else _selector(live, served)
+    selector = _get_path(live, paths.selector) if paths.selector else _selector(live, served)
     return {
         "kind": "Scale",
         "apiVersion": "autoscaling/v1",
         "metadata": kept,
-        "spec": {"replicas": _at(live, paths.spec)} if _at(live, paths.spec) else {},
-        "status": {"replicas": _at(live, paths.status) or 0} | ({"selector": selector} if selector else {}),
+        "spec": {"replicas": _get_path(live, paths.spec)} if _get_path(live, paths.spec) else {},
+        "status": {"replicas": _get_path(live, paths.status) or 0} | ({"selector": selector} if selector else {}),
     }
 
 
 def _selector(live: Manifest, served: Served) -> str:
-    """A workload's selector as text."""
+    """Format a workload's `matchLabels` as a selector string."""
     if served.custom:
         return ""
     selector = (live.get("spec") or {}).get("selector") or {}
@@ -59,12 +59,12 @@ def _selector(live: Manifest, served: Served) -> str:
 
 
 def write_scale(verbs: Verbs, target: Target, media: str, body: Any, options: RequestOptions) -> Done:
-    """PUT or PATCH of a scale; the answer's manifest is the new Scale. `media` is that of a patch, or empty.
+    """Handle a PUT or PATCH of `scale`. The manifest of the result is the new Scale.
 
-    Raises 404, 409, 422.
+    `media` is the patch type, or empty for a PUT. Raises 404, 409, 422.
     """
     live = verbs.read(target)
-    given = _given(scale_of(live, target.served), media, body)
+    given = _requested_scale(scale_of(live, target.served), media, body)
     wanted = given["metadata"].get("resourceVersion") or ""
     if wanted not in ("", "0", live["metadata"]["resourceVersion"]):
         raise conflict(target.about)
@@ -76,38 +76,38 @@ def write_scale(verbs: Verbs, target: Target, media: str, body: Any, options: Re
         cause = Cause("FieldValueInvalid", f"Invalid value: {replicas}: must be greater than or equal to 0", "spec.replicas")
         raise invalid(ObjectName("autoscaling", "Scale", target.name), [cause])
     path = ScalePaths.of(target.served).spec
-    done = verbs.change(target, lambda old: _with(old, path, replicas), options)
+    done = verbs.change(target, lambda old: _with_value(old, path, replicas), options)
     return replace(done, manifest=scale_of(done.manifest, target.served), stored=None)
 
 
-def _given(scale: Manifest, media: str, body: Any) -> Manifest:
+def _requested_scale(scale: Manifest, media: str, body: Any) -> Manifest:
     if not media:
         return {"metadata": {}} | check_kind(body, SCALE)
     changed: Manifest = jsonpatch.json_patch(scale, body) if media == JSON_PATCH else jsonpatch.merge_patch(scale, body)
     return changed
 
 
-def _at(value: Any, path: str) -> Any:
+def _get_path(value: Any, path: str) -> Any:
     for part in path.strip(".").split("."):
         value = value.get(part) if isinstance(value, dict) else None
     return value
 
 
-def _with(manifest: Manifest, path: str, value: Any) -> Manifest:
-    """A copy with one value set."""
+def _with_value(manifest: Manifest, path: str, value: Any) -> Manifest:
+    """Return a copy with the value at `path` replaced."""
     first, _, rest = path.strip(".").partition(".")
     inner = manifest.get(first)
-    return manifest | {first: _with(inner if isinstance(inner, dict) else {}, rest, value) if rest else value}
+    return manifest | {first: _with_value(inner if isinstance(inner, dict) else {}, rest, value) if rest else value}
 
 
 def finalize(verbs: Verbs, target: Target, body: Any, options: RequestOptions) -> Done:
-    """PUT of a namespace's `finalize`: only its spec.finalizers are taken."""
+    """Handle a PUT of a namespace's `finalize` subresource. Only `spec.finalizers` is changed."""
     given = check_kind(body, target.served)
     return verbs.change(target, lambda old: namespaces.finalized(given, old), options)
 
 
 def evict(verbs: Verbs, target: Target, body: Any, options: RequestOptions) -> Manifest:
-    """POST of a Pod's `eviction`. Disruption budgets have no controller here, so none of them has room or lacks it."""
+    """Handle a POST of a Pod's `eviction`. PodDisruptionBudgets are ignored, because they have no controller here."""
     live = verbs.read(target)
     admit(verbs, target, body, options)
     uid = live["metadata"]["uid"]
@@ -119,7 +119,7 @@ _KINDS = {"eviction": ("policy/v1", "Eviction"), "token": ("authentication.k8s.i
 
 
 def admit(verbs: Verbs, target: Target, body: Any, options: RequestOptions) -> None:
-    """Ask admission about a POST to a subresource, whose body is no object that is stored. Raises what it says."""
+    """Run admission for a POST to a subresource whose body is not stored. Raises StatusError if it is denied."""
     api_version, kind = _KINDS[target.subresource]
     given: Manifest = body if isinstance(body, dict) else {}
     place = {"name": target.name, "namespace": target.namespace}

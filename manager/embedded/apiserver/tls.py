@@ -13,11 +13,11 @@ Authority = Pair
 
 
 def new_authority() -> Authority:
-    """Make a CA. Certificates are judged by the real time, whatever clock a cluster has."""
+    """Create a CA. It uses the real time and not the cluster's clock, because clients verify certificates with the real time."""
     return authority("copyhold-ca", datetime.now(UTC), LIFETIME)
 
 
 def server_context(authority: Authority) -> ssl.SSLContext:
-    """What a server on loopback needs: a fresh key with a certificate of this CA."""
+    """Build the TLS context of the server, with a new key and a certificate from this CA."""
     made = issue(authority, "kube-apiserver", (*NAMES, *ADDRESSES), datetime.now(UTC), LIFETIME)
     return serving(made.certificate + authority.certificate, made.key)

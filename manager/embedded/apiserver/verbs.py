@@ -52,23 +52,23 @@ from manager.embedded.storage.store import Store, Stored
 from manager.embedded.storage.target import IGNORE, STRICT, WARN, DeleteOptions, RequestOptions, Target
 
 SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
-"""The letters of generated names: no vowels, so no words."""
+"""The characters of generated names. There are no vowels, so they cannot form words."""
 
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """A write that succeeded. `stored` is None when nothing is kept (a dry run), and `manifest` is what the client sees."""
+    """The result of a successful write. `manifest` is returned to the client. `stored` is None if nothing was stored."""
 
     manifest: Manifest
     stored: Stored | None = None
     created: bool = False
-    deleted: bool = False  # gone at once
+    deleted: bool = False  # the object was removed immediately
     warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class Verbs:
-    """The writing verbs on a store. `clock` gives the time, in UTC."""
+    """The write verbs on a store. `clock` returns the time in UTC."""
 
     store: Store
     admission: Admission
@@ -78,26 +78,26 @@ class Verbs:
     # Creating.
 
     def create(self, target: Target, body: Any, options: RequestOptions) -> Done:
-        """POST. `target` has no name: it is in the body."""
+        """Handle a POST. The name comes from the body, not from `target`."""
         served = target.served
-        new, warnings = self._decoded(served, check_kind(body, served), options)
+        new, warnings = self._decode_body(served, check_kind(body, served), options)
         metadata = new["metadata"]
         if metadata.get("resourceVersion") and not options.dry_run:
             raise StatusError(500, "", "resourceVersion should not be set on objects to be created")
         new = placed(new, target)
         target = target.named(metadata.get("name") or "")
         new = self._default(served, new)
-        new = self._owned(None, new, target, options)
+        new = self._update_managed_fields(None, new, target, options)
         return self._create(target, new, options, warnings)
 
     def _create(self, target: Target, new: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
         now = self.clock()
         strategy = self.strategy(target.served)
         self.admission.arrive(target)
-        new, told = self._shaped(CREATE, target, options, new, None)
+        new, told = self._mutate(CREATE, target, options, new, None)
         target = target if target.name else target.named(new["metadata"].get("name") or "")
         if not target.name and new["metadata"].get("generateName"):
-            target = target.named(self._generated(target, new["metadata"]["generateName"]))
+            target = target.named(self._generate_name(target, new["metadata"]["generateName"]))
         self.admission.guard(_attempt(CREATE, target, options, new, None))
         new = strategy.admit(born(new, target, now), self.store.manifests)
         new = strategy.prepare_create(new, now)
@@ -105,18 +105,18 @@ class Verbs:
         _check(strategy.validate(new), target)
         if self.store.get(target.key) is not None:
             raise already_exists(target.about)
-        said = self._judge(CREATE, target, options, new, None)
+        said = self._admit(CREATE, target, options, new, None)
         warnings = (*warnings, *told, *notices(target.served, new), *strategy.warnings(new), *said)
         if options.dry_run:
             return Done(new, created=True, warnings=warnings)
         return self._put(target, new, created=True, warnings=warnings)
 
-    def _generated(self, target: Target, prefix: str) -> str:
+    def _generate_name(self, target: Target, prefix: str) -> str:
         known = NAMES.get()
         names = {} if known is None else known
         key = f"{target.key.resource}/{target.namespace}/{prefix}"
         while True:
-            made = prefix[:58] + "".join(random.choices(SUFFIX, k=5))  # noqa: S311 - a name, no secret
+            made = prefix[:58] + "".join(random.choices(SUFFIX, k=5))  # noqa: S311 - the name is not a secret
             name = names.pop(key, made)
             if self.store.get(target.named(name).key) is None:
                 names[key] = name
@@ -125,44 +125,44 @@ class Verbs:
     # Updating.
 
     def update(self, target: Target, body: Any, options: RequestOptions) -> Done:
-        """PUT, on the object or its status."""
+        """Handle a PUT of the object or its status."""
         served = target.served
-        new, warnings = self._decoded(served, check_kind(body, served), options)
+        new, warnings = self._decode_body(served, check_kind(body, served), options)
         metadata = new["metadata"]
         _check_named(new, target)
         new = placed(new, target)
         live = self._live(target)
         if live is None:
-            return self._put_anew(target, new, options, warnings)
+            return self._create_on_update(target, new, options, warnings)
         uid = metadata.get("uid")
         if uid and uid != live["metadata"]["uid"]:
             raise conflict(target.about, uid_precondition(target, uid, live["metadata"]["uid"]))
         new = self._default(served, new)
-        new = self._owned(live, carried(new, live), target, options)
+        new = self._update_managed_fields(live, carried(new, live), target, options)
         return self._update(target, new, live, options, warnings)
 
-    def _put_anew(self, target: Target, new: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
+    def _create_on_update(self, target: Target, new: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
         if target.subresource or not self.strategy(target.served).create_on_update:
             raise not_found(target.about)
         uid = new["metadata"].get("uid")
         if uid:
             raise conflict(target.about, uid_precondition(target, uid, ""))
-        new = self._owned(None, self._default(target.served, new), target, options)
+        new = self._update_managed_fields(None, self._default(target.served, new), target, options)
         return self._create(target, new, options, warnings)
 
     def patch(self, target: Target, media: str, change: Any, options: RequestOptions) -> Done:
-        """PATCH with a JSON patch, a merge patch or a strategic merge patch."""
+        """Handle a JSON patch, a merge patch or a strategic merge patch."""
         live = self._live(target)
         if live is None:
             raise not_found(target.about)
         made = patched(media, live, change, target.served)
-        self._same_kind(made, target)
-        new, warnings = self._read(target.served, media, change, made, options)
+        self._check_same_kind(made, target)
+        new, warnings = self._decode_patched(target.served, media, change, made, options)
         _check_named(new, target)
-        new = self._owned(live, self._default(target.served, placed(new, target)), target, options)
+        new = self._update_managed_fields(live, self._default(target.served, placed(new, target)), target, options)
         return self._update(target, new, live, options, warnings)
 
-    def _same_kind(self, patched: Any, target: Target) -> None:
+    def _check_same_kind(self, patched: Any, target: Target) -> None:
         served = target.served
         if not isinstance(patched, dict):
             raise jsonpatch.undecodable(go_json(patched), "Object 'Kind' is missing in the patched object")
@@ -175,7 +175,7 @@ class Verbs:
         raise jsonpatch.undecodable(go_json(patched), said)
 
     def apply(self, target: Target, config: Any, options: RequestOptions) -> Done:
-        """PATCH with server-side apply."""
+        """Handle a server-side apply."""
         served = target.served
         if not isinstance(config, dict):
             raise bad_request("invalid object type: /, Kind=")
@@ -190,14 +190,14 @@ class Verbs:
         if live is None and metadata.get("uid"):
             said = f"uid mismatch: the provided object specified uid {metadata['uid']}, and no existing object was found"
             raise conflict(target.about, said)
-        new = self._applied(target, live, config, options)
+        new = self._merge_applied(target, live, config, options)
         _check_named(new, target)
         new = placed(new, target)
         if live is None:
             return self._create(target, new, options, ())
         return self._update(target, new, live, options, ())
 
-    def _applied(self, target: Target, live: Manifest | None, config: Manifest, options: RequestOptions) -> Manifest:
+    def _merge_applied(self, target: Target, live: Manifest | None, config: Manifest, options: RequestOptions) -> Manifest:
         strategy = self.strategy(target.served)
 
         return managed.apply(
@@ -216,17 +216,17 @@ class Verbs:
     def change(
         self, target: Target, make: Callable[[Manifest], Manifest], options: RequestOptions, *, owned: bool = True
     ) -> Done:
-        """Update an object by a function of what is there: what subresources and controllers do. Raises 404."""
+        """Replace an object with the result of `make`. Subresources and controllers use this. Raises 404."""
         live = self._live(target)
         if live is None:
             raise not_found(target.about)
         new = make(live)
-        return self._update(target, self._owned(live, new, target, options) if owned else new, live, options, ())
+        return self._update(target, self._update_managed_fields(live, new, target, options) if owned else new, live, options, ())
 
     def _update(self, target: Target, new: Manifest, live: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
         strategy = self.strategy(target.served)
-        new, shaped = self._shaped(UPDATE, target, options, new, live)
-        self._same_version(target, new, live, strategy)
+        new, shaped = self._mutate(UPDATE, target, options, new, live)
+        self._check_resource_version(target, new, live, strategy)
         new = carried(new, live)
         self.admission.guard(_attempt(UPDATE, target, options, new, live))
         new = aged(new, live)
@@ -234,12 +234,12 @@ class Verbs:
             new = strategy.prepare_status(new, live)
             _check(strategy.validate_status(new, live), target)
         elif target.subresource == "finalize":
-            pass  # nothing but spec.finalizers can have changed
+            pass  # only spec.finalizers can have changed
         else:
             new = strategy.prepare_update(new, live)
             new = strategy.allot(new, live, lambda: self.store.manifests(target.key.resource))
             _check(strategy.validate_update(new, live), target)
-        said = self._judge(UPDATE, target, options, new, live)
+        said = self._admit(UPDATE, target, options, new, live)
         told = [] if target.subresource else [*notices(target.served, new, live), *strategy.warnings(new, live)]
         warnings = (*warnings, *shaped, *told, *said)
         stored = self.store.get(target.key)
@@ -249,12 +249,12 @@ class Verbs:
         if options.dry_run:
             return Done(new, warnings=warnings)
         if finished(new):
-            # What is shown is the last state, which is never stored.
+            # The response contains the final state, which is never stored.
             self.store.delete(target.key)
             return Done(new, deleted=True, warnings=warnings)
         return self._put(target, new, warnings=warnings)
 
-    def _same_version(self, target: Target, new: Manifest, live: Manifest, strategy: Strategy) -> None:
+    def _check_resource_version(self, target: Target, new: Manifest, live: Manifest, strategy: Strategy) -> None:
         version = new["metadata"].get("resourceVersion") or ""
         if version in ("", "0"):
             if strategy.unconditional_update:
@@ -267,13 +267,13 @@ class Verbs:
     # Deleting.
 
     def delete(self, target: Target, how: DeleteOptions) -> Done:
-        """DELETE of one object. When `deleted`, it is gone; else it waits for its finalizers, or for its time."""
+        """Delete one object. Unless the result is `deleted`, the object waits for its finalizers or its grace period."""
         live = self._live(target)
         if live is None:
             raise not_found(target.about)
         check_preconditions(target, live, how)
         self.admission.leave(target)
-        warnings = () if how.judged else self._judge_deletion(target, how, live)
+        warnings = () if how.judged else self._admit_deletion(target, how, live)
         finalizers = [*finalizers_of(live, how), *(CLEANUP if target.key.resource == CRDS and not is_ending(live) else ())]
         waits = bool(finalizers) or bool((live.get("spec") or {}).get("finalizers") if is_namespace(target) else False)
         if not waits and not is_graceful(target, live, how):
@@ -287,10 +287,10 @@ class Verbs:
             return Done(new, warnings=warnings)
         return self._put(target, new, warnings=warnings)
 
-    # Parts.
+    # Helpers.
 
     def read(self, target: Target) -> Manifest:
-        """The object in the version of its path. Raises 404."""
+        """Return the object in the version of the request path. Raises 404."""
         live = self._live(target)
         if live is None:
             raise not_found(target.about)
@@ -302,8 +302,8 @@ class Verbs:
             return live
         return in_version(live, target.served)
 
-    def _decoded(self, served: Served, body: Manifest, options: RequestOptions) -> tuple[Manifest, tuple[str, ...]]:
-        """The object of a body. Raises 400."""
+    def _decode_body(self, served: Served, body: Manifest, options: RequestOptions) -> tuple[Manifest, tuple[str, ...]]:
+        """Decode a request body. Raises 400."""
         if not options.doubts or options.validation == IGNORE:
             new, warnings = self.strategy(served).decode(body, field_validation=options.validation)
         else:
@@ -314,13 +314,13 @@ class Verbs:
                 raise bad_request(f'{served.kind} in version "{served.version}" cannot be handled as a {served.kind}: {said}')
         return with_metadata(new, body), tuple(warnings)
 
-    def _read(
+    def _decode_patched(
         self, served: Served, media: str, change: Any, patched: Manifest, options: RequestOptions
     ) -> tuple[Manifest, tuple[str, ...]]:
-        """The object that a patch made. Raises 422."""
+        """Decode the result of a patch. Raises 422."""
         strategy, strategic = self.strategy(served), change if media == STRATEGIC else None
         if served.custom:
-            # As Go shows it in an error: what has no type has its keys in their order.
+            # Go's error messages show untyped objects with sorted keys.
             patched = orjson.loads(orjson.dumps(patched, option=orjson.OPT_SORT_KEYS))
         if not options.doubts or options.validation == IGNORE:
             new, warnings = strategy.decode_patched(patched, field_validation=options.validation, strategic=strategic)
@@ -335,7 +335,7 @@ class Verbs:
     def _default(self, served: Served, new: Manifest) -> Manifest:
         return self.strategy(served).default(new)
 
-    def _owned(self, live: Manifest | None, new: Manifest, target: Target, options: RequestOptions) -> Manifest:
+    def _update_managed_fields(self, live: Manifest | None, new: Manifest, target: Target, options: RequestOptions) -> Manifest:
         return managed.update(
             live,
             new,
@@ -347,29 +347,29 @@ class Verbs:
             reset=_reset(self.strategy(target.served), target.subresource),
         )
 
-    def _shaped(
+    def _mutate(
         self, operation: str, target: Target, options: RequestOptions, new: Manifest, old: Manifest | None
     ) -> tuple[Manifest, tuple[str, ...]]:
-        """The object as mutating webhooks want it, with defaults; whose the fields are is not looked at again."""
+        """Run the mutating webhooks, and apply the defaults again. managedFields is not recomputed."""
         made, warnings = self.admission.shape(_attempt(operation, target, options, new, old), new)
         return (new if made is new else self._default(target.served, made)), warnings
 
-    def _judge(
+    def _admit(
         self, operation: str, target: Target, options: RequestOptions, new: Manifest | None, old: Manifest | None
     ) -> tuple[str, ...]:
         return self.admission.judge(_attempt(operation, target, options, new, old))
 
-    def _judge_deletion(self, target: Target, how: DeleteOptions, live: Manifest) -> tuple[str, ...]:
+    def _admit_deletion(self, target: Target, how: DeleteOptions, live: Manifest) -> tuple[str, ...]:
         options = how.options
         if is_namespace(target) and how.uid is None:
-            # The real one adds the uid by itself, since a namespace goes in several steps.
+            # The real server adds a UID precondition, because it deletes a namespace in several steps.
             options = replace(options, further=options.further | {"preconditions": {"uid": live["metadata"]["uid"]}})
-        return self._judge(DELETE, target.named("") if how.collection else target, options, None, live)
+        return self._admit(DELETE, target.named("") if how.collection else target, options, None, live)
 
     def _put(self, target: Target, new: Manifest, *, created: bool = False, warnings: tuple[str, ...] = ()) -> Done:
         served = target.served
         if served.custom and isinstance(new.get("items"), list):
-            # The real one stores it and fails when it wants to tell; here nothing is kept that nobody can read.
+            # The real server stores such an object and then fails to encode it. This server rejects it before storing.
             raise StatusError(500, "", "*unstructured.Unstructured is not a list: no Items field in this object")
         if served.custom:
             new = customs.whole_numbers(structural.drop_nulls(served.schema, new))

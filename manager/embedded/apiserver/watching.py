@@ -16,12 +16,12 @@ from manager.embedded.apiserver.presenting import Presenter
 from manager.embedded.storage.store import ChangeType, Store, StoreChange, Stored
 
 BEHIND = 20_000
-"""Changes that may wait for a client before its watch is ended: it reads too slowly."""
+"""A watch is ended if more changes than this are queued, because its client reads too slowly."""
 
 
 @dataclass(frozen=True, slots=True)
 class ObjectFilter:
-    """Which objects of a resource a request means."""
+    """Selects the objects of a list or watch."""
 
     resource: str
     namespace: str = ""
@@ -29,15 +29,15 @@ class ObjectFilter:
     fields: tuple[FieldTerm, ...] = ()
 
     def holds(self, stored: Stored, decode: Callable[[Stored], Manifest]) -> bool:
-        """Is this object meant?"""
+        """Return True if the object matches."""
         if self.namespace and stored.key.namespace != self.namespace:
             return False
         if self.labels is not everything and not self.labels(stored.labels):
             return False
-        return not self.fields or self._fields_hold(stored, decode)
+        return not self.fields or self._fields_match(stored, decode)
 
-    def _fields_hold(self, stored: Stored, decode: Callable[[Stored], Manifest]) -> bool:
-        # The common ones need no decoding.
+    def _fields_match(self, stored: Stored, decode: Callable[[Stored], Manifest]) -> bool:
+        # The name and the namespace can be checked without decoding the object.
         for term in self.fields:
             if term.path == "metadata.name" and (stored.key.name == term.value) != term.equal:
                 return False
@@ -49,7 +49,7 @@ class ObjectFilter:
 
 @dataclass(eq=False, slots=True)
 class Watch:
-    """A running watch. `seconds` is how long the client wants it (0: the server decides); `wake` is called when lines wait."""
+    """A running watch. `seconds` is the client's timeout, or 0 for the default. `wake` is called when a change is queued."""
 
     store: Store
     selection: ObjectFilter
@@ -65,10 +65,13 @@ class Watch:
     _stop: Callable[[], None] = lambda: None
 
     def start(self, since: int | None, *, initial_bookmark: bool = False) -> None:
-        """Begin after a revision, or with all that is there (None). An expired revision ends the stream with an ERROR."""
+        """Start after the revision `since`, or with all current objects if it is None.
+
+        An expired revision ends the stream with an ERROR event.
+        """
         try:
             if since is None:
-                self._begin(initial_bookmark)
+                self._queue_initial_events(initial_bookmark)
             else:
                 self._since = since
                 self._changes.extend(self.store.since(since))
@@ -76,9 +79,9 @@ class Watch:
             self._initial.append(error_line(error))
             self.ended = True
             return
-        self._stop = self.store.listen(self._hear, self.selection.resource)
+        self._stop = self.store.listen(self._on_change, self.selection.resource)
 
-    def _begin(self, initial_bookmark: bool) -> None:
+    def _queue_initial_events(self, initial_bookmark: bool) -> None:
         self._since = self.store.revision
         for stored in self.store.members(self.selection.resource, self.selection.namespace):
             if self.selection.holds(stored, self.store.decode):
@@ -86,36 +89,36 @@ class Watch:
         if initial_bookmark:
             self._initial.append(self.presenter.bookmark(self._since, initial=True))
 
-    def _hear(self, change: StoreChange) -> None:
+    def _on_change(self, change: StoreChange) -> None:
         self._changes.append(change)
         if len(self._changes) > BEHIND:
             self.ended = True
         self.wake()
 
     def take(self, revision: int) -> Iterator[bytes]:
-        """The lines that wait, up to a revision (the newest one that is on disk)."""
+        """Yield the queued events up to `revision`, which is the latest revision on disk."""
         while self._initial:
             yield self._initial.popleft()
         while self._changes and self._changes[0].revision <= revision:
             change = self._changes.popleft()
             if change.revision > self._since:
                 self._since = change.revision
-                line = self._seen(change)
+                line = self._event_for(change)
                 if line is not None:
                     yield line
 
     def bookmark(self, revision: int) -> bytes:
-        """A line that says how far this watch is, when what `take` gave for the same revision has been sent."""
+        """Return a BOOKMARK event. Send it after the events that `take` returned for the same revision."""
         self._since = max(self._since, revision)
         return self.presenter.bookmark(self._since, initial=False)
 
     def end(self) -> None:
-        """Hear of no more changes."""
+        """Stop listening for changes."""
         self.ended = True
         self._stop()
         self._stop = lambda: None
 
-    def _seen(self, change: StoreChange) -> bytes | None:
+    def _event_for(self, change: StoreChange) -> bytes | None:
         if change.stored.key.resource != self.selection.resource:
             return None
         decode = self.store.decode
@@ -126,7 +129,7 @@ class Watch:
         if after:
             return self._line(ChangeType.MODIFIED if before else ChangeType.ADDED, change.stored)
         if before and change.previous is not None:
-            # The last state that matched, at the revision at which that ended.
+            # Send the last state that matched, with the revision at which it stopped matching.
             return self._line(ChangeType.DELETED, at_revision(change.previous, change.revision, decode))
         return None
 
@@ -137,12 +140,12 @@ class Watch:
 
 
 def at_revision(stored: Stored, revision: int, decode: Callable[[Stored], Manifest]) -> Stored:
-    """The same state under another resourceVersion."""
+    """Return a copy of a stored object with another resourceVersion."""
     manifest = decode(stored)
     manifest = manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(revision)}}
     return Stored(stored.key, revision, orjson.dumps(manifest), stored.labels)
 
 
 def error_line(error: StatusError) -> bytes:
-    """How a watch says that it failed."""
+    """Encode an ERROR event."""
     return orjson.dumps({"type": "ERROR", "object": error.manifest()}) + b"\n"

@@ -10,18 +10,18 @@ from manager.embedded.auth.tokens import AUDIENCE, BadToken, Tokens
 
 
 class Authenticator:
-    """Knows the tokens that this server was started with, and those of ServiceAccounts.
+    """Accepts the static tokens of this server and ServiceAccount tokens.
 
-    Guarantees: without a valid token there is no user; there are no anonymous requests.
+    Every request needs a valid token: there is no anonymous access.
     """
 
     def __init__(self, users: Mapping[str, User], tokens: Tokens) -> None:
-        # By digest: how long a look-up takes then says nothing about the tokens that exist.
-        self._users = {_digest(token): _authenticated(user) for token, user in users.items()}
+        # The keys are digests, so the timing of a lookup reveals nothing about valid tokens.
+        self._users = {_digest(token): _with_authenticated_group(user) for token, user in users.items()}
         self._tokens = tokens
 
     def authenticate(self, headers: Iterable[tuple[str, str]]) -> User:
-        """The sender of a request with these headers. Raises 401."""
+        """Return the user who sent a request with these headers. Raises 401."""
         token = _bearer(headers)
         if not token:
             raise unauthorized()
@@ -31,7 +31,7 @@ class Authenticator:
             raise unauthorized() from error
 
     def identify(self, token: str, audiences: Sequence[str] = ()) -> tuple[User, tuple[str, ...]]:
-        """The owner of a token, and for which of the wanted audiences (this server, when none is named) it is good.
+        """Return the user of a token, and the requested audiences for which it is valid. The default audience is this server.
 
         Raises BadToken.
         """
@@ -41,7 +41,7 @@ class Authenticator:
         return self._tokens.user(token, audiences or (AUDIENCE,))
 
 
-def _authenticated(user: User) -> User:
+def _with_authenticated_group(user: User) -> User:
     return user if AUTHENTICATED in user.groups else replace(user, groups=(*user.groups, AUTHENTICATED))
 
 

@@ -19,7 +19,7 @@ from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.refusal import refusal
 
 Headers = Iterable[tuple[str, str]]
-"""The headers of a request; a name may come several times, in any case."""
+"""The headers of a request. Names are case-insensitive and can repeat."""
 
 ANONYMOUS = "system:anonymous"
 UNAUTHENTICATED = "system:unauthenticated"
@@ -28,7 +28,7 @@ NODES = "system:nodes"
 NODE_NAME_EXTRA = "authentication.kubernetes.io/node-name"
 GROUP = "authentication.k8s.io"
 MANY = 4
-"""From so many groups or extras on, a constrained mode asks for all of them at once first."""
+"""With at least this many groups or extras, a constrained mode first checks for a wildcard permission."""
 REMEMBERED = 10_000
 
 _NODE = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
@@ -40,18 +40,18 @@ _ENCODED = re.compile(r"%(?![0-9a-f]{2})")
 
 
 class Impersonation:
-    """Turns whoever sent a request into the user that the request names."""
+    """Replaces the sender of a request with the user in its `Impersonate-*` headers."""
 
     def __init__(self, authorizer: RbacAuthorizer) -> None:
         self._authorizer = authorizer
-        self._worked: dict[str, _Mode] = {}
+        self._last_mode: dict[str, _Mode] = {}
 
     def acting(self, asked: RequestAttributes, headers: Headers) -> User:
-        """Whom the request acts as: `asked.user` himself when no header names another.
+        """Return the impersonated user, or `asked.user` if there are no impersonation headers.
 
-        Raises 403 when a right is missing, 400 for groups or extras without a user.
+        Raises 403 if a permission is missing, and 400 for groups or extras without a user.
         """
-        wanted = _wanted(headers)
+        wanted = _requested_user(headers)
         if wanted is None:
             return asked.user
         first: StatusError | None = None
@@ -63,23 +63,23 @@ class Impersonation:
                 continue
             self._remember(asked.user.name, mode)
             return user
-        # The old way fits everybody, so there was an error.
+        # The legacy mode always applies, so `first` is set.
         raise first or refusal(asked)
 
     def _modes(self, asked: RequestAttributes, wanted: User) -> list["_Mode"]:
-        fitting = [mode for mode in _MODES if _fits(mode, asked.user, wanted)]
-        worked = self._worked.get(asked.user.name)
+        fitting = [mode for mode in _MODES if _mode_applies(mode, asked.user, wanted)]
+        worked = self._last_mode.get(asked.user.name)
         return sorted(fitting, key=lambda mode: mode is not worked)
 
     def _remember(self, name: str, mode: "_Mode") -> None:
-        if len(self._worked) >= REMEMBERED:
-            self._worked.clear()
-        self._worked[name] = mode
+        if len(self._last_mode) >= REMEMBERED:
+            self._last_mode.clear()
+        self._last_mode[name] = mode
 
 
 @dataclass(frozen=True, slots=True)
 class _Mode:
-    """A way to impersonate; the old one has no name."""
+    """An impersonation mode. The legacy mode has an empty name."""
 
     name: str = ""
 
@@ -88,11 +88,11 @@ class _Mode:
         return f"impersonate:{self.name}" if self.name else "impersonate"
 
 
-_OLD = _Mode()
-_MODES = (_Mode("associated-node"), _Mode("arbitrary-node"), _Mode("serviceaccount"), _Mode("user-info"), _OLD)
+_LEGACY = _Mode()
+_MODES = (_Mode("associated-node"), _Mode("arbitrary-node"), _Mode("serviceaccount"), _Mode("user-info"), _LEGACY)
 
 
-def _fits(mode: _Mode, sender: User, wanted: User) -> bool:
+def _mode_applies(mode: _Mode, sender: User, wanted: User) -> bool:
     name_alone = not (wanted.uid or wanted.groups or wanted.extra)
     node, account = _node(wanted.name), _account(wanted.name)
     match mode.name:
@@ -110,7 +110,7 @@ def _fits(mode: _Mode, sender: User, wanted: User) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class _Check:
-    """The questions that one mode asks of one request, in the server's order."""
+    """The authorization checks of one mode for one request, in the real server's order."""
 
     authorizer: RbacAuthorizer
     mode: _Mode
@@ -119,13 +119,13 @@ class _Check:
     def user(self, wanted: User) -> User:
         if self.mode.name:
             on = replace(self.asked, verb=f"impersonate-on:{self.mode.name}:{self.asked.verb}")
-            self.authorizer.require(self._masked(on))
+            self.authorizer.require(self._hide_node(on))
         groups = self._name(wanted)
         if wanted.uid:
             self._require(GROUP, "uids", wanted.uid)
         self._groups(wanted.groups)
         self._extra(wanted.extra)
-        return replace(wanted, groups=_completed(wanted.name, groups))
+        return replace(wanted, groups=_with_implicit_group(wanted.name, groups))
 
     def _name(self, wanted: User) -> tuple[str, ...]:
         node, account = _node(wanted.name), _account(wanted.name)
@@ -141,20 +141,20 @@ class _Check:
 
     def _groups(self, groups: Sequence[str]) -> None:
         if self.mode.name and "" in groups:
-            raise self._refused("groups", "", "impersonating the empty string group is not allowed")
+            raise self._forbidden("groups", "", "impersonating the empty string group is not allowed")
         if self.mode.name and MASTERS in groups:
-            raise self._refused("groups", MASTERS, "impersonating the system:masters group is not allowed")
-        if self.mode.name and len(groups) >= MANY and self._may(self._group, "groups", "*"):
+            raise self._forbidden("groups", MASTERS, "impersonating the system:masters group is not allowed")
+        if self.mode.name and len(groups) >= MANY and self._is_allowed(self._group, "groups", "*"):
             return
         for group in groups:
             self._require(self._group, "groups", group)
 
     def _extra(self, extra: Mapping[str, tuple[str, ...]]) -> None:
         if self.mode.name:
-            if wrong := _wrong(extra):
-                raise self._refused("userextras", "", wrong)
+            if wrong := _extra_error(extra):
+                raise self._forbidden("userextras", "", wrong)
             many = len(extra) >= MANY or sum(map(len, extra.values())) >= MANY
-            if many and self._may(GROUP, "userextras", "*", subresource="*"):
+            if many and self._is_allowed(GROUP, "userextras", "*", subresource="*"):
                 return
         for key, values in extra.items():
             for value in values:
@@ -162,28 +162,30 @@ class _Check:
 
     @property
     def _group(self) -> str:
-        """The API group of users, groups and accounts: the constrained modes moved them."""
+        """The API group of users, groups and ServiceAccounts. It differs between the constrained modes and the legacy mode."""
         return GROUP if self.mode.name else ""
 
-    def _question(self, group: str, resource: str, name: str, *, namespace: str = "", subresource: str = "") -> RequestAttributes:
+    def _attributes(
+        self, group: str, resource: str, name: str, *, namespace: str = "", subresource: str = ""
+    ) -> RequestAttributes:
         asked = RequestAttributes(self.asked.user, self.mode.verb, group, "v1", resource, subresource, namespace, name)
-        return self._masked(asked)
+        return self._hide_node(asked)
 
-    def _masked(self, asked: RequestAttributes) -> RequestAttributes:
-        # The answer counts for every node, so the authorizer must not see which one it is.
+    def _hide_node(self, asked: RequestAttributes) -> RequestAttributes:
+        # The decision applies to every node, so the authorizer must not see the node's name.
         return asked if self.mode.name != "associated-node" else replace(asked, user=replace(asked.user, extra={}))
 
     def _require(self, group: str, resource: str, name: str, *, namespace: str = "", subresource: str = "") -> None:
-        self.authorizer.require(self._question(group, resource, name, namespace=namespace, subresource=subresource))
+        self.authorizer.require(self._attributes(group, resource, name, namespace=namespace, subresource=subresource))
 
-    def _may(self, group: str, resource: str, name: str, *, subresource: str = "") -> bool:
-        return self.authorizer.decide(self._question(group, resource, name, subresource=subresource)).allowed
+    def _is_allowed(self, group: str, resource: str, name: str, *, subresource: str = "") -> bool:
+        return self.authorizer.decide(self._attributes(group, resource, name, subresource=subresource)).allowed
 
-    def _refused(self, resource: str, name: str, why: str) -> StatusError:
-        return refusal(self._question(GROUP, resource, name), why)
+    def _forbidden(self, resource: str, name: str, why: str) -> StatusError:
+        return refusal(self._attributes(GROUP, resource, name), why)
 
 
-def _wanted(headers: Headers) -> User | None:
+def _requested_user(headers: Headers) -> User | None:
     name = uid = ""
     groups: list[str] = []
     extra: dict[str, tuple[str, ...]] = {}
@@ -198,21 +200,21 @@ def _wanted(headers: Headers) -> User | None:
         elif lower == "impersonate-group":
             groups.append(value)
         elif lower.startswith(_EXTRA):
-            key = _decoded(lower.removeprefix(_EXTRA))
+            key = _decode_key(lower.removeprefix(_EXTRA))
             extra[key] = (*extra.get(key, ()), value)
     wanted = User(name, uid, tuple(groups), extra)
     if not name and (uid or groups or extra):
-        raise bad_request(f"requested {_in_go(wanted)} without impersonating a user name")
+        raise bad_request(f"requested {_go_repr(wanted)} without impersonating a user name")
     return wanted if name else None
 
 
 @lru_cache(maxsize=4096)
-def _decoded(key: str) -> str:
-    """A percent-encoded key of an extra; one that is not properly encoded is taken as it is."""
+def _decode_key(key: str) -> str:
+    """Decode the percent-encoded key of an extra. A key with invalid encoding is returned unchanged."""
     return key if _ENCODED.search(key) else unquote(key)
 
 
-def _completed(name: str, groups: tuple[str, ...]) -> tuple[str, ...]:
+def _with_implicit_group(name: str, groups: tuple[str, ...]) -> tuple[str, ...]:
     if name == ANONYMOUS:
         return groups if UNAUTHENTICATED in groups else (*groups, UNAUTHENTICATED)
     return groups if AUTHENTICATED in groups or UNAUTHENTICATED in groups else (*groups, AUTHENTICATED)
@@ -226,16 +228,16 @@ def _node(name: str) -> str | None:
 
 @lru_cache(maxsize=4096)
 def _account(name: str) -> tuple[str, str] | None:
-    """Namespace and name of a ServiceAccount's user name."""
+    """Return the namespace and name in a ServiceAccount's user name, or None for other users."""
     found = _ACCOUNT.fullmatch(name) if name.startswith(ACCOUNT_PREFIX) else None
     return (found[1], found[3]) if found and len(found[3]) <= 253 else None
 
 
-def _wrong(extra: Mapping[str, tuple[str, ...]]) -> str:
+def _extra_error(extra: Mapping[str, tuple[str, ...]]) -> str:
     for key, values in extra.items():
         if not key:
             return "impersonating the empty string key in extra is not allowed"
-        if trouble := _no_path(key):
+        if trouble := _key_error(key):
             return f"impersonating an invalid key in extra is not allowed: extra.key: {trouble}"
         if key != key.lower():
             return f"impersonating a non-lowercase key in extra is not allowed: {quote(key)}"
@@ -244,8 +246,8 @@ def _wrong(extra: Mapping[str, tuple[str, ...]]) -> str:
     return ""
 
 
-def _no_path(key: str) -> str:
-    """Why a key is no domain and path, as `copyhold.dev/parent` is; "" when it is one."""
+def _key_error(key: str) -> str:
+    """Return an error message unless the key is a domain-prefixed path such as `copyhold.dev/parent`."""
     domain, slash, path = key.partition("/")
     if not slash or not domain or not path:
         return f'Invalid value: {quote(key)}: must be a domain-prefixed path (such as "acme.io/foo")'
@@ -260,8 +262,8 @@ def _no_path(key: str) -> str:
     return ""
 
 
-def _in_go(user: User) -> str:
-    """The user as Go prints a struct, which is what the server puts into its answer."""
+def _go_repr(user: User) -> str:
+    """Format the user like Go's `%#v`, as the real server does in its error message."""
     groups = f"[]string{{{', '.join(map(quote, user.groups))}}}" if user.groups else "[]string(nil)"
     entries = (f"{quote(key)}:[]string{{{', '.join(map(quote, user.extra[key]))}}}" for key in sorted(user.extra))
     extra = f"map[string][]string{{{', '.join(entries)}}}" if user.extra else "map[string][]string(nil)"

@@ -8,13 +8,16 @@ from manager.embedded.storage.store import StoreKey
 
 
 class Objects(Protocol):
-    """Stored objects, decoded and shared: nobody changes them. A resource is written `roles.rbac.authorization.k8s.io`."""
+    """Read access to stored objects. They are shared, so do not modify them.
+
+    A resource name includes its group: `roles.rbac.authorization.k8s.io`.
+    """
 
     def read(self, key: StoreKey) -> Manifest | None:
-        """One object, or None."""
+        """Return one object, or None."""
 
     def manifests(self, resource: str, namespace: str = "") -> Iterator[Manifest]:
-        """The objects of a resource in the order of their names; of all namespaces when that is empty."""
+        """Yield the objects of a resource, sorted by name. An empty `namespace` means all namespaces."""
 
     def touched(self, resource: str) -> int:
-        """A number that is another one after each change to any object of the resource."""
+        """Return a number that changes whenever an object of the resource changes."""

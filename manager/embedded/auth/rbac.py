@@ -21,20 +21,20 @@ CLUSTER_ROLE_BINDINGS = f"clusterrolebindings.{GROUP}"
 RESOURCES = (ROLES, CLUSTER_ROLES, ROLE_BINDINGS, CLUSTER_ROLE_BINDINGS)
 
 KEPT = 20_000
-"""Questions whose answers are kept until a role or a binding changes."""
+"""The maximum number of cached decisions. The cache is cleared when a role or binding changes."""
 
 
 @dataclass(frozen=True, slots=True)
 class GrantedRule:
-    """A rule that a user has; `source` says by which binding."""
+    """A rule that applies to a user. `source` describes the binding that grants it."""
 
     rule: RbacRule
     source: str
 
 
 @dataclass(frozen=True, slots=True)
-class _Bound:
-    """A binding, under one of its subjects; of the subjects that are one user, the first in the list counts."""
+class _SubjectBinding:
+    """A binding, indexed by one of its subjects. If several subjects match a user, the first one is reported."""
 
     position: int
     subject: int
@@ -42,16 +42,15 @@ class _Bound:
     source: str
 
 
-_Bindings = dict[tuple[str, str], list[_Bound]]
+_Bindings = dict[tuple[str, str], list[_SubjectBinding]]
 """The bindings of a namespace, or of the cluster, by subject: ("User" or "Group", name)."""
 
 
 class RbacAuthorizer:
-    """RBAC over stored objects.
+    """RBAC authorization from stored objects.
 
-    Guarantees: an answer is that of the objects as they are now. Members of `system:masters` may everything.
-    Caveats: the real server looks through bindings in no order. Here, of several that allow the same, the first by name is the
-    reason.
+    A decision always reflects the current objects. Members of `system:masters` have all permissions.
+    If several bindings allow a request, the reason names the first by name. The real server names any of them.
     """
 
     def __init__(self, objects: Objects) -> None:
@@ -62,28 +61,28 @@ class RbacAuthorizer:
         self._rules: dict[StoreKey, tuple[str, tuple[RbacRule, ...]]] = {}
 
     def decide(self, asked: RequestAttributes) -> AuthDecision:
-        """Whether the user may. The reason of a refusal names roles that are bound but do not exist."""
+        """Decide whether the request is allowed. The reason for a denial names the bound roles that do not exist."""
         if MASTERS in asked.user.groups:
             return AuthDecision(True)
-        grants, trouble = self._answer(asked)
+        grants, trouble = self._matching_grants(asked)
         for grant in grants:
             if not grant.rule.names or asked.path or asked.name in grant.rule.names:
                 return AuthDecision(True, f"RBAC: allowed by {grant.source}")
         return AuthDecision(False, trouble)
 
     def require(self, asked: RequestAttributes) -> None:
-        """Raises 403 when the user may not."""
+        """Raise 403 unless the request is allowed."""
         decision = self.decide(asked)
         if not decision.allowed:
             raise refusal(asked, decision.reason)
 
     def rules(self, user: User, namespace: str) -> tuple[tuple[RbacRule, ...], str]:
-        """All rules that a user has in a namespace (or in none), and what could not be resolved, in words."""
+        """Return a user's rules in a namespace ("" for cluster scope), and a message about roles that could not be resolved."""
         found, errors = self._resolve(user, namespace)
-        return tuple(grant.rule for grant in found), _together(errors)
+        return tuple(grant.rule for grant in found), _join_errors(errors)
 
     def rules_of(self, reference: Manifest, namespace: str) -> tuple[RbacRule, ...]:
-        """The rules of the role that a binding in `namespace` ("": a ClusterRoleBinding) refers to. Raises 404."""
+        """Return the rules of the role that a binding refers to. `namespace` is "" for a ClusterRoleBinding. Raises 404."""
         kind, name = reference.get("kind", ""), reference.get("name", "")
         if kind == "ClusterRole":
             return self._role(StoreKey(CLUSTER_ROLES, "", name), "clusterrole")
@@ -91,13 +90,13 @@ class RbacAuthorizer:
             return self._role(StoreKey(ROLES, namespace, name), "role")
         raise StatusError(500, "", f"unsupported role reference kind: {quote(kind)}")
 
-    def _answer(self, asked: RequestAttributes) -> tuple[list[GrantedRule], str]:
+    def _matching_grants(self, asked: RequestAttributes) -> tuple[list[GrantedRule], str]:
         stamp = tuple(map(self._objects.touched, RESOURCES))
         if stamp != self._stamp:
             self._answers.clear()
             self._stamp = stamp
         user = asked.user
-        # Without the name: who writes a thousand objects is asked about once.
+        # The key omits the object's name, so requests for many objects share one entry.
         question = (
             user.name,
             user.groups,
@@ -111,7 +110,7 @@ class RbacAuthorizer:
         known = self._answers.get(question)
         if known is None:
             found, errors = self._resolve(user, asked.namespace)
-            trouble = f"RBAC: {_together(errors)}" if errors else ""
+            trouble = f"RBAC: {_join_errors(errors)}" if errors else ""
             known = [grant for grant in found if grant.rule.concerns(asked)], trouble
             self._answers[question] = known
             if len(self._answers) > KEPT:
@@ -122,7 +121,7 @@ class RbacAuthorizer:
         found: list[GrantedRule] = []
         errors: list[str] = []
         for place in ("", namespace) if namespace else ("",):
-            for bound in _applying(self._bindings_in(place), user):
+            for bound in _bindings_of(self._bindings_in(place), user):
                 try:
                     rules = self.rules_of(bound.reference, place)
                 except StatusError as error:
@@ -158,14 +157,14 @@ def _by_subject(bindings: Iterator[Manifest], namespace: str) -> _Bindings:
     found: _Bindings = {}
     for position, binding in enumerate(bindings):
         for index, subject in enumerate(binding.get("subjects") or ()):
-            who = _who(subject, namespace)
+            who = _subject_key(subject, namespace)
             if who is not None:
-                bound = _Bound(position, index, binding["roleRef"], _source(binding, subject, namespace))
+                bound = _SubjectBinding(position, index, binding["roleRef"], _source(binding, subject, namespace))
                 found.setdefault(who, []).append(bound)
     return found
 
 
-def _who(subject: Manifest, namespace: str) -> tuple[str, str] | None:
+def _subject_key(subject: Manifest, namespace: str) -> tuple[str, str] | None:
     kind, name = subject.get("kind", ""), subject.get("name", "")
     if kind in ("User", "Group"):
         return kind, name
@@ -174,9 +173,9 @@ def _who(subject: Manifest, namespace: str) -> tuple[str, str] | None:
     return ("User", f"{ACCOUNT_PREFIX}{home}:{name}") if kind == "ServiceAccount" and home else None
 
 
-def _applying(bindings: _Bindings, user: User) -> list[_Bound]:
-    """The bindings that name the user or one of his groups, each once, in their order."""
-    first: dict[int, _Bound] = {}
+def _bindings_of(bindings: _Bindings, user: User) -> list[_SubjectBinding]:
+    """Return the bindings of the user and the user's groups, in order and without duplicates."""
+    first: dict[int, _SubjectBinding] = {}
     for who in (("User", user.name), *(("Group", group) for group in user.groups)):
         for bound in bindings.get(who, ()):
             known = first.get(bound.position)
@@ -196,7 +195,7 @@ def _source(binding: Manifest, subject: Manifest, namespace: str) -> str:
     return f"{kind} {quote(title)} of {role} to {subject.get('kind', '')} {quote(who)}"
 
 
-def _together(errors: list[str]) -> str:
-    """Several errors as the server joins them; the same one counts once."""
+def _join_errors(errors: list[str]) -> str:
+    """Join errors as the real server does, without duplicates."""
     once = list(dict.fromkeys(errors))
     return once[0] if len(once) == 1 else f"[{', '.join(once)}]" if once else ""

@@ -11,30 +11,30 @@ _MARKUP = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 
 
 def quoted_list(texts: Iterable[str]) -> str:
-    """A list of strings as Go's `%q` writes it: `["a" "b"]`."""
+    """Format a list of strings like Go's `%q`: `["a" "b"]`."""
     return f"[{' '.join(map(quote, texts))}]"
 
 
 def refusal(asked: RequestAttributes, reason: str = "") -> StatusError:
-    """403 for what was asked; `reason` is what the authorizer had to say, such as a role that does not exist."""
-    # As in the real server: what looks like HTML is masked, since browsers may show this. The reason is its own text.
-    said = _said(asked).translate(_MARKUP) + (f": {reason}" if reason else "")
+    """Build the 403 error for a request. `reason` comes from the authorizer, and may name a missing role."""
+    # Like the real server, escape HTML, because a browser may show this message. The reason is not escaped.
+    said = _message(asked).translate(_MARKUP) + (f": {reason}" if reason else "")
     if not asked.resource and not asked.group:
-        return _OfNothing(403, "Forbidden", f"forbidden: {said}")
+        return _NonResourceForbidden(403, "Forbidden", f"forbidden: {said}")
     about = ObjectName(asked.group, asked.resource, asked.name)
     subject = f"{about} {quote(asked.name)}" if asked.name else f"{about}"
     return StatusError(403, "Forbidden", f"{subject} is forbidden: {said}", about)
 
 
-class _OfNothing(StatusError):
-    """A refusal that is about no resource: its details are there, and empty."""
+class _NonResourceForbidden(StatusError):
+    """A 403 error for a non-resource request. Its Status has empty `details`."""
 
     def manifest(self) -> Manifest:
         status = super().manifest()
         return {key: value for key, value in status.items() if key != "code"} | {"details": {}, "code": self.code}
 
 
-def _said(asked: RequestAttributes) -> str:
+def _message(asked: RequestAttributes) -> str:
     who = f"User {quote(asked.user.name)} cannot {asked.verb}"
     if asked.path:
         return f"{who} path {quote(asked.path)}"

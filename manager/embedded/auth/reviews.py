@@ -39,18 +39,18 @@ class Reviews:
     clock: Callable[[], datetime]
 
     def answer(self, body: Manifest, user: User, namespace: str = "") -> Manifest:
-        """Answer any kind of review but TokenRequest, for `user` as he acts; `namespace` is that of the path.
+        """Answer any review except a TokenRequest. `user` is the user after impersonation, and `namespace` comes from the path.
 
-        Raises 400 or 422 for a review that asks nothing or two things.
+        Raises 400 or 422 for an invalid review.
         """
         match body["kind"]:
             case "SubjectAccessReview":
-                return self._access(body, _subject(body), _checked(body, self_review=False))
+                return self._access(body, _subject(body), _validate_spec(body, self_review=False))
             case "LocalSubjectAccessReview":
                 local = body | {"metadata": body.get("metadata", {}) | {"namespace": namespace}}
-                return self._access(local, _subject(body), _checked(local, self_review=False))
+                return self._access(local, _subject(body), _validate_spec(local, self_review=False))
             case "SelfSubjectAccessReview":
-                return self._access(body, user, _checked(body, self_review=True))
+                return self._access(body, user, _validate_spec(body, self_review=True))
             case "SelfSubjectRulesReview":
                 return self._rules(body, user)
             case "SelfSubjectReview":
@@ -61,9 +61,10 @@ class Reviews:
         raise bad_request(f"{body['kind']} is no review")
 
     def request_token(self, body: Manifest, namespace: str, name: str) -> Manifest:
-        """A token of the account `namespace`/`name`, as its subresource `token` gives it.
+        """Handle a TokenRequest for the ServiceAccount `namespace`/`name`.
 
-        Raises 404 without that account, 422 for a time that is too short or too long, 400 or 409 for what it cannot be bound to.
+        Raises 404 if the ServiceAccount does not exist, 422 if the duration is out of range, and 400 or 409 for an invalid bound
+        object.
         """
         metadata, spec = body.get("metadata") or {}, body.get("spec") or {}
         kind = ObjectName(IDENTITY, "TokenRequest", name)
@@ -79,7 +80,7 @@ class Reviews:
             why = f"the UID in the token request ({metadata['uid']}) does not match the UID of the service account ({uid})"
             raise conflict(kind, why)
         seconds = _seconds(spec)
-        bound = self._bound(spec.get("boundObjectRef"), namespace, name)
+        bound = self._bound_object(spec.get("boundObjectRef"), namespace, name)
         audiences = list(spec.get("audiences") or [AUDIENCE])
         now = self.clock()
         token = self.tokens.issue(account, audiences=audiences, seconds=seconds, bound=bound)
@@ -108,7 +109,7 @@ class Reviews:
         }
         if trouble:
             status["evaluationError"] = trouble
-        # The real server does not repeat the question here.
+        # The real server returns an empty spec here.
         return {**_head(body), "metadata": {}, "spec": {}, "status": status}
 
     def _token(self, body: Manifest) -> Manifest:
@@ -124,7 +125,7 @@ class Reviews:
             status = {"user": {}, "error": f"[invalid bearer token, {why}]" if why != "invalid bearer token" else why}
         return {**body, "metadata": body.get("metadata") or {}, "status": status}
 
-    def _bound(self, reference: Manifest | None, namespace: str, account: str) -> BoundObject | None:
+    def _bound_object(self, reference: Manifest | None, namespace: str, account: str) -> BoundObject | None:
         if reference is None:
             return None
         group, version = split_api_version(reference.get("apiVersion", ""))
@@ -155,8 +156,8 @@ def _subject(body: Manifest) -> User:
     return User(spec.get("user") or "", spec.get("uid") or "", tuple(spec.get("groups") or ()), extra)
 
 
-def _checked(body: Manifest, *, self_review: bool) -> Manifest:
-    """The spec of an access review, which must ask one thing of somebody."""
+def _validate_spec(body: Manifest, *, self_review: bool) -> Manifest:
+    """Validate an access review, and return its spec."""
     spec = body.get("spec") or {}
     metadata = {key: value for key, value in (body.get("metadata") or {}).items() if key != "managedFields" and value}
     resource, path = spec.get("resourceAttributes"), spec.get("nonResourceAttributes")
@@ -179,7 +180,7 @@ def _checked(body: Manifest, *, self_review: bool) -> Manifest:
     if local and path is not None:
         causes.append(_cause("nonResourceAttributes", shown, "disallowed on this kind of request"))
     if causes:
-        # The real server names the group alone here.
+        # The real server reports only the group here.
         raise invalid(ObjectName(ACCESS, ""), causes)
     return dict(spec)
 

@@ -16,7 +16,7 @@ ALL = "*"
 
 @dataclass(frozen=True, slots=True)
 class RbacRule:
-    """One PolicyRule. Empty `names` mean every name; `urls` are paths that are no resources."""
+    """One PolicyRule. Empty `names` matches every name. `urls` holds the nonResourceURLs."""
 
     verbs: tuple[str, ...] = ()
     groups: tuple[str, ...] = ()
@@ -26,12 +26,12 @@ class RbacRule:
 
     @classmethod
     def of(cls, manifest: Manifest) -> "RbacRule":
-        """Read one of `rules`."""
+        """Parse one entry of a role's `rules`."""
         fields = ("verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs")
         return cls(*(tuple(manifest.get(field) or ()) for field in fields))
 
     def __str__(self) -> str:
-        """As a refused escalation names it: `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`."""
+        """Format the rule for an escalation error: `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`."""
         parts = (
             ("APIGroups", self.groups),
             ("Resources", self.resources),
@@ -42,7 +42,7 @@ class RbacRule:
         return "{" + ", ".join(f"{name}:{quoted_list(values)}" for name, values in parts if values) + "}"
 
     def concerns(self, asked: RequestAttributes) -> bool:
-        """Does the rule allow this, for some name at least?"""
+        """Return True if the rule matches the request, ignoring resourceNames."""
         if not _has(self.verbs, asked.verb):
             return False
         if asked.path:
@@ -50,7 +50,7 @@ class RbacRule:
         return _has(self.groups, asked.group) and self._has_resource(asked.resource, asked.subresource)
 
     def allows(self, asked: RequestAttributes) -> bool:
-        """Does the rule allow this? A rule with names allows nothing that has no name, as a list or a create."""
+        """Return True if the rule allows the request. A rule with resourceNames never allows a request without a name."""
         return self.concerns(asked) and (bool(asked.path) or not self.names or asked.name in self.names)
 
     def _has_resource(self, resource: str, subresource: str) -> bool:
@@ -59,7 +59,7 @@ class RbacRule:
         return _has(self.resources, f"{resource}/{subresource}") or f"*/{subresource}" in self.resources
 
     def parts(self) -> Iterator["RbacRule"]:
-        """The rule as rules of one verb, one resource and at most one name each."""
+        """Split the rule into rules with one verb, one resource and at most one name each."""
         for group, resource, verb in product(self.groups, self.resources, self.verbs):
             for name in self.names or (None,):
                 yield RbacRule((verb,), (group,), (resource,), () if name is None else (name,))
@@ -67,7 +67,7 @@ class RbacRule:
             yield RbacRule((verb,), urls=(url,))
 
     def covers(self, part: "RbacRule") -> bool:
-        """Does the rule give all that one of the `parts` of another gives?"""
+        """Return True if this rule allows everything that `part` allows. `part` comes from `parts`."""
         return (
             _has_all(self.verbs, part.verbs)
             and _has_all(self.groups, part.groups)

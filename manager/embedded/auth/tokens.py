@@ -24,7 +24,7 @@ from manager.embedded.storage.store import StoreKey
 
 ISSUER = "https://kubernetes.default.svc"
 AUDIENCE = ISSUER
-"""Whom a token is for when nobody says: this server."""
+"""The default audience of a token: this server."""
 
 LEEWAY = timedelta(minutes=1)
 EXTRA = "authentication.kubernetes.io/"
@@ -33,12 +33,12 @@ _HEADER = {"alg": "HS256", "typ": "JWT"}
 
 
 class BadToken(Exception):
-    """A token that proves nothing; the text says why, to whoever may ask for a TokenReview."""
+    """The token is invalid. The message says why, and is returned in a TokenReview."""
 
 
 @dataclass(frozen=True, slots=True)
 class BoundObject:
-    """The object besides the account that must live for a token to be good."""
+    """An object that must exist, in addition to the ServiceAccount, for a token to be valid."""
 
     resource: str  # pods, secrets, nodes
     name: str
@@ -49,7 +49,7 @@ _CLAIM = {"pods": "pod", "secrets": "secret", "nodes": "node"}
 
 
 class Tokens:
-    """Makes and checks tokens. `key` is the secret of this server, 32 bytes that stay with its data."""
+    """Issues and verifies tokens. `key` is the server's 32-byte signing secret, which is stored with its data."""
 
     def __init__(self, key: bytes, objects: Objects, clock: Callable[[], datetime]) -> None:
         self._key = key
@@ -57,7 +57,7 @@ class Tokens:
         self._clock = clock
 
     def issue(self, account: Manifest, *, audiences: Sequence[str], seconds: int, bound: BoundObject | None = None) -> str:
-        """A token of a stored ServiceAccount that is good for `seconds` from now."""
+        """Issue a token for a stored ServiceAccount. It expires after `seconds`."""
         metadata = account["metadata"]
         now = int(self._clock().timestamp())
         private: Manifest = {
@@ -80,9 +80,10 @@ class Tokens:
         return f"{signed}.{self._signature(signed)}"
 
     def user(self, token: str, audiences: Sequence[str] = (AUDIENCE,)) -> tuple[User, tuple[str, ...]]:
-        """Whose token it is, and for which of the wanted audiences it is good.
+        """Return the user of a token, and the requested audiences for which it is valid.
 
-        Raises BadToken when it was not made here, has expired, is for somebody else, or when its account is gone or another one.
+        Raises BadToken if the signature is wrong, the token has expired, no audience matches, or its ServiceAccount or bound
+        object was deleted or recreated.
         """
         claims = self._claims(token)
         good = tuple(audience for audience in claims["aud"] if audience in audiences)
@@ -90,16 +91,16 @@ class Tokens:
             raise BadToken(
                 f"token audiences {quoted_list(claims['aud'])} is invalid for the target audiences {quoted_list(audiences)}"
             )
-        self._in_time(claims)
+        self._check_validity_period(claims)
         private = claims[PRIVATE]
         namespace, account = private["namespace"], private["serviceaccount"]
-        self._alive("serviceaccounts", namespace, account)
+        self._check_exists("serviceaccounts", namespace, account)
         extra = {f"{EXTRA}credential-id": (f"JTI={claims['jti']}",)}
         for resource, claim in _CLAIM.items():
             if claim in private:
-                # A Pod's node is told, and need not be there.
+                # The node of a Pod is only reported. It does not have to exist.
                 if resource != "nodes" or "pod" not in private:
-                    self._alive(resource, "" if resource == "nodes" else namespace, private[claim])
+                    self._check_exists(resource, "" if resource == "nodes" else namespace, private[claim])
                 if resource != "secrets":
                     extra |= {f"{EXTRA}{claim}-{part}": (private[claim][part],) for part in ("name", "uid")}
         groups = ("system:serviceaccounts", f"system:serviceaccounts:{namespace}", AUTHENTICATED)
@@ -111,18 +112,18 @@ class Tokens:
             raise BadToken("invalid bearer token")
         try:
             return orjson.loads(_decode(signed.partition(".")[2]))
-        except (Error, orjson.JSONDecodeError) as error:  # pragma: no cover - what we signed can be read
+        except (Error, orjson.JSONDecodeError) as error:  # pragma: no cover - a correctly signed token is well-formed
             raise BadToken("invalid bearer token") from error
 
-    def _in_time(self, claims: Manifest) -> None:
+    def _check_validity_period(self, claims: Manifest) -> None:
         now = self._clock().timestamp()
         if now > claims["exp"] + LEEWAY.total_seconds():
             raise BadToken("service account token has expired")
         if now < claims["nbf"] - LEEWAY.total_seconds():
             raise BadToken("service account token is not valid yet")
 
-    def _alive(self, resource: str, namespace: str, claimed: Manifest) -> None:
-        """The object that a token was made for must still be that object, and not have been on its way out for a minute."""
+    def _check_exists(self, resource: str, namespace: str, claimed: Manifest) -> None:
+        """Raise BadToken if the object is missing, has another UID, or has been terminating for more than a minute."""
         live = self._objects.read(StoreKey(resource, namespace, claimed["name"]))
         if live is None:
             raise BadToken("service account token has been invalidated")

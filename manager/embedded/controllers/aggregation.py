@@ -16,13 +16,13 @@ MANAGER = "clusterrole-aggregation-controller"
 
 
 class Aggregation:
-    """Keeps the rules."""
+    """The ClusterRole aggregation controller."""
 
     def __init__(self, server: ApiServer) -> None:
         self._server = server
 
     def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
-        """The changed role itself, and the aggregated roles that select it or selected it before."""
+        """Return the changed role, and the aggregated roles that select it or selected it before."""
         if change.stored.key.resource != ROLES:
             return ()
         labels = [state.labels for state in (change.stored, change.previous) if state is not None]
@@ -34,7 +34,7 @@ class Aggregation:
         return [change.stored.key, *selecting]
 
     def sync(self, key: StoreKey) -> bool:
-        """Write the rules of one role."""
+        """Update the rules of one aggregated role."""
         role = self._server.store.read(key)
         served = self._server.registry.find(GROUP, "v1", "clusterroles")
         if role is None or served is None or not role.get("aggregationRule"):

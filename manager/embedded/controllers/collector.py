@@ -23,31 +23,31 @@ ABSENT_NAMESPACE = "OwnerRefInvalidNamespace"
 
 @dataclass(slots=True)
 class _Owners:
-    """The owner references of an object, by what became of the owners."""
+    """The owner UIDs of an object, grouped by the state of the owner."""
 
-    solid: list[str] = field(default_factory=list)  # uids
-    waiting: list[str] = field(default_factory=list)  # of owners that wait for their dependents
+    solid: list[str] = field(default_factory=list)  # owners that exist
+    waiting: list[str] = field(default_factory=list)  # owners in foreground deletion
     gone: list[str] = field(default_factory=list)
-    misplaced: list[Manifest] = field(default_factory=list)  # those of `gone` that are in another namespace
+    misplaced: list[Manifest] = field(default_factory=list)  # the references in `gone` whose owner is in another namespace
 
 
 class Collector:
-    """Keeps who owns whom, by uid."""
+    """The garbage collector. It tracks owners and dependents by UID."""
 
     def __init__(self, server: ApiServer) -> None:
         self._server = server
         self._keys: dict[str, StoreKey] = {}
         self._dependents: dict[str, set[StoreKey]] = {}
-        self._owned: dict[StoreKey, frozenset[str]] = {}
+        self._owner_uids: dict[StoreKey, frozenset[str]] = {}
 
-    # What changed.
+    # Tracking changes.
 
     def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
-        """Whatever has owners, ends, or depends on something that ended."""
+        """Update the ownership graph, and return the objects that the change may affect."""
         stored = change.stored
         metadata = self._server.store.decode(stored)["metadata"]
         uid, key = metadata["uid"], stored.key
-        before = self._owned.get(key, frozenset())
+        before = self._owner_uids.get(key, frozenset())
         if change.kind is ChangeType.DELETED:
             self._keys.pop(uid, None)
             self._link(key, frozenset())
@@ -57,12 +57,12 @@ class Collector:
         self._link(key, owners)
         released = self._owners(before - owners)
         if metadata.get("deletionTimestamp"):
-            # Its dependents may have to go before it, and its owners may have waited for this.
+            # Its dependents may have to be deleted first, and its owners may be waiting for it.
             return [key, *self._owners(owners), *released]
         return [key, *released] if owners else released
 
     def _link(self, key: StoreKey, owners: frozenset[str]) -> None:
-        for uid in self._owned.pop(key, frozenset()) - owners:
+        for uid in self._owner_uids.pop(key, frozenset()) - owners:
             known = self._dependents.get(uid)
             if known is not None:
                 known.discard(key)
@@ -71,40 +71,40 @@ class Collector:
         for uid in owners:
             self._dependents.setdefault(uid, set()).add(key)
         if owners:
-            self._owned[key] = owners
+            self._owner_uids[key] = owners
 
     def _owners(self, uids: Iterable[str]) -> list[StoreKey]:
         return [self._keys[uid] for uid in uids if uid in self._keys]
 
-    # What there is to do.
+    # Reconciling.
 
     def sync(self, key: StoreKey) -> bool:
-        """Look at one object."""
+        """Reconcile one object."""
         live = self._server.store.read(key)
         if live is None:
             return True
         served = self._kind(key)
         if served is None:
-            return True  # its definition is gone; nobody can write it
+            return True  # its CRD was deleted, so it cannot be written
         metadata = live["metadata"]
         if metadata.get("deletionTimestamp"):
-            return self._ending(key, live, served)
+            return self._sync_terminating(key, live, served)
         if metadata.get("ownerReferences"):
-            self._judge(key, live, served)
+            self._collect(key, live, served)
         return True
 
-    def _ending(self, key: StoreKey, live: Manifest, served: Served) -> bool:
+    def _sync_terminating(self, key: StoreKey, live: Manifest, served: Served) -> bool:
         finalizers = live["metadata"].get("finalizers") or ()
         uid = live["metadata"]["uid"]
         if ORPHANING in finalizers:
             for dependent in sorted(self._dependents.get(uid, ())):
-                self._unown(dependent, [uid])
+                self._remove_owner_references(dependent, [uid])
             self._drop_finalizer(key, served, ORPHANING)
         elif FOREGROUND_DELETION in finalizers:
-            self._foreground(key, uid, served)
+            self._delete_dependents(key, uid, served)
         return True
 
-    def _foreground(self, key: StoreKey, uid: str, served: Served) -> None:
+    def _delete_dependents(self, key: StoreKey, uid: str, served: Served) -> None:
         blocking = 0
         for dependent in sorted(self._dependents.get(uid, ())):
             live = self._server.store.read(dependent)
@@ -112,20 +112,20 @@ class Collector:
             if live is None or kind is None:
                 continue
             if not live["metadata"].get("deletionTimestamp"):
-                self._judge(dependent, live, kind)
+                self._collect(dependent, live, kind)
             if self._server.store.get(dependent) is not None and _blocks(live, uid):
                 blocking += 1
         if not blocking:
             self._drop_finalizer(key, served, FOREGROUND_DELETION)
 
-    def _judge(self, key: StoreKey, live: Manifest, served: Served) -> None:
-        """Delete what has no owner left; take the references to owners that are gone off what has."""
-        owners = self._sorted(key, live)
+    def _collect(self, key: StoreKey, live: Manifest, served: Served) -> None:
+        """Delete the object if it has no owner left. Otherwise, remove its references to deleted owners."""
+        owners = self._classify_owners(key, live)
         for reference in owners.misplaced:
-            self._complain(key, live, reference)
+            self._report_invalid_owner(key, live, reference)
         if owners.solid:
             if owners.gone or owners.waiting:
-                self._unown(key, [*owners.gone, *owners.waiting])
+                self._remove_owner_references(key, [*owners.gone, *owners.waiting])
             return
         if not owners.gone and not owners.waiting:
             return
@@ -140,13 +140,13 @@ class Collector:
         how = deleting(NAME, uid=uid, propagation=policy)
         self._server.verbs.delete(Target(served, key.namespace, key.name), how)
 
-    def _sorted(self, key: StoreKey, live: Manifest) -> _Owners:
+    def _classify_owners(self, key: StoreKey, live: Manifest) -> _Owners:
         owners = _Owners()
         for reference in live["metadata"].get("ownerReferences") or ():
             uid = reference["uid"]
             served = self._server.registry.named(reference["apiVersion"], reference["kind"])
             if served is None or (served.namespaced and not key.namespace):
-                # Nobody can tell whether it is there: nothing is deleted on a guess.
+                # The owner cannot be looked up. Assume that it exists, so that nothing is deleted by mistake.
                 owners.solid.append(uid)
                 continue
             place = StoreKey(place_of(served), key.namespace if served.namespaced else "", reference["name"])
@@ -155,18 +155,18 @@ class Collector:
                 owners.gone.append(uid)
                 if uid in self._keys and self._keys[uid].namespace != place.namespace:
                     owners.misplaced.append(reference)
-            elif _waits(owner):
+            elif _in_foreground_deletion(owner):
                 owners.waiting.append(uid)
             else:
                 owners.solid.append(uid)
         return owners
 
-    # How it is done.
+    # Helpers.
 
     def _kind(self, key: StoreKey) -> Served | None:
         return next((served for served in self._server.registry.stored() if place_of(served) == key.resource), None)
 
-    def _unown(self, key: StoreKey, uids: Iterable[str]) -> None:
+    def _remove_owner_references(self, key: StoreKey, uids: Iterable[str]) -> None:
         served = self._kind(key)
         if served is None or self._server.store.get(key) is None:
             return
@@ -174,18 +174,20 @@ class Collector:
 
         def without(live: Manifest) -> Manifest:
             kept = [each for each in live["metadata"].get("ownerReferences") or () if each["uid"] not in gone]
-            return _with(live, "ownerReferences", kept)
+            return _with_metadata_list(live, "ownerReferences", kept)
 
         self._server.verbs.change(Target(served, key.namespace, key.name), without, acting(NAME))
 
     def _drop_finalizer(self, key: StoreKey, served: Served, finalizer: str) -> None:
         def without(live: Manifest) -> Manifest:
-            return _with(live, "finalizers", [each for each in live["metadata"].get("finalizers") or () if each != finalizer])
+            return _with_metadata_list(
+                live, "finalizers", [each for each in live["metadata"].get("finalizers") or () if each != finalizer]
+            )
 
         self._server.verbs.change(Target(served, key.namespace, key.name), without, acting(NAME))
 
-    def _complain(self, key: StoreKey, live: Manifest, reference: Manifest) -> None:
-        """Say in an Event that an owner was named where it cannot be."""
+    def _report_invalid_owner(self, key: StoreKey, live: Manifest, reference: Manifest) -> None:
+        """Create an Event about an owner reference that points to another namespace."""
         events = self._server.registry.find("", "v1", "events")
         metadata = live["metadata"]
         namespace = key.namespace or "default"
@@ -210,15 +212,15 @@ class Collector:
             try:
                 self._server.verbs.create(Target(events, namespace), event, acting(NAME))
             except StatusError:
-                return  # an Event is a courtesy; in a namespace that ends nobody reads it
+                return  # Events are best effort; the namespace may be terminating
 
 
-def _with(live: Manifest, field_: str, values: list[object]) -> Manifest:
+def _with_metadata_list(live: Manifest, field_: str, values: list[object]) -> Manifest:
     metadata = {key: value for key, value in live["metadata"].items() if key != field_}
     return live | {"metadata": metadata | ({field_: values} if values else {})}
 
 
-def _waits(owner: Manifest) -> bool:
+def _in_foreground_deletion(owner: Manifest) -> bool:
     metadata = owner["metadata"]
     return bool(metadata.get("deletionTimestamp")) and FOREGROUND_DELETION in (metadata.get("finalizers") or ())
 

@@ -8,7 +8,7 @@ from apis.meta import Manifest
 def with_condition(
     conditions: Sequence[Manifest], now: str, kind: str, status: bool, reason: str, message: str
 ) -> list[Manifest]:
-    """The conditions with one set. Its time changes only when its status does."""
+    """Return the conditions with one added or replaced. Its lastTransitionTime changes only if its status does."""
     told = "True" if status else "False"
     known = next((each for each in conditions if each["type"] == kind), None)
     since = known["lastTransitionTime"] if known is not None and known["status"] == told else now
@@ -19,5 +19,5 @@ def with_condition(
 
 
 def holds(conditions: Sequence[Manifest], kind: str) -> bool:
-    """Is a condition there and True?"""
+    """Return True if the condition exists and has the status True."""
     return any(each["type"] == kind and each["status"] == "True" for each in conditions)

@@ -13,24 +13,24 @@ from manager.embedded.controllers.work import ControlLoop
 from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
 
 AT_ONCE = 50
-"""Pieces of work between two looks at the requests that wait."""
+"""The number of work items to process before yielding to waiting requests."""
 
 RETRY = 1.0
-"""Seconds until work that failed is tried again; doubled each time, up to `LONGEST`."""
+"""The delay in seconds before a failed work item is retried. It doubles each time, up to `LONGEST`."""
 LONGEST = 30.0
 
 Work = tuple[ControlLoop, StoreKey]
 
 
 class Controllers:
-    """All controllers.
+    """Runs all controllers from one work queue.
 
-    Guarantees: one piece of work is one step. Work on an object that is already waiting is not queued twice.
+    Each work item is processed atomically. An item that is already in the queue is not added again.
     """
 
     def __init__(self, server: ApiServer, *, authority: str) -> None:
         self._server = server
-        self._parts: tuple[ControlLoop, ...] = (
+        self._controllers: tuple[ControlLoop, ...] = (
             CrdController(server),
             Namespaces(server, authority),
             Aggregation(server),
@@ -40,28 +40,28 @@ class Controllers:
         self._queue: dict[Work, None] = {}
         self._failures: dict[Work, int] = {}
         self._parked: dict[Work, None] = {}
-        self._later: dict[Work, asyncio.TimerHandle] = {}
+        self._retry_timers: dict[Work, asyncio.TimerHandle] = {}
         self._loop: asyncio.AbstractEventLoop | None = None
         self._ticking = False
-        self._deaf = server.store.listen(self._hear)
-        self._know()
+        self._stop_listening = server.store.listen(self._on_change)
+        self._queue_existing_objects()
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Work between requests from now on."""
+        """Start processing the queue between requests."""
         self._loop = loop
-        self._nudge()
+        self._schedule_tick()
 
     def stop(self) -> None:
-        """Work no more."""
-        self._deaf()
+        """Stop all controllers."""
+        self._stop_listening()
         self._loop = None
-        for timer in self._later.values():
+        for timer in self._retry_timers.values():
             timer.cancel()
 
     def run(self, limit: int = 1_000_000) -> bool:
-        """Do what there is to do, up to a number of pieces of work. True when some is left.
+        """Process at most `limit` work items. Return True if any remain.
 
-        Without a loop, whose timers would do that, what could not be done last time is tried again first.
+        Without an event loop there are no retry timers, so this also retries the items that failed in the previous run.
         """
         self._queue |= self._parked
         self._parked = {}
@@ -70,27 +70,27 @@ class Controllers:
                 return False
             work = next(iter(self._queue))
             del self._queue[work]
-            self._do(work)
+            self._process(work)
         return bool(self._queue)
 
-    def _know(self) -> None:
-        """Look at everything that is there, as if it had just come; definitions first, since others need their kinds."""
+    def _queue_existing_objects(self) -> None:
+        """Queue every stored object as if it were new. CRDs come first, because other objects need their kinds."""
         store = self._server.store
         resources = sorted(store.resources(), key=lambda resource: not resource.startswith("customresourcedefinitions."))
         for resource in resources:
             for stored in store.members(resource):
-                self._hear(StoreChange(ChangeType.ADDED, stored, None))
+                self._on_change(StoreChange(ChangeType.ADDED, stored, None))
             if resource.startswith("customresourcedefinitions."):
                 self.run()
 
-    def _hear(self, change: StoreChange) -> None:
-        for part in self._parts:
+    def _on_change(self, change: StoreChange) -> None:
+        for part in self._controllers:
             for key in part.concerns(change):
                 self._queue[part, key] = None
         if self._queue:
-            self._nudge()
+            self._schedule_tick()
 
-    def _nudge(self) -> None:
+    def _schedule_tick(self) -> None:
         if self._loop is not None and not self._ticking:
             self._ticking = True
             self._loop.call_soon(self._tick)
@@ -98,32 +98,32 @@ class Controllers:
     def _tick(self) -> None:
         self._ticking = False
         if self._loop is not None and self.run(AT_ONCE):
-            self._nudge()
+            self._schedule_tick()
 
-    def _do(self, work: Work) -> None:
+    def _process(self, work: Work) -> None:
         controller, key = work
-        timer = self._later.pop(work, None)
+        timer = self._retry_timers.pop(work, None)
         if timer is not None:
             timer.cancel()
         try:
             done = controller.sync(key)
         except StatusError:
-            # Somebody was faster, or something is in the way that may go: the state decides again.
+            # A conflict or a rejection may be temporary, so retry later.
             done = False
         if done:
             self._failures.pop(work, None)
         else:
-            self._again(work)
+            self._retry_later(work)
 
-    def _again(self, work: Work) -> None:
+    def _retry_later(self, work: Work) -> None:
         failures = self._failures[work] = self._failures.get(work, 0) + 1
         if self._loop is None:
             self._parked[work] = None
         else:
             delay = min(LONGEST, RETRY * 2.0 ** (failures - 1))
-            self._later[work] = self._loop.call_later(delay, self._due, work)
+            self._retry_timers[work] = self._loop.call_later(delay, self._requeue, work)
 
-    def _due(self, work: Work) -> None:
-        self._later.pop(work, None)
+    def _requeue(self, work: Work) -> None:
+        self._retry_timers.pop(work, None)
         self._queue[work] = None
-        self._nudge()
+        self._schedule_tick()

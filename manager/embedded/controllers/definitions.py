@@ -19,17 +19,17 @@ SERVER = RequestOptions(User("system:apiserver", groups=(MASTERS,)), manager="ku
 
 
 class CrdController:
-    """Serves what is defined."""
+    """Registers the kinds that CRDs define."""
 
     def __init__(self, server: ApiServer) -> None:
         self._server = server
-        self._served: dict[str, Manifest] = {}  # the specs for which kinds are served
+        self._served: dict[str, Manifest] = {}  # the spec that is currently served for each CRD
 
     def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
-        """A definition that changed, one that waits for names, or one whose last instance may have gone."""
+        """Return all CRDs if a CRD changed, or the CRD of a changed custom resource."""
         key = change.stored.key
         if key.resource == CRDS:
-            # A name that was let go may be another's.
+            # Another CRD may be waiting for a name that this one released.
             return [key, *(StoreKey(CRDS, "", name) for name in self._names() if name != key.name)]
         group = key.resource.partition(".")[2]
         return [StoreKey(CRDS, "", key.resource)] if group and self._server.store.get(StoreKey(CRDS, "", key.resource)) else ()
@@ -38,14 +38,14 @@ class CrdController:
         return [stored.key.name for stored in self._server.store.members(CRDS)]
 
     def sync(self, key: StoreKey) -> bool:
-        """Look after one definition."""
+        """Reconcile one CRD."""
         crd = self._server.store.read(key)
         if crd is None:
             if self._served.pop(key.name, None) is not None:
                 self._server.registry.define(key.name, ())
             return True
         if is_ending(crd):
-            return self._end(key, crd)
+            return self._finalize(key, crd)
         return self._accept(key, crd)
 
     def _accept(self, key: StoreKey, crd: Manifest) -> bool:
@@ -63,7 +63,7 @@ class CrdController:
             conditions = with_condition(conditions, now, "Established", False, "NotAccepted", "not all names are accepted")
         wanted = status | {"conditions": conditions, "acceptedNames": naming.accepted}
         if wanted != status:
-            crd = self._write(key, wanted)
+            crd = self._write_status(key, wanted)
         if established:
             self._serve(key.name, crd)
         return True
@@ -75,8 +75,8 @@ class CrdController:
             self._served[name] = wanted
             self._server.registry.define(name, definitions.served_of(crd))
 
-    def _end(self, key: StoreKey, crd: Manifest) -> bool:
-        """Delete the instances; when the last is gone, the definition may go."""
+    def _finalize(self, key: StoreKey, crd: Manifest) -> bool:
+        """Delete the custom resources of a terminating CRD. Remove its finalizer when none remain."""
         served = next(iter(self._server.registry.of_definition(key.name)), None)
         done = True
         if served is not None:
@@ -86,23 +86,23 @@ class CrdController:
                 try:
                     self._server.verbs.delete(target, DeleteOptions(SERVER))
                 except StatusError:
-                    done = False  # a policy is in the way: try again
+                    done = False  # a policy denied the deletion; retry later
             if self._server.store.count(served.resource):
-                self._terminating(key, crd)
+                self._set_terminating(key, crd)
                 return done
         finalizers = [each for each in crd["metadata"].get("finalizers") or () if each != CLEANUP]
         self._change(key, lambda live: live | {"metadata": live["metadata"] | {"finalizers": finalizers}}, "")
         return True
 
-    def _terminating(self, key: StoreKey, crd: Manifest) -> None:
+    def _set_terminating(self, key: StoreKey, crd: Manifest) -> None:
         status = crd.get("status") or {}
         told = ("InstanceDeletionInProgress", "CustomResource deletion is in progress")
         now = stamp(self._server.clock())
         conditions = with_condition(status.get("conditions") or [], now, "Terminating", True, *told)
         if conditions != status.get("conditions"):
-            self._write(key, status | {"conditions": conditions})
+            self._write_status(key, status | {"conditions": conditions})
 
-    def _write(self, key: StoreKey, status: Manifest) -> Manifest:
+    def _write_status(self, key: StoreKey, status: Manifest) -> Manifest:
         return self._change(key, lambda live: live | {"status": status}, "status")
 
     def _change(self, key: StoreKey, make: Callable[[Manifest], Manifest], subresource: str) -> Manifest:

@@ -25,8 +25,8 @@ ROOT_CA_NOTE = (
 
 
 @dataclass(slots=True)
-class _Left:
-    """What is left in a namespace after a round."""
+class _Remaining:
+    """The content that remains in a namespace after one deletion pass."""
 
     remaining: dict[str, int] = field(default_factory=dict)  # by resource
     finalizers: dict[str, int] = field(default_factory=dict)
@@ -34,7 +34,7 @@ class _Left:
 
 
 class Namespaces:
-    """`authority` is the CA that namespaces publish, as PEM."""
+    """The namespace controller. `authority` is the PEM CA certificate that it publishes in each namespace."""
 
     def __init__(self, server: ApiServer, authority: str) -> None:
         self._server = server
@@ -42,7 +42,7 @@ class Namespaces:
         self._ending: set[str] = set()  # uids
 
     def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
-        """A namespace, and what happens in one that ends or misses what it should hold."""
+        """Return the namespace if it or one of its default objects changed, or if its content changed during deletion."""
         key = change.stored.key
         if key.resource == NAMESPACES:
             return [key]
@@ -56,23 +56,23 @@ class Namespaces:
         return [home] if ours or (change.kind is not ChangeType.ADDED and _terminating(namespace)) else ()
 
     def sync(self, key: StoreKey) -> bool:
-        """Look after one namespace."""
+        """Reconcile one namespace."""
         namespace = self._server.store.read(key)
         if namespace is None:
             return True
         if not _terminating(namespace):
-            self._fill(key.name)
+            self._create_default_objects(key.name)
             return True
         uid = namespace["metadata"]["uid"]
         if uid not in self._ending:
-            # As the real one, it lets a moment pass, in which clients can still delete by name what they see.
+            # Wait briefly, like the real controller, so that clients can still delete the objects that they listed.
             self._ending.add(uid)
             return False
-        return self._end(key, namespace)
+        return self._finalize(key, namespace)
 
-    # A new one.
+    # Active namespaces.
 
-    def _fill(self, name: str) -> None:
+    def _create_default_objects(self, name: str) -> None:
         store = self._server.store
         if store.get(_account(name)) is None:
             account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}}
@@ -95,27 +95,27 @@ class Namespaces:
         assert served is not None  # noqa: S101 - it is built in
         return served
 
-    # One that ends.
+    # Terminating namespaces.
 
-    def _end(self, key: StoreKey, namespace: Manifest) -> bool:
-        left = self._clear(key.name)
+    def _finalize(self, key: StoreKey, namespace: Manifest) -> bool:
+        left = self._delete_content(key.name)
         if left.failures or left.remaining:
-            self._tell(key, namespace, left)
-            # What goes by itself is heard of; what is in the way may go unheard.
+            self._update_conditions(key, namespace, left)
+            # Remaining objects trigger a sync when they are removed. A failed deletion triggers none, so it needs a retry.
             return not left.failures
         finalizers = [each for each in (namespace.get("spec") or {}).get("finalizers") or () if each != FINALIZER]
         target = Target(self._kind(NAMESPACES), key.name, key.name, "finalize")
-        done = self._server.verbs.change(target, lambda live: _finalized(live, finalizers), acting(CONTROLLER))
+        done = self._server.verbs.change(target, lambda live: _with_finalizers(live, finalizers), acting(CONTROLLER))
         if done.deleted:
             self._ending.discard(namespace["metadata"]["uid"])
         return True
 
-    def _clear(self, name: str) -> _Left:
-        left = _Left()
+    def _delete_content(self, name: str) -> _Remaining:
+        left = _Remaining()
         for served, key in list(self._content(name)):
             live = self._server.store.read(key)
             if live is None:
-                continue  # it went with another
+                continue  # it was already deleted
             if not live["metadata"].get("deletionTimestamp"):
                 try:
                     self._server.verbs.delete(Target(served, name, key.name), deleting(CONTROLLER, propagation="Background"))
@@ -133,7 +133,7 @@ class Namespaces:
                 for stored in self._server.store.members(place_of(served), name):
                     yield served, stored.key
 
-    def _tell(self, key: StoreKey, namespace: Manifest, left: _Left) -> None:
+    def _update_conditions(self, key: StoreKey, namespace: Manifest, left: _Remaining) -> None:
         status = namespace.get("status") or {}
         now = stamp(self._server.clock())
         conditions = status.get("conditions") or []
@@ -145,7 +145,7 @@ class Namespaces:
             self._server.verbs.change(target, lambda live: live | {"status": new}, acting(CONTROLLER))
 
 
-def _conditions(left: _Left) -> Iterator[tuple[str, bool, str, str]]:
+def _conditions(left: _Remaining) -> Iterator[tuple[str, bool, str, str]]:
     yield "NamespaceDeletionDiscoveryFailure", False, "ResourcesDiscovered", "All resources successfully discovered"
     parsed = "All legacy kube types successfully parsed"
     yield "NamespaceDeletionGroupVersionParsingFailure", False, "ParsedGroupVersions", parsed
@@ -157,7 +157,9 @@ def _conditions(left: _Left) -> Iterator[tuple[str, bool, str, str]]:
         said = "All content successfully deleted, may be waiting on finalization"
         yield "NamespaceDeletionContentFailure", False, "ContentDeleted", said
     if left.remaining:
-        listed = ", ".join(f"{_dotted(name)} has {count} resource instances" for name, count in sorted(left.remaining.items()))
+        listed = ", ".join(
+            f"{_with_group_dot(name)} has {count} resource instances" for name, count in sorted(left.remaining.items())
+        )
         yield "NamespaceContentRemaining", True, "SomeResourcesRemain", f"Some resources are remaining: {listed}"
     else:
         yield "NamespaceContentRemaining", False, "ContentRemoved", "All content successfully removed"
@@ -170,12 +172,12 @@ def _conditions(left: _Left) -> Iterator[tuple[str, bool, str, str]]:
         yield "NamespaceFinalizersRemaining", False, "ContentHasNoFinalizers", said
 
 
-def _dotted(resource: str) -> str:
-    """As the real controller writes it: `configmaps.`, with the dot before a group that is empty."""
+def _with_group_dot(resource: str) -> str:
+    """Format a resource like the real controller, which keeps the dot before an empty group: `configmaps.`."""
     return resource if "." in resource else f"{resource}."
 
 
-def _finalized(live: Manifest, finalizers: list[str]) -> Manifest:
+def _with_finalizers(live: Manifest, finalizers: list[str]) -> Manifest:
     spec = {key: value for key, value in (live.get("spec") or {}).items() if key != "finalizers"}
     return live | {"spec": spec | ({"finalizers": finalizers} if finalizers else {})}
 

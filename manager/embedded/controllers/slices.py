@@ -18,13 +18,13 @@ CONTROLLER = "endpointslice-controller.k8s.io"
 
 
 class Slices:
-    """Keeps them; the garbage collector takes them away."""
+    """Creates and updates EndpointSlices. The garbage collector deletes them."""
 
     def __init__(self, server: ApiServer) -> None:
         self._server = server
 
     def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
-        """A Service, and the slice of one."""
+        """Return the changed Service, or the Service of a changed EndpointSlice."""
         key = change.stored.key
         if key.resource == SERVICES:
             return [key]
@@ -33,30 +33,30 @@ class Slices:
         return ()
 
     def sync(self, key: StoreKey) -> bool:
-        """Look after one Service."""
+        """Reconcile one Service."""
         service = self._server.store.read(key)
         served = self._server.registry.find(GROUP, "v1", "endpointslices")
         if service is None or served is None or not (service.get("spec") or {}).get("selector"):
             return True
         if service["metadata"].get("deletionTimestamp"):
             return True
-        found = self._of(key)
+        found = self._find_slice(key)
         if found is None:
             manifest = {"apiVersion": f"{GROUP}/v1", "kind": "EndpointSlice", "addressType": "IPv4"}
             metadata = _metadata(service) | {"generateName": f"{key.name}-", "ownerReferences": [_owner(service)]}
             empty: Manifest = {"metadata": metadata, "endpoints": [], "ports": []}
             self._server.verbs.create(Target(served, key.namespace), manifest | empty, acting(NAME))
         else:
-            self._follow(served, found, service)
+            self._update_labels(served, found, service)
         return True
 
-    def _of(self, service: StoreKey) -> StoreKey | None:
+    def _find_slice(self, service: StoreKey) -> StoreKey | None:
         for stored in self._server.store.members(SLICES, service.namespace):
             if stored.labels.get(OF_SERVICE) == service.name and stored.labels.get(MANAGED_BY) == CONTROLLER:
                 return stored.key
         return None
 
-    def _follow(self, served: Served, key: StoreKey, service: Manifest) -> None:
+    def _update_labels(self, served: Served, key: StoreKey, service: Manifest) -> None:
         wanted = _metadata(service)
         live = self._server.store.read(key) or {"metadata": {}}
         if {field: live["metadata"].get(field) for field in wanted} != wanted:

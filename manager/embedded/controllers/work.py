@@ -12,25 +12,25 @@ SYSTEM = "kube-system"
 
 
 class ControlLoop(Protocol):
-    """One of them."""
+    """A control plane controller."""
 
     def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
-        """What a change gives to do; it writes nothing."""
+        """Return the keys to reconcile after a change. This must not write to the store."""
 
     def sync(self, key: StoreKey) -> bool:
-        """Do what there is to do about one object. False: it has to be tried again after a while. Raises StatusError likewise."""
+        """Reconcile one object. Return False or raise StatusError to be retried later."""
 
 
 def account(name: str) -> User:
-    """The ServiceAccount that a controller acts as, like those of the real ones."""
+    """Return the ServiceAccount user of a controller, named as in a real cluster."""
     return User(f"system:serviceaccount:{SYSTEM}:{name}", groups=(ACCOUNTS, f"{ACCOUNTS}:{SYSTEM}", AUTHENTICATED))
 
 
 def acting(name: str, *, manager: str = "kube-controller-manager") -> RequestOptions:
-    """How a controller writes."""
+    """Return the options for a write by a controller."""
     return RequestOptions(account(name), manager=manager)
 
 
 def deleting(name: str, *, uid: str | None = None, propagation: str | None = None) -> DeleteOptions:
-    """How a controller deletes."""
+    """Return the options for a delete by a controller."""
     return DeleteOptions(acting(name), uid=uid, propagation=propagation)

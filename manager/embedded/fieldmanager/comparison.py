@@ -20,7 +20,7 @@ SAME = Difference({}, {}, {})
 
 
 def compare(old: Any, new: Any, of: MergeType) -> Difference:
-    """The difference between two values of one type. What both have as the same object is not looked at."""
+    """Return the difference between two values of one type. Parts that are the same Python object are skipped."""
     if old is new:
         return SAME
     kind, other = old.__class__, new.__class__
@@ -34,7 +34,7 @@ def compare(old: Any, new: Any, of: MergeType) -> Difference:
     if old is not None and new is not None and part == new_part:
         return SAME if same(old, new) else _MODIFIED
     result = _compare_as(new_part, old, new, of)
-    # Null is whatever the type may be. When that is more than what the other value is, both readings count.
+    # Null can stand for any form of the type. If the type allows several forms, compare both ways.
     whole = sum((of.map, bool(of.scalar), of.list_type is not None)) > 1
     if part != new_part or (whole and (old is None) is not (new is None)):
         result = _sum(_compare_as(part, old, new, of), result)
@@ -42,7 +42,7 @@ def compare(old: Any, new: Any, of: MergeType) -> Difference:
 
 
 def _compare_as(part: str, old: Any, new: Any, of: MergeType) -> Difference:
-    """The comparison of two values that are read as a map, a list or a scalar; what is none counts as empty."""
+    """Compare two values as maps, lists or scalars. A value of another form counts as empty."""
     if part == "map":
         mine, theirs = old if isinstance(old, dict) else {}, new if isinstance(new, dict) else {}
         if of.granular and (mine or theirs):
@@ -100,7 +100,7 @@ def _compare_lists(old: list[Any], new: list[Any], of: MergeType) -> Difference:
     before, after = grouped(old, of), grouped(new, of)
     for element in {**before, **after}:
         mine, theirs = before.get(element, []), after.get(element, [])
-        # Items that repeat are one field. When they stop or begin to, a field goes or comes, and the single item's come or go.
+        # Duplicate items count as one field, which replaces the fields of a single item with the same key.
         if len(mine) > 1 and len(theirs) > 1:
             if not same(mine, theirs):
                 modified[element] = LEAF
@@ -122,7 +122,7 @@ def _compare_lists(old: list[Any], new: list[Any], of: MergeType) -> Difference:
 
 
 def whole(value: Any, of: MergeType) -> Tree:
-    """All fields of a value that came or went as a whole, the place itself included."""
+    """Return all fields of a value that was added or removed entirely, including the value's own path."""
     if value.__class__ is dict and of.map and of.granular and value:
         out: Tree = {HERE: {}}
         for name, below in value.items():

@@ -9,7 +9,10 @@ from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, elem
 
 
 def field_set(value: Any, of: MergeType) -> Tree:
-    """The fields that a configuration names: leaves, items, and keys of maps; structs only when they are empty or null."""
+    """Return the fields that a configuration sets: leaves, list items and map keys.
+
+    A struct counts only if it is empty or null.
+    """
     if value.__class__ is dict and of.map:
         return _map_field_set(value, of) if of.granular else LEAF
     if value.__class__ is list and of.list_type is not None:
@@ -35,7 +38,7 @@ def _map_field_set(value: dict[str, Any], of: MergeType) -> Tree:
 def _list_field_set(value: list[Any], of: MergeType) -> Tree:
     out: Tree = {}
     for element, items in grouped(value, of).items():
-        # Of items that repeat, nothing but the item is owned.
+        # For duplicate items, only the item itself is owned, not its fields.
         tree = field_set(items[0], of.item) if len(items) == 1 else LEAF
         out[element] = tree if HERE in tree else {HERE: {}, **tree}
     return out
@@ -45,12 +48,12 @@ def _list_field_set(value: list[Any], of: MergeType) -> Tree:
 
 
 def remove(value: Any, unwanted: Tree, of: MergeType) -> Any:
-    """The value without the members of a set. What is emptied by that is null."""
+    """Return the value without the fields in the set. A map or list that becomes empty is replaced by null."""
     return _walk(value, unwanted, of, _without) if unwanted else value
 
 
 def extract(value: Any, wanted: Tree, of: MergeType) -> Any:
-    """Nothing but the members of a set; a member that is a leaf of the set brings all that is below it."""
+    """Return only the fields in the set. A leaf of the set includes its whole subtree."""
     return _walk(value, wanted, of, _only)
 
 
@@ -84,13 +87,13 @@ def _only(value: Any, tree: Tree | None, of: MergeType) -> Any:
 
 
 def named(tree: Tree, of: MergeType) -> Tree:
-    """The set, and the fields that the schema names above its members: `a.b.c` brings `a` and `a.b`, but no key of a map."""
+    """Add the parents of the set's members, if the schema declares them. `a.b.c` adds `a` and `a.b`, but never a map key."""
     out: Tree = {}
     for element, below in tree.items():
         if element == HERE:
             out[HERE] = below
             continue
-        rest, child, declared = _below(element, of)
+        rest, child, declared = _element_type(element, of)
         if below is not LEAF and len(below) > (HERE in below):
             below = named(below, child) if rest else below
             if declared and HERE not in below:
@@ -99,8 +102,8 @@ def named(tree: Tree, of: MergeType) -> Tree:
     return out
 
 
-def _below(element: str, of: MergeType) -> tuple[bool, MergeType, bool]:
-    """Whether a type is known below an element, that type, and whether the element is a field that the schema names."""
+def _element_type(element: str, of: MergeType) -> tuple[bool, MergeType, bool]:
+    """Return whether the type of a path element is known, that type, and whether the schema declares the element."""
     if element[0] == "f" and of.map:
         field = of.fields.get(element[2:])
         child = field or of.element
@@ -111,7 +114,7 @@ def _below(element: str, of: MergeType) -> tuple[bool, MergeType, bool]:
 
 
 def reconcile(fields: FieldSet, of: MergeType) -> FieldSet:
-    """The set after a change of schema: where a map or list has become atomic, what owned parts of it owns it."""
+    """Adapt a set to a changed schema. If a map or list became atomic, an owner of any part now owns all of it."""
     if fields.fitting is of:
         return fields
     tree = _reconcile(fields.tree, of, root=True)
@@ -124,7 +127,7 @@ def _reconcile(tree: Tree, of: MergeType, *, root: bool = False) -> Tree:
     leaf = not root and tree.keys() == {HERE}
     atomic = not of.granular if of.map else not of.scalar and of.list_type is ListType.ATOMIC
     if of.map and of.element is DEDUCED and not of.fields:
-        return tree  # anything: it has no atomic parts
+        return tree  # a free-form value has no atomic parts
     if leaf or (not of.map and of.scalar):
         return tree
     if atomic and not root:

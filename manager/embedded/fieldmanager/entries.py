@@ -17,16 +17,16 @@ APPLY, UPDATE = "Apply", "Update"
 
 @dataclass(frozen=True, slots=True)
 class ManagerKey:
-    """Whose entry it is: a manager has one that he applies, and one for each version in which he updates; per subresource."""
+    """Identifies a managedFields entry. For each subresource, a manager has one Apply entry and one Update entry per version."""
 
     manager: str
     operation: str
-    api_version: str = ""  # of Update only
+    api_version: str = ""  # only for Update
     subresource: str = ""
 
     @property
     def identifier(self) -> str:
-        """The text by which the server sorts managers."""
+        """The key by which the server sorts managers."""
         parts = {"manager": self.manager, "operation": self.operation, "apiVersion": self.api_version}
         parts["subresource"] = self.subresource
         return orjson.dumps({name: value for name, value in parts.items() if value}).decode()
@@ -38,7 +38,7 @@ class ManagerKey:
 
 @dataclass(frozen=True, slots=True)
 class ManagedEntry:
-    """What one manager owns, since when (RFC 3339, whole seconds), in which version."""
+    """The fields that one manager owns, with the API version and the time (RFC 3339, whole seconds)."""
 
     key: ManagerKey
     api_version: str
@@ -46,7 +46,7 @@ class ManagedEntry:
     time: str = ""
 
     def manifest(self) -> Manifest:
-        """As it stands in managedFields."""
+        """Encode the entry for `metadata.managedFields`."""
         out: Manifest = {"manager": self.key.manager, "operation": self.key.operation, "apiVersion": self.api_version}
         if not self.key.manager:
             del out["manager"]
@@ -62,15 +62,15 @@ Managed = dict[ManagerKey, ManagedEntry]
 
 
 class BadEntry(ValueError):
-    """An entry that the server does not understand."""
+    """A managedFields entry is invalid."""
 
 
 def decode(entries: Iterable[Any]) -> Managed:
-    """Read managedFields. Raises BadEntry."""
-    return {entry.key: entry for entry in map(_entry, _checked(entries))}
+    """Decode managedFields. Raises BadEntry."""
+    return {entry.key: entry for entry in map(_entry, _check_objects(entries))}
 
 
-def _checked(entries: Iterable[Any]) -> list[Mapping[str, Any]]:
+def _check_objects(entries: Iterable[Any]) -> list[Mapping[str, Any]]:
     listed = list(entries)
     if not all(isinstance(entry, dict) for entry in listed):
         raise BadEntry("an entry is no object")
@@ -95,12 +95,12 @@ def _entry(entry: Mapping[str, Any]) -> ManagedEntry:
 
 
 def encode(managed: Managed) -> list[Manifest]:
-    """The entries in the server's order: Apply before Update, then by time, manager, version and subresource."""
-    ordered = sorted(managed.values(), key=_place)
+    """Encode the entries in the server's order: Apply before Update, then by time, manager, version and subresource."""
+    ordered = sorted(managed.values(), key=_sort_key)
     return [entry.manifest() for entry in ordered]
 
 
-def _place(entry: ManagedEntry) -> tuple[str, ...]:
+def _sort_key(entry: ManagedEntry) -> tuple[str, ...]:
     return entry.key.operation, entry.time, entry.key.manager, entry.api_version, entry.key.subresource
 
 
@@ -110,15 +110,15 @@ def _seconds(time: str) -> str:
 
 
 def stamp(now: datetime) -> str:
-    """A time as entries carry it."""
+    """Format a time for a managedFields entry."""
     return now.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def keep_times(new: Manifest, live: Manifest) -> Manifest:
-    """`live` itself when `new` differs from it in nothing but the times of its entries; else `new`.
+    """Return `live` if `new` differs from it only in the times of its managedFields entries. Otherwise return `new`.
 
-    The last step before an object is stored: only then is it known that an apply in other words (`1000m` for `1`) changed
-    nothing.
+    This is the last step before an object is stored. Only then are values normalized, so that an apply of `1000m` over `1` is
+    known to change nothing.
     """
     before = metadata_of(live).get("managedFields") or []
     after = metadata_of(new).get("managedFields") or []
@@ -129,13 +129,13 @@ def keep_times(new: Manifest, live: Manifest) -> Manifest:
 
 
 def metadata_of(manifest: Manifest) -> Manifest:
-    """The metadata, empty when there is none."""
+    """Return the metadata, or an empty dict."""
     metadata = manifest.get("metadata")
     return metadata if isinstance(metadata, dict) else {}
 
 
 def bare(manifest: Manifest) -> Manifest:
-    """The object without managedFields."""
+    """Return the object without managedFields."""
     metadata = manifest.get("metadata")
     if not isinstance(metadata, dict) or "managedFields" not in metadata:
         return manifest
@@ -143,7 +143,7 @@ def bare(manifest: Manifest) -> Manifest:
 
 
 def with_entries(content: Manifest, entries: list[Manifest]) -> Manifest:
-    """The object with these managedFields, without them when there are none."""
+    """Return the object with these managedFields. An empty list removes the field."""
     if not entries:
         return bare(content)
     return {**content, "metadata": {**metadata_of(content), "managedFields": entries}}

@@ -9,7 +9,7 @@ from manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPE
 
 
 def fits(value: Any, of: MergeType, *, duplicates: bool) -> bool:
-    """Does a value fit its type? `duplicates` lets items of a list repeat, as in live objects."""
+    """Return True if the value matches its type. `duplicates` allows duplicate list items, which live objects can have."""
     if value is None:
         return True
     kind = value.__class__
@@ -44,7 +44,7 @@ def _list_fits(value: list[Any], of: MergeType, *, duplicates: bool) -> bool:
 
 
 def validate(value: Any, of: MergeType, *, duplicates: bool = False) -> str:
-    """What does not fit, in the words of the server; empty when all does."""
+    """Return the real server's error message for a value that does not match its type, or "" if it matches."""
     if fits(value, of, duplicates=duplicates):
         return ""
     said = [f"{path}: {words}" if path else words for path, words in _errors(value, of, "", duplicates)]
@@ -67,13 +67,13 @@ def _map_errors(value: Any, of: MergeType, path: str, duplicates: bool) -> Itera
     if value is None:
         return
     if not isinstance(value, dict):
-        yield path, f"expected map, got {_shown(value)}"
+        yield path, f"expected map, got {_go_pointer(value)}"
         return
     for name in sorted(value):
         child = of.fields.get(name) or of.element
         if child is None:
             yield f"{path}.{name}", "field not declared in schema"
-            return  # as the server, which looks no further in this map
+            return  # the real server also skips the rest of this map
         yield from _errors(value[name], child, f"{path}.{name}", duplicates)
 
 
@@ -81,7 +81,7 @@ def _list_errors(value: Any, of: MergeType, path: str, duplicates: bool) -> Iter
     if value is None:
         return
     if not isinstance(value, list):
-        yield path, f"expected list, got {_shown(value)}"
+        yield path, f"expected list, got {_go_pointer(value)}"
         return
     seen: set[str] = set()
     for index, item in enumerate(value):
@@ -106,13 +106,13 @@ def _scalar_error(value: Any, scalar: str) -> str:
     if scalar == STRING and not isinstance(value, str):
         return f"expected string, got &value.valueUnstructured{{Value:{_go_syntax(value)}}}"
     if scalar == BOOLEAN and not isinstance(value, bool):
-        return f"expected boolean, got {_shown(value)}"
+        return f"expected boolean, got {_go_pointer(value)}"
     if scalar == UNTYPED and isinstance(value, dict | list):
-        return f"expected any scalar, got {_shown(value)}"
+        return f"expected any scalar, got {_go_pointer(value)}"
     return ""
 
 
-def _shown(value: Any) -> str:
+def _go_pointer(value: Any) -> str:
     return f"&{{{_go_text(value)}}}"
 
 
@@ -125,7 +125,7 @@ def _go_type(value: Any) -> str:
 
 
 def _go_text(value: Any) -> str:
-    """A value as Go's %v writes it."""
+    """Format a value like Go's `%v`."""
     if value is None:
         return "<nil>"
     if isinstance(value, bool):
@@ -138,7 +138,7 @@ def _go_text(value: Any) -> str:
 
 
 def _go_syntax(value: Any) -> str:
-    """A value as Go's %#v writes it."""
+    """Format a value like Go's `%#v`."""
     if value is None:
         return "interface {}(nil)"
     if isinstance(value, dict):

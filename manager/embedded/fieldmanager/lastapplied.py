@@ -11,11 +11,11 @@ from manager.embedded.fieldmanager.fitting import validate
 from manager.embedded.fieldmanager.typed import MergeType
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
-MAX_ANNOTATIONS = 256 * 1024  # bytes, keys and values of all annotations
+MAX_ANNOTATIONS = 256 * 1024  # the maximum total size in bytes of all annotation keys and values
 
 
 def applied_before(live: Manifest, of: MergeType, api_version: str) -> Tree | None:
-    """The fields of kubectl's annotation that still have the value which it gave them; None when there is no such annotation."""
+    """Return the fields in kubectl's annotation whose live value is unchanged, or None if there is no valid annotation."""
     text = (metadata_of(live).get("annotations") or {}).get(LAST_APPLIED)
     if not text:
         return None
@@ -33,7 +33,7 @@ def applied_before(live: Manifest, of: MergeType, api_version: str) -> Tree | No
 
 
 def kept_up(result: Manifest, config: Manifest) -> Manifest:
-    """Keep kubectl's annotation at what was applied, where it is there at all, as long as annotations may be that large."""
+    """Update kubectl's annotation, if it exists, to the applied configuration. Remove it if the annotations become too large."""
     metadata = metadata_of(result)
     annotations = metadata.get("annotations") or {}
     if not annotations.get(LAST_APPLIED):

@@ -84,7 +84,10 @@ _NEVER_OWNED: Tree = FieldSet.of(
 
 
 def manager_of(user_agent: str, given: str) -> str:
-    """The field manager of a request: the given one, else the user agent up to its first slash (printable, 128 bytes at most)."""
+    """Return the field manager of a request.
+
+    The default is the user agent up to its first slash (at most 128 printable bytes).
+    """
     if given:
         return given
     out = ""
@@ -112,24 +115,25 @@ def update(
     reset: FieldSet = NOTHING,
     operation: str = UPDATE,
 ) -> Manifest:
-    """`new` with its managedFields after a create, an update or a patch of `live` (None: a create).
+    """Return `new` with updated managedFields, for a create (`live` is None), an update or a patch.
 
-    `new` is decoded and defaulted, but what the server sets itself (uid, generation, clusterIP) is not in it yet. `reset` is what
-    a write to this (sub)resource does not own. Never fails: an object that does not fit its schema has no managedFields.
+    `new` is decoded and defaulted, but has no server-set fields yet (uid, generation, clusterIP). `reset` lists the fields that a
+    write to this resource or subresource cannot own. This never fails: an object that does not match its schema gets no
+    managedFields.
     """
-    managed = _given(live, new, subresource, custom=not schema.reference)
+    managed = _initial_entries(live, new, subresource, custom=not schema.reference)
     content = bare(new)
     if not managed and live is not None:
         return content
     key = ManagerKey(manager or "unknown", operation, api_version, subresource)
     request = _Request(type_of(schema), api_version, key, reset.tree, stamp(now))
-    old = bare(live) if live is not None else _nothing(api_version, new.get("kind") or "")
-    # What is stored of a built-in kind fits; of a custom kind its definition may have changed since.
+    old = bare(live) if live is not None else _zero_object(api_version, new.get("kind") or "")
+    # A stored built-in object always matches its schema. A custom resource may not, if its CRD has changed.
     stale = not schema.reference and not fits(old, request.type, duplicates=True)
     if stale or not fits(content, request.type, duplicates=True):
         return content
-    after = _updated(old, content, managed, request)
-    return with_entries(content, encode(_capped(_scaled(managed, after, key) if subresource == SCALE else after)))
+    after = _record_update(old, content, managed, request)
+    return with_entries(content, encode(_cap_updates(_after_scale(managed, after, key) if subresource == SCALE else after)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,11 +145,11 @@ class _Request:
     time: str
 
 
-def _scaled(before: Managed, after: Managed, key: ManagerKey) -> Managed:
-    """After a write through a scale.
+def _after_scale(before: Managed, after: Managed, key: ManagerKey) -> Managed:
+    """Adjust the entries after a write to the `scale` subresource.
 
-    The server manages the fields of the Scale, whose entries are those of the object that own replicas: without any, nothing is
-    managed, as with any object that nobody manages. The time of such an entry stays that of the object's, if there was one.
+    The real server tracks fields on the Scale, whose entries are those that own the object's replicas. If there are none, the
+    Scale is unmanaged and no entry is added. Otherwise the entry keeps its previous time, if it had one.
     """
     mine = after.get(key)
     if mine is None:
@@ -155,11 +159,11 @@ def _scaled(before: Managed, after: Managed, key: ManagerKey) -> Managed:
     return {**after, key: replace(mine, time=before[key].time if key in before else "")}
 
 
-def _given(live: Manifest | None, new: Manifest, subresource: str, *, custom: bool) -> Managed:
-    """The entries that count before the change. An empty list clears them, but that of a custom object is as none."""
+def _initial_entries(live: Manifest | None, new: Manifest, subresource: str, *, custom: bool) -> Managed:
+    """Return the entries before the change. An empty list clears them, except in a custom resource, where it is ignored."""
     kept = metadata_of(live or {}).get("managedFields") or []
     given = metadata_of(new).get("managedFields")
-    # Through a subresource nobody sets managedFields.
+    # managedFields cannot be set through a subresource.
     if not subresource and given is not None:
         if given == [{}] or (given == [] and not custom):
             return {}
@@ -176,11 +180,11 @@ def _decode_or_none(entries: Any) -> Managed:
         return {}
 
 
-def _updated(old: Manifest, new: Manifest, managed: Managed, request: _Request) -> Managed:
-    """What was changed is the manager's, and of nobody else, his own older entries included."""
-    managed = _reconciled(managed, request)
-    change = _filtered(compare(old, new, request.type), request.reset)
-    managed = {key: kept for key, entry in managed.items() if (kept := _less(entry, change)) is not None}
+def _record_update(old: Manifest, new: Manifest, managed: Managed, request: _Request) -> Managed:
+    """Make the request's manager the only owner of the changed fields. Its own older entries lose them too."""
+    managed = _reconcile_entries(managed, request)
+    change = _without_reset_fields(compare(old, new, request.type), request.reset)
+    managed = {key: kept for key, entry in managed.items() if (kept := _without_changed_fields(entry, change)) is not None}
     mine = difference(union(change.modified, change.added), _NEVER_OWNED)
     if not mine:
         return managed
@@ -189,8 +193,8 @@ def _updated(old: Manifest, new: Manifest, managed: Managed, request: _Request) 
     return {**managed, request.key: ManagedEntry(request.key, request.api_version, FieldSet(fields), request.time)}
 
 
-def _reconciled(managed: Managed, request: _Request) -> Managed:
-    """Entries of another group are of no served version: they go. Others follow changes of the schema."""
+def _reconcile_entries(managed: Managed, request: _Request) -> Managed:
+    """Drop the entries of other API groups, and adapt the remaining ones to the current schema."""
     group, _ = split_api_version(request.api_version)
     out: Managed = {}
     for key, entry in managed.items():
@@ -201,14 +205,14 @@ def _reconciled(managed: Managed, request: _Request) -> Managed:
     return out
 
 
-def _filtered(change: Difference, reset: Tree) -> Difference:
+def _without_reset_fields(change: Difference, reset: Tree) -> Difference:
     if change is SAME or not reset:
         return change
     return Difference(without(change.removed, reset), without(change.modified, reset), without(change.added, reset))
 
 
-def _less(entry: ManagedEntry, change: Difference) -> ManagedEntry | None:
-    """The entry of a manager after somebody else's change; None when nothing is left of it."""
+def _without_changed_fields(entry: ManagedEntry, change: Difference) -> ManagedEntry | None:
+    """Remove the fields that another manager changed from an entry. Return None if no fields remain."""
     tree = entry.fields.tree
     if change.modified or change.added:
         taken = intersection(tree, union(change.modified, change.added))
@@ -220,8 +224,8 @@ def _less(entry: ManagedEntry, change: Difference) -> ManagedEntry | None:
     return entry if tree == entry.fields.tree else replace(entry, fields=FieldSet(tree))
 
 
-def _capped(managed: Managed) -> Managed:
-    """At most ten Update entries: the oldest of each version are merged into one."""
+def _cap_updates(managed: Managed) -> Managed:
+    """Limit the Update entries to ten, by merging the oldest entries of each version."""
     updaters = [entry for entry in managed.values() if entry.key.operation == UPDATE]
     if len(updaters) <= MAX_UPDATES:
         return managed
@@ -240,7 +244,7 @@ def _capped(managed: Managed) -> Managed:
         if entry.key != bucket:
             del out[entry.key]
         fields = entry.fields.union(gathered.fields)
-        # The younger of the two times.
+        # Use the later of the two times.
         out[bucket] = ManagedEntry(bucket, version, fields, entry.time)
         excess -= 1
     return out
@@ -262,23 +266,24 @@ def apply(
     reset: FieldSet = NOTHING,
     finish: Callable[[Manifest], Manifest] = lambda merged: merged,
 ) -> Manifest:
-    """Server-side apply of `config` to `live` (None: the object is created).
+    """Apply `config` to `live`, or create the object if `live` is None.
 
-    `finish` decodes and defaults the merged object as its kind does. The result carries managedFields; when nothing changes, not
-    even who owns what, it is `live` itself. Values are compared as they are written: a quantity in other words is a change, and a
-    conflict with whoever owns it; the object that comes of it may still be the same, and is then `live` again.
+    `finish` decodes and defaults the merged object. The result includes managedFields. If neither values nor ownership change,
+    the result is `live` itself.
+    Values are compared as written, so `1000m` instead of `1` is a change and conflicts with the field's owner. If `finish` then
+    produces an equal object, the result is again `live`.
 
-    Raises StatusError: 400 for another version or for managedFields in the configuration, 500 when the configuration does not fit
-    the schema, 409 for conflicts, one cause for each manager and field.
+    Raises StatusError: 400 if the configuration has another version or contains managedFields, 500 if it does not match the
+    schema, and 409 for conflicts, with one cause for each manager and field.
     """
     _check(config, api_version)
     request = _Request(
         type_of(schema), api_version, ManagerKey(manager or "unknown", APPLY, "", subresource), reset.tree, stamp(now)
     )
-    patch = _Patch(bare(live) if live is not None else None, config, _before(live, request), request, not schema.reference)
-    _fit(patch)
-    merged, managed = _applied(patch, manager=manager, force=force)
-    result = _finished(live, merged, managed, finish)
+    patch = _Patch(bare(live) if live is not None else None, config, _live_entries(live, request), request, not schema.reference)
+    _check_schema(patch)
+    merged, managed = _merge_or_conflict(patch, manager=manager, force=force)
+    result = _build_result(live, merged, managed, finish)
     result = kept_up(result, config) if manager == KUBECTL else result
     return keep_times(result, live) if live is not None else result
 
@@ -304,8 +309,8 @@ def _kind_text(manifest: Manifest) -> str:
     return f"{group}/{version}, Kind={manifest.get('kind') or ''}"
 
 
-def _fit(patch: _Patch) -> None:
-    """Whoever applies what does not fit learns where; a live custom object does not fit when its definition was changed."""
+def _check_schema(patch: _Patch) -> None:
+    """Raise 500 if the configuration or the live object does not match the schema. The latter happens after a CRD change."""
     for what, value, duplicates in (("patch", patch.config, False), ("live", patch.live, True)):
         if value is None or (duplicates and not patch.custom):
             continue
@@ -316,8 +321,8 @@ def _fit(patch: _Patch) -> None:
             raise StatusError(500, "", f"failed to create typed {what} object ({about}): {wrong}")
 
 
-def _before(live: Manifest | None, request: _Request) -> Managed:
-    """The entries of the live object. Content that nobody manages belongs to `before-first-apply` from now on."""
+def _live_entries(live: Manifest | None, request: _Request) -> Managed:
+    """Return the entries of the live object. If it has none, `before-first-apply` becomes the owner of its content."""
     if live is None:
         return {}
     try:
@@ -327,16 +332,16 @@ def _before(live: Manifest | None, request: _Request) -> Managed:
     if managed:
         return managed
     first = replace(request, key=ManagerKey(BEFORE, UPDATE, request.api_version, request.key.subresource))
-    return _updated(_nothing(request.api_version, live["kind"]), bare(live), {}, first)
+    return _record_update(_zero_object(request.api_version, live["kind"]), bare(live), {}, first)
 
 
-def _applied(patch: _Patch, *, manager: str, force: bool) -> tuple[Manifest | None, Managed]:
-    """The merged object (None when the live one does not change) and the entries.
+def _merge_or_conflict(patch: _Patch, *, manager: str, force: bool) -> tuple[Manifest | None, Managed]:
+    """Return the merged object (None if the live object does not change) and the entries.
 
-    Conflicts that kubectl's annotation explains are none: the fields were applied on the client's side before.
+    For kubectl, conflicts are ignored on fields in its last-applied annotation, because it applied them client-side before.
     """
     try:
-        return _merged(patch, force=force)
+        return _merge(patch, force=force)
     except _Conflicts as error:
         conflicts = error.trees
     if manager == KUBECTL and patch.live is not None:
@@ -344,13 +349,13 @@ def _applied(patch: _Patch, *, manager: str, force: bool) -> tuple[Manifest | No
         if allowed is not None:
             rest = {key: left for key, tree in conflicts.items() if (left := difference(tree, allowed))}
             if not rest:
-                return _merged(patch, force=True)
+                return _merge(patch, force=True)
             conflicts = rest
     raise _conflict(conflicts)
 
 
 class _Conflicts(Exception):
-    """It carries fields; `_applied` makes an error of them, or not."""
+    """Carries the conflicting fields. `_merge_or_conflict` decides whether they cause an error."""
 
     def __init__(self, trees: dict[ManagerKey, Tree]) -> None:
         super().__init__()
@@ -368,33 +373,33 @@ def _conflict(trees: dict[ManagerKey, Tree]) -> StatusError:
     return StatusError(409, "Conflict", f"Apply failed with {text}", causes=causes)
 
 
-def _merged(patch: _Patch, *, force: bool) -> tuple[Manifest | None, Managed]:
-    """Merge, prune, compare, own: structured-merge-diff's Apply. Raises _Conflicts."""
+def _merge(patch: _Patch, *, force: bool) -> tuple[Manifest | None, Managed]:
+    """Merge, prune, compare and assign ownership, like Apply in structured-merge-diff. Raises _Conflicts."""
     request, live = patch.request, patch.live
-    managed = _reconciled(patch.managed, request)
+    managed = _reconcile_entries(patch.managed, request)
     last = managed.get(request.key)
     tree = field_set(patch.config, request.type)
     tree = without(tree, request.reset) if request.reset else tree
     merged = merge(live, patch.config, request.type) if live is not None else patch.config
     own = difference(tree, _NEVER_OWNED)
     if last is not None and last.fields.tree != own and not within(last.fields.tree, tree):
-        merged = _pruned(merged, last.fields.tree, tree, managed, request)
+        merged = _prune(merged, last.fields.tree, tree, managed, request)
     others = {key: entry for key, entry in managed.items() if key != request.key}
     unchanged = live is not None and (merged is live or same(merged, live))
     if live is not None and not unchanged:
-        change = _filtered(compare(live, merged, request.type), request.reset)
-        _contest(change, others, force=force)
-        others = {key: kept for key, entry in others.items() if (kept := _less(entry, change)) is not None}
+        change = _without_reset_fields(compare(live, merged, request.type), request.reset)
+        _check_conflicts(change, others, force=force)
+        others = {key: kept for key, entry in others.items() if (kept := _without_changed_fields(entry, change)) is not None}
     if own:
-        # The same set again: its text is made already.
+        # Reuse an unchanged set, because its encoding is cached.
         fields = last.fields if last is not None and last.fields.tree == own else FieldSet(own)
         time = (last.time if last else "") if unchanged else request.time
         others[request.key] = ManagedEntry(request.key, request.api_version, fields, time)
     return (None if unchanged else merged), others
 
 
-def _contest(change: Difference, others: Managed, *, force: bool) -> None:
-    """Fields of others that would change are conflicts."""
+def _check_conflicts(change: Difference, others: Managed, *, force: bool) -> None:
+    """Raise _Conflicts if fields of other managers would change, unless `force` is set."""
     changed = union(change.modified, change.added)
     if force or not changed:
         return
@@ -403,11 +408,11 @@ def _contest(change: Difference, others: Managed, *, force: bool) -> None:
         raise _Conflicts(found)
 
 
-def _pruned(merged: Manifest, last: Tree, tree: Tree, managed: Managed, request: _Request) -> Manifest:
-    """Without what the manager applied last time and does not now, unless another one owns it.
+def _prune(merged: Manifest, last: Tree, tree: Tree, managed: Managed, request: _Request) -> Manifest:
+    """Remove the fields that the manager applied last time but not now, unless another manager owns them.
 
-    In three steps, as structured-merge-diff: all that he had goes; what anybody owns comes back, with what stands above it; and
-    so does what he never had.
+    Like structured-merge-diff, this takes three steps: remove all fields that the manager owned, restore the fields that still
+    have an owner (with their parents), and restore the fields that the manager never owned.
     """
     of = request.type
     had = named(last, of)
@@ -427,7 +432,7 @@ def _fields_of(value: Any, of: MergeType) -> Tree:
     return named(field_set(value, of), of)
 
 
-def _finished(
+def _build_result(
     live: Manifest | None, merged: Manifest | None, managed: Managed, finish: Callable[[Manifest], Manifest]
 ) -> Manifest:
     entries = encode(managed)
@@ -438,8 +443,8 @@ def _finished(
 
 
 @cache
-def _nothing(api_version: str, kind: str) -> Manifest:
-    """What Go shows of an object that nobody gave a field: structs are always there, and lists without omitempty are null."""
+def _zero_object(api_version: str, kind: str) -> Manifest:
+    """Return the Go zero value of a kind as JSON. Structs are always present, and lists without omitempty are null."""
     struct = facts().kinds.get(f"{api_version if '/' in api_version else f'/{api_version}'}/{kind}")
     zero: Manifest = codec(struct).zero() if struct else {}
     return zero

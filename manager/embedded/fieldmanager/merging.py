@@ -7,9 +7,9 @@ from manager.embedded.fieldmanager.typed import ABSENT, MergeType, booleans_agre
 
 
 def merge(live: Any, config: Any, of: MergeType) -> Any:
-    """The configuration over the live value: nothing is removed, and of a leaf in both the configuration's value stays.
+    """Merge a configuration into a live value. Nothing is removed. For a leaf in both, the configuration's value wins.
 
-    Items of lists stand in the order of the configuration where it says one. Returns `live` itself when nothing changes.
+    List items that are in the configuration follow its order. Returns `live` itself if nothing changes.
     """
     if config is ABSENT or config is live:
         return live
@@ -27,7 +27,7 @@ def merge(live: Any, config: Any, of: MergeType) -> Any:
 
 
 def _merge_null(live: Any, of: MergeType) -> Any:
-    """Null empties a leaf, but nothing is removed of maps and lists that are more than one field."""
+    """Merge a null. It clears a leaf, but leaves a non-empty granular map or list unchanged."""
     part = part_of(None, of)
     if part == "map" and of.granular and live.__class__ is dict and live:
         return live
@@ -48,7 +48,7 @@ def _merge_maps(live: dict[str, Any], config: dict[str, Any], of: MergeType) -> 
 
 
 def _identical(one: Any, other: Any) -> bool:
-    """Equal leaves of the same type; containers are only looked at as wholes, for a merge keeps those that do not change."""
+    """Return True if two values are equal and have the same type."""
     return one.__class__ is other.__class__ and bool(one == other) and booleans_agree(one, other)
 
 
@@ -56,24 +56,24 @@ def _merge_lists(live: list[Any], config: list[Any], of: MergeType) -> list[Any]
     theirs = [element_of(item, of) for item in live]
     ours = [element_of(item, of) for item in config]
     merged = _ListMerge(live, config, of, theirs, ours).run()
-    return live if len(merged) == len(live) and all(map(_unmoved, merged, live)) else merged
+    return live if len(merged) == len(live) and all(map(_unchanged, merged, live)) else merged
 
 
-def _unmoved(one: Any, other: Any) -> bool:
+def _unchanged(one: Any, other: Any) -> bool:
     return one is other or _identical(one, other)
 
 
 class _ListMerge:
-    """One merge of two lists whose items have elements.
+    """One merge of two sets or associative lists.
 
-    The walk goes through both lists at once. Items of one list alone stay between their neighbours; items of both stand in the
-    order of the configuration; a live item that waits for its turn there is left out where it stood.
+    Both lists are traversed together. An item that is in only one list stays between its neighbours. Items that are in both
+    follow the order of the configuration, so such a live item is skipped until its position is reached.
     """
 
     def __init__(self, live: list[Any], config: list[Any], of: MergeType, theirs: list[str], ours: list[str]) -> None:
         self.live, self.config, self.of = live, config, of
         self.theirs, self.ours = theirs, ours
-        self.live_items = _observed(live, theirs)
+        self.live_items = _index_items(live, theirs)
         self.config_items = dict(zip(ours, config, strict=True))
         self.out: list[Any] = []
         self.merged: set[str] = set()
@@ -90,7 +90,7 @@ class _ListMerge:
                 mine, our = mine + 1, our + 1
                 continue
             if both and self.theirs[mine] in self.config_items and self.next is not None and self.next != self.theirs[mine]:
-                mine += 1  # shared, but not the one whose turn it is
+                mine += 1  # in both lists, but later in the configuration
                 continue
             if mine < len(self.theirs):
                 if self.theirs[mine] not in self.config_items:
@@ -113,8 +113,8 @@ class _ListMerge:
             self.out.append(merged)
 
 
-def _observed(items: list[Any], elements: list[str]) -> dict[str, Any]:
-    """The live items by element; one that repeats is null, since it is not merged."""
+def _index_items(items: list[Any], elements: list[str]) -> dict[str, Any]:
+    """Index the live items by path element. A duplicate becomes null, because duplicates are not merged."""
     out: dict[str, Any] = {}
     for element, item in zip(elements, items, strict=True):
         out[element] = None if element in out else item

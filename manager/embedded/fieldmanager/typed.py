@@ -12,7 +12,7 @@ from manager.apimachinery.meta.schema import ListType, Schema
 
 
 class Absent:
-    """What is not there at all; null is there."""
+    """Marks a missing value, which is different from null."""
 
     __slots__ = ()
 
@@ -29,7 +29,7 @@ NUMERIC, STRING, BOOLEAN, UNTYPED = "numeric", "string", "boolean", "untyped"
 
 
 class MergeType:
-    """What a value may be under server-side apply: a map, a list, a scalar, or any of these by what is found."""
+    """The type of a value in server-side apply: a map, a list, a scalar, or whichever of these the value is."""
 
     __slots__ = ("element", "fields", "granular", "item", "key_defaults", "keys", "list_type", "map", "prefix", "scalar")
 
@@ -41,12 +41,12 @@ class MergeType:
         self.element: MergeType | None = None
         self.list_type: ListType | None = None
         self.keys: tuple[str, ...] = ()
-        self.prefix = ""  # of the elements of items that have a single key
+        self.prefix = ""  # the start of each item's path element, if there is only one key
         self.key_defaults: dict[str, Any] = {}
         self.item: MergeType = self
 
     def child(self, name: str) -> "MergeType":
-        """The type of a field; unknown ones are anything."""
+        """Return the type of a field. An unknown field can have any type."""
         return self.fields.get(name) or self.element or DEDUCED
 
 
@@ -82,9 +82,9 @@ def _anything(*, granular: bool) -> MergeType:
 
 
 ATOM = _anything(granular=False)
-"""Anything, as one field."""
+"""Any value, owned as a single field."""
 DEDUCED = _anything(granular=True)
-"""Anything; the keys of maps are fields of their own, lists are one field."""
+"""Any value. Each map key is a separate field, and a list is a single field."""
 DEDUCED.item = ATOM
 
 _TEXT, _NUMBER, _FLAG, _SCALAR = map(_scalar_type, (STRING, NUMERIC, BOOLEAN, UNTYPED))
@@ -114,7 +114,7 @@ METADATA = _map_of(
         "uid": _TEXT,
     },
 )
-"""ObjectMeta of custom and embedded objects, whatever their own schema says of it."""
+"""The ObjectMeta of custom and embedded resources. It overrides their own schema."""
 _OBJECT = {"apiVersion": _TEXT, "kind": _TEXT, "metadata": METADATA}
 
 
@@ -123,19 +123,19 @@ _OBJECT = {"apiVersion": _TEXT, "kind": _TEXT, "metadata": METADATA}
 
 @lru_cache(maxsize=1024)
 def type_of(schema: Schema) -> MergeType:
-    """The type of an object of a kind; `schema` is that of its root, and has a `reference` when the kind is built in."""
+    """Return the merge type of a kind. `schema` is its root schema, which has a `reference` only for a built-in kind."""
     made = _compile(schema, {}, preserve=False)
     if not schema.reference:
         made.map, made.scalar, made.list_type = True, "", None
         made.fields = {**made.fields, **_OBJECT}
-        # An object without any named field would be free-form; this one has metadata.
+        # An object without declared fields is free-form, but a root object always declares metadata.
         if schema.additional is None and not schema.preserve_unknown:
             made.element = None
     return made
 
 
 def _compile(schema: Schema, known: dict[tuple[int, bool], MergeType], *, preserve: bool) -> MergeType:
-    """`preserve`: unknown fields are kept here, since they are above (references to definitions do not inherit that)."""
+    """Compile a schema. `preserve` is True if a parent preserves unknown fields. A referenced schema does not inherit that."""
     preserve = (preserve and not schema.reference) or schema.preserve_unknown
     if (id(schema), preserve) in known:
         return known[id(schema), preserve]
@@ -159,7 +159,7 @@ def _scalar_of(kind: str, form: str) -> str:
         return NUMERIC
     if kind == "boolean":
         return BOOLEAN
-    # Strings of a format (times, say) are compared as they are, and may be anything but a map or a list.
+    # A string with a format, such as a time, is compared as written and can be any scalar.
     return STRING if kind == "string" and form in ("", "byte") else UNTYPED
 
 
@@ -189,11 +189,11 @@ def _compile_list(made: MergeType, schema: Schema, known: dict[tuple[int, bool],
 
 
 class NoKey(ValueError):
-    """An item that cannot stand in a list of its type."""
+    """A list item has no valid key for the list's type."""
 
 
 def element_of(item: Any, of: MergeType) -> str:
-    """The element of an item of a set or of an associative list of this type. Raises NoKey."""
+    """Return the path element of an item in a set or an associative list. Raises NoKey."""
     if of.list_type is ListType.MAP:
         return _keyed_element(item, of)
     if isinstance(item, dict):
@@ -231,7 +231,10 @@ def _keyed_element(item: Any, of: MergeType) -> str:
 
 
 def part_of(value: Any, of: MergeType) -> str:
-    """Which of the things that a type may be a value is: for null and misfits the first of map, scalar, list."""
+    """Return "map", "list" or "scalar" for a value.
+
+    For null or a value of the wrong type, return the first that the type allows of map, scalar and list.
+    """
     kind = value.__class__
     if kind is dict and of.map:
         return "map"
@@ -243,7 +246,7 @@ def part_of(value: Any, of: MergeType) -> str:
 
 
 def same(one: Any, other: Any) -> bool:
-    """Are two values equal? Numbers by value (1 is 1.0), but true is not 1."""
+    """Return True if two JSON values are equal. 1 equals 1.0, but true does not equal 1."""
     if one is other:
         return True
     if one != other:
@@ -252,7 +255,7 @@ def same(one: Any, other: Any) -> bool:
 
 
 def booleans_agree(one: Any, other: Any) -> bool:
-    """Are two equal values equal to Go too, for which true is not 1?"""
+    """Return True if two values that are equal in Python are also equal in Go, where true is not 1."""
     if isinstance(one, dict):
         return all(booleans_agree(value, other[name]) for name, value in one.items())
     if isinstance(one, list):
@@ -261,7 +264,7 @@ def booleans_agree(one: Any, other: Any) -> bool:
 
 
 def grouped(value: list[Any], of: MergeType) -> dict[str, list[Any]]:
-    """The items of a list by element, in the order of their first appearance."""
+    """Group the items of a list by path element, in order of first appearance."""
     out: dict[str, list[Any]] = {}
     for item in value:
         out.setdefault(element_of(item, of), []).append(item)

@@ -7,16 +7,16 @@ END = "unexpected end of JSON input"
 DEEPEST = 10_000
 
 
-class _Wrong(Exception):
+class _ScanError(Exception):
     pass
 
 
 def fault(text: bytes) -> str:
-    """The first fault of a text that is not JSON; for JSON, an empty string."""
+    """Return the first syntax error in a text, or "" if it is valid JSON."""
     scanner = _Scanner(text)
     try:
         scanner.whole()
-    except _Wrong as wrong:
+    except _ScanError as wrong:
         return str(wrong)
     return ""
 
@@ -27,11 +27,11 @@ class _Scanner:
         self.at = 0
 
     def whole(self) -> None:
-        """A value, and nothing after it. The open containers are kept here, since text may be nested deeper than Python is."""
+        """Scan one top-level value. This uses an explicit stack, because the nesting can exceed Python's recursion limit."""
         open_: list[bool] = []  # True for an object
         while True:
             if self.value(open_):
-                continue  # a container was opened: its first value, or its end
+                continue  # a container was opened; scan its first value
             while open_:
                 letter = self.next()
                 if letter == ord(","):
@@ -48,7 +48,7 @@ class _Scanner:
             raise self.wrong(self.text[self.at], "after top-level value")
 
     def value(self, open_: list[bool]) -> bool:
-        """Read a value. True when it is a container that has something in it, which comes next."""
+        """Scan a value. Return True if it opens a non-empty container, whose content comes next."""
         letter = self.next()
         if letter in (ord("{"), ord("[")):
             if len(open_) >= DEEPEST:
@@ -145,17 +145,17 @@ class _Scanner:
 
     def take(self) -> int:
         if self.at >= len(self.text):
-            raise _Wrong(END)
+            raise _ScanError(END)
         self.at += 1
         return self.text[self.at - 1]
 
     def peek(self) -> int:
         return self.text[self.at] if self.at < len(self.text) else -1
 
-    def wrong(self, letter: int, where: str) -> _Wrong:
+    def wrong(self, letter: int, where: str) -> _ScanError:
         quoted = {ord("'"): "'\\''", ord('"'): "'\"'"}.get(letter)
         if quoted is None:
             shown = chr(letter)
             quoted = f"'{shown}'" if shown.isprintable() else f"'\\x{letter:02x}'"
             quoted = {9: "'\\t'", 10: "'\\n'", 13: "'\\r'", 92: "'\\\\'"}.get(letter, quoted)
-        return _Wrong(f"invalid character {quoted} {where}")
+        return _ScanError(f"invalid character {quoted} {where}")

@@ -6,14 +6,14 @@ from functools import cached_property
 from urllib.parse import parse_qs
 
 Headers = Sequence[tuple[str, str]]
-"""As they came: name and value."""
+"""The header names and values, as they were received."""
 
 JSON = "application/json"
 
 
 @dataclass(frozen=True)
 class Request:
-    """What a client asks. `path` is decoded, `query` is the text after the question mark."""
+    """An HTTP request. `path` is decoded, and `query` is the text after the question mark."""
 
     method: str
     path: str
@@ -23,29 +23,29 @@ class Request:
 
     @cached_property
     def parameters(self) -> dict[str, list[str]]:
-        """The query, decoded."""
+        """The decoded query parameters."""
         return parse_qs(self.query, keep_blank_values=True) if self.query else {}
 
     def parameter(self, name: str) -> str:
-        """The first value of a query parameter, or ""."""
+        """Return the first value of a query parameter, or ""."""
         return self.parameters[name][0] if name in self.parameters else ""
 
     def flag(self, name: str) -> bool:
-        """A boolean parameter, as the server converts it: anything but false and 0 is true, also nothing."""
+        """Parse a boolean parameter like the real server: any value except false and 0 is true, including an empty one."""
         return name in self.parameters and self.parameter(name).lower() not in ("false", "0")
 
     def header(self, name: str) -> str:
-        """The first value of a header, named in lower case, or ""."""
-        return self._named.get(name, "")
+        """Return the first value of a header, or "". `name` must be in lower case."""
+        return self._headers_by_name.get(name, "")
 
     @cached_property
-    def _named(self) -> dict[str, str]:
+    def _headers_by_name(self) -> dict[str, str]:
         return {name.lower(): value for name, value in reversed(self.headers)}
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """An answer. `warnings` go out as Warning headers (code 299)."""
+    """An HTTP response. `warnings` are sent as Warning headers with the code 299."""
 
     status: int
     body: bytes
@@ -54,14 +54,14 @@ class Reply:
     headers: Mapping[str, str] = field(default_factory=dict)
 
 
-# What the path says, https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris
+# Request paths: https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris
 
 _VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch"}
 
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """The resource that a path names, and the verb that RBAC judges. `collection` is True when no name is given."""
+    """The resource that a request path addresses, and the verb for authorization."""
 
     verb: str
     group: str
@@ -70,11 +70,11 @@ class Route:
     namespace: str = ""
     name: str = ""
     subresource: str = ""
-    rest: str = ""  # what follows the subresource: a proxied path
+    rest: str = ""  # the path after the subresource, for a proxy
 
 
 def place(request: Request) -> Route | None:
-    """The resource a request is about, or None for a path that is none (`/healthz`, `/apis/apps`)."""
+    """Return the route of a request, or None for a non-resource path such as `/healthz` or `/apis/apps`."""
     parts = request.path.strip("/").split("/")
     if parts[0] == "api" and len(parts) >= 3:
         group, version, parts = "", parts[1], parts[2:]
@@ -85,12 +85,12 @@ def place(request: Request) -> Route | None:
     if "" in parts:
         return None
     verb = ""
-    if parts[0] == "watch" and request.method == "GET" and len(parts) > 1:  # the old form of a watch
+    if parts[0] == "watch" and request.method == "GET" and len(parts) > 1:  # the deprecated watch path
         verb, parts = "watch", parts[1:]
     namespace = ""
     if parts[0] == "namespaces" and len(parts) > 1:
         namespace = parts[1]
-        # The namespace itself and its subresources are in their own namespace.
+        # For a Namespace and its subresources, the namespace of the request is the Namespace's own name.
         if len(parts) > 2 and not (len(parts) == 3 and parts[2] in ("status", "finalize")):
             parts = parts[2:]
     resource, name, subresource = (*parts[:3], "", "")[:3] if len(parts) > 1 else (parts[0], "", "")

@@ -3,4 +3,4 @@
 from contextvars import ContextVar
 
 NAMES: ContextVar[dict[str, str] | None] = ContextVar("names", default=None)
-"""The names that were made up for the objects of a request, by where and from what. None: it is handled once."""
+"""The names generated for a request, by resource, namespace and prefix. None if the request is handled only once."""

@@ -20,13 +20,13 @@ _STRINGS = ("op", "path", "from")
 
 
 class _Inapplicable(Exception):
-    """The operation cannot be applied. Clients are not told why."""
+    """The operation cannot be applied. The response does not include the reason."""
 
 
 def json_patch(obj: Manifest, operations: Any) -> Any:
     """Apply a list of operations.
 
-    Raises StatusError: 400 for what is no such list, 413 for too long a list, 422 for an operation that does not apply.
+    Raises StatusError: 400 for a malformed list, 413 for too many operations, and 422 for an operation that cannot be applied.
     """
     _check(operations)
     if len(operations) > MOST_OPERATIONS:
@@ -42,47 +42,47 @@ def json_patch(obj: Manifest, operations: Any) -> Any:
 
 
 def merge_patch(obj: Manifest, patch: Any) -> Manifest:
-    """Apply a merge patch: null removes, objects are merged, everything else replaces. Raises StatusError 400."""
+    """Apply a merge patch. Null removes a field, objects are merged, and other values replace. Raises StatusError 400."""
     if not isinstance(patch, dict):
-        raise _undecoded(patch, "Go value of type map[string]interface {}")
-    return _merged(obj, patch)
+        raise _unmarshal_error(patch, "Go value of type map[string]interface {}")
+    return _merge(obj, patch)
 
 
 def undecodable(patched: str, why: str) -> StatusError:
-    """422: what a patch made is no object of its kind; `patched` is its JSON."""
+    """Build the 422 error for a patch whose result is not a valid object. `patched` is the JSON of the result."""
     return invalid(ObjectName("", ""), [causes.invalid("patch", patched, why)])
 
 
 def _check(operations: Any) -> None:
-    """What Go's decoding says of what is no list of operations."""
+    """Raise 400 with Go's decoding error unless the value is a list of operations."""
     if not isinstance(operations, list):
-        raise _undecoded(operations, "Go value of type []handlers.jsonPatchOp")
+        raise _unmarshal_error(operations, "Go value of type []handlers.jsonPatchOp")
     for operation in operations:
         if not isinstance(operation, dict):
-            raise _undecoded(operation, "Go value of type handlers.jsonPatchOp")
+            raise _unmarshal_error(operation, "Go value of type handlers.jsonPatchOp")
         for name in _STRINGS:
             value = operation.get(name)
             if value is not None and not isinstance(value, str):
-                raise _undecoded(value, f"Go struct field jsonPatchOp.{name} of type string")
+                raise _unmarshal_error(value, f"Go struct field jsonPatchOp.{name} of type string")
 
 
 _JSON_TYPES = {"dict": "object", "list": "array", "str": "string", "bool": "bool", "int": "number", "float": "number"}
 
 
-def _undecoded(value: Any, into: str) -> StatusError:
+def _unmarshal_error(value: Any, into: str) -> StatusError:
     kind = _JSON_TYPES.get(type(value).__name__, "null")
     return bad_request(f"error decoding patch: json: cannot unmarshal {kind} into {into}")
 
 
-def _merged(obj: Any, patch: dict[str, Any]) -> dict[str, Any]:
+def _merge(obj: Any, patch: dict[str, Any]) -> dict[str, Any]:
     result = dict(obj) if isinstance(obj, dict) else {}
     for name, value in patch.items():
         if value is None:
             result.pop(name, None)
         elif isinstance(value, dict):
-            result[name] = _merged(result.get(name), value)
+            result[name] = _merge(result.get(name), value)
         else:
-            # As the server's library does it: nulls inside of lists of new fields go, too, where they stand in objects.
+            # Like the real server's library, also remove null fields from objects inside lists.
             result[name] = _without_nulls(value) if not isinstance(result.get(name), dict) else deepcopy(value)
     return result
 
@@ -94,7 +94,7 @@ def _without_nulls(value: Any) -> Any:
 
 
 class _Document:
-    """What the operations change, in place, one after the other."""
+    """The value that the operations modify in place."""
 
     __slots__ = ("value",)
 
@@ -102,8 +102,8 @@ class _Document:
         self.value = value
 
     def holder(self, path: str) -> tuple[Any, str]:
-        """The object or list that a pointer leads into, and the name or index in it."""
-        steps = [_unescaped(step) for step in path.split("/")[1:]]
+        """Return the parent object or list of a JSON pointer, and the key or index in it."""
+        steps = [_unescape(step) for step in path.split("/")[1:]]
         if not steps:
             raise _Inapplicable
         holder = self.value
@@ -114,12 +114,12 @@ class _Document:
         return holder, steps[-1]
 
 
-def _unescaped(step: str) -> str:
+def _unescape(step: str) -> str:
     return step.replace("~1", "/").replace("~0", "~")
 
 
-def _place(step: str, size: int) -> int:
-    """An index, which may count from the end; `size` is the first that is too large."""
+def _index(step: str, size: int) -> int:
+    """Parse an index that must be less than `size`. A negative index counts from the end."""
     if not re.fullmatch(r"[+-]?[0-9]+", step):
         raise _Inapplicable
     place = int(step)
@@ -129,8 +129,8 @@ def _place(step: str, size: int) -> int:
 
 
 def _get(holder: Any, step: str) -> Any:
-    """A field that is not there is null; an item that is not there is an error."""
-    return holder[_place(step, len(holder))] if isinstance(holder, list) else holder.get(step)
+    """Return a field or an item. A missing field is null, but a missing item is an error."""
+    return holder[_index(step, len(holder))] if isinstance(holder, list) else holder.get(step)
 
 
 def _put(holder: Any, step: str, value: Any) -> None:
@@ -139,12 +139,12 @@ def _put(holder: Any, step: str, value: Any) -> None:
     elif step == "-":
         holder.append(value)
     else:
-        holder.insert(_place(step, len(holder) + 1), value)
+        holder.insert(_index(step, len(holder) + 1), value)
 
 
 def _drop(holder: Any, step: str) -> None:
     if isinstance(holder, list):
-        del holder[_place(step, len(holder))]
+        del holder[_index(step, len(holder))]
     elif step in holder:
         del holder[step]
     else:
@@ -182,9 +182,9 @@ def _replace(document: _Document, operation: dict[str, Any]) -> None:
         return
     holder, step = document.holder(path)
     if isinstance(holder, list):
-        holder[_place(step, len(holder))] = value
+        holder[_index(step, len(holder))] = value
     else:
-        holder[step] = value  # also where there is nothing to replace, as the server's library does it
+        holder[step] = value  # even if the field is missing, as in the real server's library
 
 
 def _move(document: _Document, operation: dict[str, Any]) -> None:

@@ -32,29 +32,29 @@ def strategic_merge_patch(obj: Manifest, patch: Any, schema: Schema) -> Manifest
     return _merge(deepcopy(obj), deepcopy(patch), schema)
 
 
-def _failed(message: str) -> StatusError:
-    """An error that the server has no code for."""
+def _internal_error(message: str) -> StatusError:
+    """Build a 500 error without a reason, as the real server does for these failures."""
     return StatusError(500, "", message)
 
 
 def _merge(original: _Map, patch: _Map, schema: Schema) -> _Map:
     if DIRECTIVE in patch:
-        return _directed(patch)
+        return _apply_map_directive(patch)
     _retain_keys(original, patch)
     _set_orders(original, patch, schema)
     for name, value in patch.items():
         deleting = name.startswith(DELETE_FROM_LIST)
-        _merge_field(original, _named(name, DELETE_FROM_LIST) if deleting else name, value, schema, deleting=deleting)
+        _merge_field(original, _field_name(name, DELETE_FROM_LIST) if deleting else name, value, schema, deleting=deleting)
     return original
 
 
-def _directed(patch: _Map) -> _Map:
+def _apply_map_directive(patch: _Map) -> _Map:
     match patch[DIRECTIVE]:
         case "replace":
             return {name: value for name, value in patch.items() if name != DIRECTIVE}
         case "delete":
             return {}
-    raise _failed(f"unknown patch type: {patch[DIRECTIVE]} in map: {printed(patch)}")
+    raise _internal_error(f"unknown patch type: {patch[DIRECTIVE]} in map: {printed(patch)}")
 
 
 def _merge_field(original: _Map, name: str, value: Any, schema: Schema, *, deleting: bool) -> None:
@@ -63,7 +63,7 @@ def _merge_field(original: _Map, name: str, value: Any, schema: Schema, *, delet
         return
     if name not in original or type(original[name]) is not type(value) or not isinstance(value, dict | list):
         if not deleting:
-            _take(original, name, value)
+            _set_field(original, name, value)
         return
     child = schema.child(name) or ANYTHING
     strategy = _strategy(child)
@@ -76,13 +76,13 @@ def _merge_field(original: _Map, name: str, value: Any, schema: Schema, *, delet
 
 
 def _strategy(schema: Schema) -> str:
-    """How values are put together: `merge`, `replace` or nothing; retainKeys is an order of the patch, not looked at here."""
+    """Return the patch strategy: `merge`, `replace` or "". `retainKeys` is ignored, because it is a directive in the patch."""
     others = [each for each in schema.patch_strategy.split(",") if each and each != "retainKeys"]
     return others[0] if others else ""
 
 
-def _take(original: _Map, name: str, value: Any) -> None:
-    """A value as it stands in the patch, without orders and nulls."""
+def _set_field(original: _Map, name: str, value: Any) -> None:
+    """Set a field to the value from the patch, without its directives and nulls."""
     kept, keep = _without_directives(_without_nulls(value))
     if keep:
         original[name] = kept
@@ -125,8 +125,8 @@ def _retain_keys(original: _Map, patch: _Map) -> None:
         del original[name]
 
 
-def _named(key: str, prefix: str) -> str:
-    """`$setElementOrder/containers` -> `containers`."""
+def _field_name(key: str, prefix: str) -> str:
+    """Return the field name in a directive, such as `containers` in `$setElementOrder/containers`."""
     before, slash, name = key.partition("/")
     if not slash or before != prefix:
         word = "primitive list" if prefix == DELETE_FROM_LIST else "setElementOrder list"
@@ -135,12 +135,12 @@ def _named(key: str, prefix: str) -> str:
 
 
 def _set_orders(original: _Map, patch: _Map, schema: Schema) -> None:
-    """Lists with an order given: merged here, and out of the patch after that."""
+    """Merge the lists that have a `$setElementOrder` directive, and remove them from the patch."""
     for directive in [name for name in patch if name.startswith(ELEMENT_ORDER)]:
         order = patch.pop(directive)
         if not isinstance(order, list):
-            raise _failed(f"expected a []interface {{}}, but received a {_go_type(order)}")
-        name = _named(directive, ELEMENT_ORDER)
+            raise _internal_error(f"expected a []interface {{}}, but received a {_go_type(order)}")
+        name = _field_name(directive, ELEMENT_ORDER)
         live, given = _list(original, name), _list(patch, name)
         child = schema.child(name) or ANYTHING
         _check_order(given or [], order, child.patch_key)
@@ -154,14 +154,15 @@ def _set_orders(original: _Map, patch: _Map, schema: Schema) -> None:
             merged = _merge_lists(list(live), given, child, deleting=False)
         else:
             merged = given
-        known = _shifted(live or [], given or [], child.patch_key) if _strategy(child) == "merge" else live or []
-        original[name] = _ordered(merged, order, known, child.patch_key)
+        known = _live_after_merge(live or [], given or [], child.patch_key) if _strategy(child) == "merge" else live or []
+        original[name] = _apply_order(merged, order, known, child.patch_key)
         patch.pop(name, None)
 
 
-def _shifted(live: list[Any], given: list[Any], key: str) -> list[Any]:
-    """The live list as the server still sees it after it merged the patch into it: deletions move items up in the same memory,
-    and new items take the places that became free. It goes by that order, so it shows.
+def _live_after_merge(live: list[Any], given: list[Any], key: str) -> list[Any]:
+    """Return the live list as the real server sees it after merging the patch into it in place.
+
+    In Go, deletions shift items within the same array, and new items fill the freed slots. This affects the final order.
     """
     if not key or not all(isinstance(item, dict) for item in given):
         return live
@@ -183,13 +184,13 @@ def _list(holder: _Map, name: str) -> list[Any] | None:
     if name not in holder:
         return None
     if not isinstance(holder[name], list):
-        raise _failed(f"expected a []interface {{}}, but received a {_go_type(holder[name])}")
+        raise _internal_error(f"expected a []interface {{}}, but received a {_go_type(holder[name])}")
     found: list[Any] = holder[name]
     return found
 
 
 def _check_order(given: list[Any], order: list[Any], key: str) -> None:
-    """The items of the patch must stand in the order, one after the other."""
+    """Check that the items of the patch appear in the same order as in `$setElementOrder`."""
     if not given or not order:
         return
     kept = [item for item in given if not (isinstance(item, dict) and item.get(DIRECTIVE) == "delete")] if key else given
@@ -201,46 +202,48 @@ def _check_order(given: list[Any], order: list[Any], key: str) -> None:
         place += _key(kept[place], key) == _key(order[at], key)
         at += 1
     if place < len(kept):
-        raise _failed(f"The order in patch list:\n{printed(given)}\n doesn't match $setElementOrder list:\n{printed(order)}\n")
+        raise _internal_error(
+            f"The order in patch list:\n{printed(given)}\n doesn't match $setElementOrder list:\n{printed(order)}\n"
+        )
 
 
 def _key(item: Any, key: str) -> Any:
-    """What tells an item of a list from the others."""
+    """Return the value of an item's merge key, or the item itself if the list has no merge key."""
     if not key:
         return item
     if not isinstance(item, dict):
-        raise _failed(f"expected a map[string]interface {{}}, but received a {_go_type(item)}")
+        raise _internal_error(f"expected a map[string]interface {{}}, but received a {_go_type(item)}")
     if key not in item:
-        raise _failed(f"map: {printed(item)} does not contain declared merge key: {key}")
+        raise _internal_error(f"map: {printed(item)} does not contain declared merge key: {key}")
     return item[key]
 
 
 def _merge_lists(live: list[Any], patch: list[Any], schema: Schema, *, deleting: bool) -> list[Any]:
     if not live and not patch:
         return live
-    _same_types(live, patch)
+    _check_same_types(live, patch)
     key = schema.patch_key
     if not isinstance((live or patch)[0], dict):
         if deleting:
             return [item for item in live if item not in patch]
-        return _ordered(_distinct([*live, *patch]), patch, live, "")
+        return _apply_order(_distinct([*live, *patch]), patch, live, "")
     if not key:
-        raise _failed("cannot merge lists without merge key for struct")
-    live, patch = _special(live, patch, key)
+        raise _internal_error("cannot merge lists without merge key for struct")
+    live, patch = _apply_list_directives(live, patch, key)
     merged = _merge_items(list(live), patch, schema, key)
-    return _ordered(merged, patch, live, key)
+    return _apply_order(merged, patch, live, key)
 
 
-def _same_types(*lists: list[Any]) -> None:
+def _check_same_types(*lists: list[Any]) -> None:
     items = [item for each in lists for item in each]
     if isinstance(items[0], list):
         raise StatusError(422, "Invalid", "the server rejected our request due to an error in our request")
     if any(type(item) is not type(items[0]) for item in items):
-        raise _failed(f"list element types are not identical: {printed(list(lists))}")
+        raise _internal_error(f"list element types are not identical: {printed(list(lists))}")
 
 
-def _special(live: list[Any], patch: list[Any], key: str) -> tuple[list[Any], list[Any]]:
-    """Carry out the orders that stand among the items; the rest of the patch remains."""
+def _apply_list_directives(live: list[Any], patch: list[Any], key: str) -> tuple[list[Any], list[Any]]:
+    """Apply the `$patch` directives among the items. Return the live list and the remaining patch items."""
     rest, replace = [], False
     for item in patch:
         if DIRECTIVE not in item:
@@ -253,9 +256,9 @@ def _special(live: list[Any], patch: list[Any], key: str) -> tuple[list[Any], li
             case "replace":
                 replace = True
             case "merge":
-                raise _failed("merging lists cannot yet be specified in the patch")
+                raise _internal_error("merging lists cannot yet be specified in the patch")
             case other:
-                raise _failed(f"unknown patch type: {other} in map: {printed(item)}")
+                raise _internal_error(f"unknown patch type: {other} in map: {printed(item)}")
     return (rest, []) if replace else (live, rest)
 
 
@@ -271,7 +274,7 @@ def _merge_items(live: list[Any], patch: list[Any], schema: Schema, key: str) ->
 
 
 def _distinct(items: list[Any]) -> list[Any]:
-    """Each once; the last item takes the place of one that is dropped, as the server's algorithm does it."""
+    """Remove duplicates. As in the real server, the last item takes the place of a removed one."""
     items = list(items)
     last, left = len(items) - 1, 0
     while left < last:
@@ -287,16 +290,16 @@ def _distinct(items: list[Any]) -> list[Any]:
     return items
 
 
-def _ordered(merged: list[Any], order: list[Any], live: list[Any], key: str) -> list[Any]:
-    """The items of the patch in the order given, and between them those that only the server knew, where they stood."""
+def _apply_order(merged: list[Any], order: list[Any], live: list[Any], key: str) -> list[Any]:
+    """Sort the patch's items by `order`. Items that are only in the live list keep their relative positions."""
     wanted = [_key(item, key) for item in order]
-    chosen = _sorted([item for item in merged if _key(item, key) in wanted], wanted, key)
+    chosen = _sort_by([item for item in merged if _key(item, key) in wanted], wanted, key)
     known = [item.get(key) if key and isinstance(item, dict) else item for item in live]
-    others = _sorted([item for item in merged if _key(item, key) not in wanted], known, key)
-    return _interleaved(others, chosen, known, key)
+    others = _sort_by([item for item in merged if _key(item, key) not in wanted], known, key)
+    return _interleave(others, chosen, known, key)
 
 
-def _sorted(items: list[Any], order: list[Any], key: str) -> list[Any]:
+def _sort_by(items: list[Any], order: list[Any], key: str) -> list[Any]:
     def before(left: Any, right: Any) -> int:
         places = [_key(each, key) for each in (left, right)]
         if all(place in order for place in places):
@@ -306,7 +309,7 @@ def _sorted(items: list[Any], order: list[Any], key: str) -> list[Any]:
     return sorted(items, key=cmp_to_key(before))
 
 
-def _interleaved(others: list[Any], chosen: list[Any], known: list[Any], key: str) -> list[Any]:
+def _interleave(others: list[Any], chosen: list[Any], known: list[Any], key: str) -> list[Any]:
     result, left, right = [], 0, 0
     while left < len(others) and right < len(chosen):
         one, other = _key(others[left], key), _key(chosen[right], key)

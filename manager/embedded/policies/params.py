@@ -12,11 +12,11 @@ from manager.embedded.storage.registry import place_of
 from manager.embedded.storage.store import StoreKey
 
 Kinds = Callable[[str, str, str], Served | None]
-"""The served kind of a group, a version and a kind."""
+"""Looks up a served kind by group, version and kind."""
 
 
 class Misconfigured(Exception):
-    """A policy or binding that cannot be asked; the text says why."""
+    """A policy or binding cannot be evaluated. The message says why."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +27,7 @@ class Params:
     kinds: Kinds
 
     def kind(self, param_kind: Manifest) -> Served:
-        """The served kind of a policy's parameters. Raises Misconfigured when there is none."""
+        """Return the served kind of a policy's paramKind. Raises Misconfigured if it is not served."""
         group, version = split_api_version(param_kind["apiVersion"])
         served = self.kinds(group, version, param_kind["kind"])
         if served is None:
@@ -36,13 +36,13 @@ class Params:
         return served
 
     def found(self, served: Served | None, reference: Manifest | None, namespace: str) -> list[Manifest | None]:
-        """The parameters of a binding for a request in `namespace`; None among them is: evaluate without any.
+        """Return the parameters of a binding for a request in `namespace`. Raises Misconfigured.
 
-        An empty list means that the policy is not asked. Raises Misconfigured.
+        `[None]` means that the policy is evaluated without parameters. An empty list means that it is skipped.
         """
         if served is None or reference is None:
             return [None]
-        home = self._home(served, reference, namespace)
+        home = self._namespace(served, reference, namespace)
         if name := reference.get("name"):
             named = self.objects.read(StoreKey(place_of(served), home, name))
             found = [] if named is None else [named]
@@ -54,7 +54,7 @@ class Params:
             raise Misconfigured("no params found for policy binding with `Deny` parameterNotFoundAction")
         return [{**each, "apiVersion": served.api_version} for each in found]
 
-    def _home(self, served: Served, reference: Manifest, namespace: str) -> str:
+    def _namespace(self, served: Served, reference: Manifest, namespace: str) -> str:
         given: str = reference.get("namespace") or ""
         if not served.namespaced:
             if given:

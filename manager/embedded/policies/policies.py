@@ -21,7 +21,7 @@ BINDINGS = f"validatingadmissionpolicybindings.{GROUP}"
 EXEMPT = frozenset(
     (GROUP, f"{sort}{kind}") for sort in ("Validating", "Mutating") for kind in ("AdmissionPolicy", "AdmissionPolicyBinding")
 )
-"""Kinds that no policy sees, or nobody could repair one."""
+"""Kinds that policies never apply to, so that a broken policy can always be repaired."""
 _REVIEWS = {
     "authentication.k8s.io": ("selfsubjectreviews", "tokenreviews"),
     "authorization.k8s.io": (
@@ -32,12 +32,12 @@ _REVIEWS = {
     ),
 }
 UNSEEN = frozenset((group, plural) for group, plurals in _REVIEWS.items() for plural in plurals)
-"""Resources that no policy sees, because clusters stop working without them."""
+"""Resources that policies never apply to, because a cluster cannot work without them."""
 
 
 @dataclass(frozen=True, slots=True)
 class PolicyBinding:
-    """Where a policy is in force, with which parameters, and what a denial does there."""
+    """A ValidatingAdmissionPolicyBinding: the resources that it matches, its parameters and its validation actions."""
 
     name: str
     constraints: Constraints | None
@@ -46,7 +46,7 @@ class PolicyBinding:
 
     @classmethod
     def of(cls, manifest: Manifest) -> "PolicyBinding":
-        """Read a stored binding."""
+        """Parse a stored binding."""
         spec = manifest["spec"]
         matched = spec.get("matchResources")
         return cls(
@@ -59,7 +59,7 @@ class PolicyBinding:
 
 @dataclass(frozen=True, slots=True)
 class BoundPolicy:
-    """A policy with the bindings that name it."""
+    """A policy with its bindings."""
 
     policy: CompiledPolicy
     bindings: tuple[PolicyBinding, ...]
@@ -67,7 +67,7 @@ class BoundPolicy:
 
 @dataclass(frozen=True, slots=True)
 class PolicyRefusal:
-    """A denial, and by which policy and binding; without a binding, the policy itself cannot be asked."""
+    """A denial, with the names of its policy and binding. `binding` is empty if the policy itself is misconfigured."""
 
     policy: str
     binding: str
@@ -79,10 +79,10 @@ class PolicyRefusal:
 
 
 class Policies:
-    """The policies in force.
+    """The active policies.
 
-    Guarantees: a policy or binding counts from the moment at which it is stored. (The real server takes up to a second.)
-    Policies are asked in the order of their names; the refusal is that of the first that has something against the request.
+    A policy or binding takes effect as soon as it is stored. On the real server that takes up to a second.
+    Policies are evaluated in order of name, and the first denial is returned.
     """
 
     def __init__(self, objects: Objects, kinds: Kinds, authorizer: RbacAuthorizer) -> None:
@@ -92,13 +92,13 @@ class Policies:
         self._stamp: tuple[int, int] | None = None
         self._bound: tuple[BoundPolicy, ...] = ()
         self._compiled: dict[str, tuple[str, CompiledPolicy]] = {}
-        self._concerned: dict[object, tuple[BoundPolicy, ...]] = {}
+        self._matching_cache: dict[object, tuple[BoundPolicy, ...]] = {}
 
     def admit(self, request: AdmissionRequest) -> list[str]:
-        """Ask all policies; the warnings that go with the answer. Raises StatusError when one denies the request."""
+        """Evaluate all policies, and return their warnings. Raises StatusError if one denies the request."""
         refused: list[PolicyRefusal] = []
         warnings: list[str] = []
-        for bound in self._about(request):
+        for bound in self._matching_policies(request):
             for binding, denial in self._denials(bound, request):
                 actions = {"Deny"} if binding is None else binding.actions
                 found = PolicyRefusal(bound.policy.name, binding.name if binding else "", denial)
@@ -107,26 +107,26 @@ class Policies:
                 if "Deny" in actions:
                     refused.append(found)
         if refused:
-            raise _denied(request.about, refused[0])
+            raise _denial_error(request.about, refused[0])
         return warnings
 
-    def _about(self, request: AdmissionRequest) -> tuple[BoundPolicy, ...]:
-        """The policies whose rules name such requests: remembered until a policy or a binding changes."""
+    def _matching_policies(self, request: AdmissionRequest) -> tuple[BoundPolicy, ...]:
+        """Return the policies whose rules match the resource and operation. This is cached until a policy or binding changes."""
         stamp = self._objects.touched(POLICIES), self._objects.touched(BINDINGS)
         if stamp != self._stamp:
             self._bound = tuple(self._read())
-            self._concerned.clear()
+            self._matching_cache.clear()
             self._stamp = stamp
-        if not self._bound or _unseen(request):
+        if not self._bound or _is_exempt(request):
             return ()
         seen = (request.resource, *request.others)
         sort = (request.operation, seen, request.subresource)
-        known = self._concerned.get(sort)
+        known = self._matching_cache.get(sort)
         if known is None:
             known = tuple(
                 bound for bound in self._bound if bound.policy.constraints.concern(request.operation, seen, request.subresource)
             )
-            self._concerned[sort] = known
+            self._matching_cache[sort] = known
         return known
 
     def _read(self) -> Iterator[BoundPolicy]:
@@ -161,7 +161,7 @@ class Policies:
                 params = self._params.found(served, binding.params, request.namespace)
             except Misconfigured as error:
                 if not policy.lenient:
-                    yield _always(binding), Denial(f"failed to configure binding: {error}")
+                    yield _with_deny_action(binding), Denial(f"failed to configure binding: {error}")
                 continue
             for each in params:
                 for denial in policy.denials(self._subject(request, matched, each)):
@@ -188,12 +188,12 @@ def _match(constraints: Constraints, request: AdmissionRequest, labels_of: Names
         raise Misconfigured(error.message) from error
 
 
-def _always(binding: PolicyBinding) -> PolicyBinding:
-    """A binding that cannot be asked denies, whatever its actions are."""
+def _with_deny_action(binding: PolicyBinding) -> PolicyBinding:
+    """Return the binding with the action Deny. A misconfigured binding denies regardless of its validationActions."""
     return PolicyBinding(binding.name, binding.constraints, binding.params, frozenset({"Deny"}))
 
 
-def _unseen(request: AdmissionRequest) -> bool:
+def _is_exempt(request: AdmissionRequest) -> bool:
     kind, resource = request.kind, request.resource
     return (kind.group, kind.kind) in EXEMPT or (resource.group, resource.plural) in UNSEEN
 
@@ -203,15 +203,15 @@ def _warning(found: PolicyRefusal) -> str:
     return f"Validation failed for ValidatingAdmissionPolicy {by}: {found.denial.message}"
 
 
-class _Bare(Cause):
-    """A cause that is nothing but a message."""
+class _MessageOnlyCause(Cause):
+    """A cause that has only a message."""
 
     def manifest(self) -> Manifest:
         return {"message": self.message}
 
 
-def _denied(about: ObjectName, found: PolicyRefusal) -> StatusError:
-    error = forbidden(about, str(found), [_Bare("", str(found))])
+def _denial_error(about: ObjectName, found: PolicyRefusal) -> StatusError:
+    error = forbidden(about, str(found), [_MessageOnlyCause("", str(found))])
     error.reason = found.denial.reason
     error.code = CODES.get(found.denial.reason, UNPROCESSABLE)
     return error

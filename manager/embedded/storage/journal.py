@@ -30,17 +30,17 @@ _FACT = "INSERT OR REPLACE INTO fact VALUES (?, ?)"
 
 
 class InUse(Exception):
-    """Another process has this folder open."""
+    """Another process is using the data directory."""
 
 
 class Journal:
-    """A folder's database. Raises InUse, or what the file system and SQLite say."""
+    """The database in a data directory. Raises InUse, OSError or sqlite3.Error."""
 
     def __init__(self, folder: Path) -> None:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        self._lock = _locked(folder / "lock")
+        self._lock = _acquire_lock(folder / "lock")
         path = folder / FILE
-        # Made with its mode before SQLite opens it, which gives the same mode to the files beside it.
+        # Create the file with mode 0600 first, because SQLite gives its WAL files the same mode.
         os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
         path.chmod(0o600)
         # Commits run in a thread, one at a time.
@@ -50,20 +50,23 @@ class Journal:
         self._database.executescript(_TABLES)
 
     def load(self, store: Store) -> None:
-        """Fill an empty store with what was written."""
+        """Load the saved objects into an empty store."""
         store.restore(self._objects(), int(self.fact("revision") or b"0"))
 
     def fact(self, key: str) -> bytes | None:
-        """Something about the cluster that is no object: its CA, its tokens."""
+        """Return a saved value that is not an API object, such as the CA or the tokens."""
         row = self._database.execute("SELECT value FROM fact WHERE key = ?", (key,)).fetchone()
         return None if row is None else bytes(row[0])
 
     def keep(self, key: str, value: bytes) -> None:
-        """Write a fact; it is on disk when this returns."""
+        """Save a value for `fact`. It is on disk when this returns."""
         self._database.execute(_FACT, (key, value))
 
     def commit(self, changes: Sequence[StoreChange]) -> None:
-        """Write changes, oldest first, in one transaction. It may run in a thread; only the newest state of an object counts."""
+        """Write changes, given oldest first, in one transaction. This can run in a thread.
+
+        Only the latest state of each object is written.
+        """
         newest = {change.stored.key: change for change in changes}
         puts = [
             (*key, change.revision, change.stored.raw) for key, change in newest.items() if change.kind is not ChangeType.DELETED
@@ -81,7 +84,7 @@ class Journal:
                 raise
 
     def close(self) -> None:
-        """Let go of the files."""
+        """Close the database and release the lock."""
         self._database.close()
         self._lock.close()
 
@@ -90,7 +93,7 @@ class Journal:
             yield StoreKey(resource, namespace, name), revision, body
 
 
-def _locked(path: Path) -> IO[bytes]:
+def _acquire_lock(path: Path) -> IO[bytes]:
     handle = os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o600), "r+b")
     try:
         fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)

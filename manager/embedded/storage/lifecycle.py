@@ -10,11 +10,11 @@ from manager.apimachinery.meta.status import ObjectName, bad_request, conflict
 from manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, DeleteOptions, Target
 
 ORPHANING, FOREGROUND_DELETION = "orphan", "foregroundDeletion"
-"""The finalizers by which the garbage collector is told what becomes of dependents."""
+"""The finalizers that tell the garbage collector how to handle the dependents."""
 
 
 def uid_precondition(target: Target, wanted: str, found: str) -> str:
-    """How the storage says that an update means another object of that name."""
+    """Return the storage error message for an update whose UID differs from that of the stored object."""
     path = "/".join(part for part in target.key if part)
     return (
         f"StorageError: invalid object, Code: 4, Key: /registry/{path}, ResourceVersion: 0, "
@@ -23,7 +23,7 @@ def uid_precondition(target: Target, wanted: str, found: str) -> str:
 
 
 def asked(config: Manifest) -> Manifest:
-    """An applied configuration; a resourceVersion of "0" or "" in it asks for nothing."""
+    """Normalize an applied configuration. A resourceVersion of "0" or "" is no precondition, so it is removed."""
     metadata = config.get("metadata")
     metadata = dict(metadata) if isinstance(metadata, dict) else {}
     if metadata.get("resourceVersion") in ("", "0"):
@@ -32,7 +32,7 @@ def asked(config: Manifest) -> Manifest:
 
 
 def placed(new: Manifest, target: Target) -> Manifest:
-    """The object with the name and namespace of its path. Raises 400 when it has others."""
+    """Set the name and namespace from the request path. Raises 400 if the object has different ones."""
     metadata = new["metadata"]
     given = metadata.get("namespace") or ""
     wanted = target.namespace if target.served.namespaced else ""
@@ -48,12 +48,12 @@ def placed(new: Manifest, target: Target) -> Manifest:
     return new | {"metadata": place | kept}
 
 
-_OF_THE_SERVER = ("resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink", "uid", "creationTimestamp")
+_SERVER_MANAGED = ("resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink", "uid", "creationTimestamp")
 
 
 def born(new: Manifest, target: Target, now: datetime) -> Manifest:
-    """A new object with what the server gives it."""
-    metadata = {key: value for key, value in new["metadata"].items() if key not in _OF_THE_SERVER}
+    """Set the uid and creationTimestamp of a new object, and remove other server-managed metadata."""
+    metadata = {key: value for key, value in new["metadata"].items() if key not in _SERVER_MANAGED}
     place = {"name": target.name} if target.name else {}
     own = {"uid": str(uuid.uuid4()), "creationTimestamp": stamp(now)}
     return new | {"metadata": place | metadata | own}
@@ -63,14 +63,14 @@ _CARRIED = ("uid", "creationTimestamp", "deletionTimestamp", "deletionGracePerio
 
 
 def carried(new: Manifest, live: Manifest) -> Manifest:
-    """An update with what clients may leave out."""
+    """Copy from the live object the server-managed metadata that an update may omit."""
     metadata, kept = new["metadata"], live["metadata"]
     missing = {key: kept[key] for key in _CARRIED if key in kept and not metadata.get(key)}
     return new | {"metadata": metadata | missing} if missing else new
 
 
 def aged(new: Manifest, live: Manifest) -> Manifest:
-    """An update with the generation, times and version of what it replaces."""
+    """Copy the generation, resourceVersion and creationTimestamp from the live object."""
     kept = live["metadata"]
     fixed = {key: kept[key] for key in ("generation", "resourceVersion", "creationTimestamp") if key in kept}
     metadata = {key: value for key, value in new["metadata"].items() if key not in ("generation", "selfLink")}
@@ -78,13 +78,13 @@ def aged(new: Manifest, live: Manifest) -> Manifest:
 
 
 def same(new: Manifest, live: Manifest) -> bool:
-    """Are two objects the same JSON?"""
-    # Python takes 1, 1.0 and true for equal; JSON does not.
+    """Return True if two objects have the same JSON encoding."""
+    # In Python, 1, 1.0 and true are equal, but their JSON differs.
     return new == live and orjson.dumps(new, option=orjson.OPT_SORT_KEYS) == orjson.dumps(live, option=orjson.OPT_SORT_KEYS)
 
 
 def finished(new: Manifest) -> bool:
-    """May a terminating object go: has nothing any more that holds it?"""
+    """Return True if a terminating object has no finalizers and no grace period, so it can be removed."""
     metadata = new["metadata"]
     if not metadata.get("deletionTimestamp") or metadata.get("finalizers"):
         return False
@@ -94,7 +94,7 @@ def finished(new: Manifest) -> bool:
 
 
 def check_preconditions(target: Target, live: Manifest, how: DeleteOptions) -> None:
-    """Refuse to delete another object, or another version of it, than was meant. Raises 409."""
+    """Raise 409 if the UID or resourceVersion precondition of a delete does not match."""
     metadata = live["metadata"]
     kind = ObjectName(target.served.group, target.served.kind, target.name)
     if how.uid is not None and how.uid != metadata["uid"]:
@@ -107,13 +107,13 @@ def check_preconditions(target: Target, live: Manifest, how: DeleteOptions) -> N
 
 
 def finalizers_of(live: Manifest, how: DeleteOptions) -> list[str]:
-    """The finalizers of an object that is to go: what it has, and what the propagation policy asks for."""
+    """Return the finalizers of an object that is being deleted, adjusted for the propagation policy."""
     given = list(live["metadata"].get("finalizers") or ())
     kept = [each for each in given if each not in (ORPHANING, FOREGROUND_DELETION)]
     orphan = how.orphan is True or how.propagation == ORPHAN
     foreground = how.propagation == FOREGROUND
     if how.orphan is None and how.propagation is None:
-        # Nothing was said: what an earlier deletion said stays.
+        # Without a policy, the finalizers from an earlier delete remain.
         return given
     if how.orphan is False or how.propagation == BACKGROUND:
         return kept
@@ -127,12 +127,12 @@ CLEANUP = ("customresourcecleanup.apiextensions.k8s.io",)
 
 
 def is_ending(live: Manifest) -> bool:
-    """Was its deletion asked for?"""
+    """Return True if the object has a deletionTimestamp."""
     return bool(live["metadata"].get("deletionTimestamp"))
 
 
-def _condemned(status: Manifest, now: str) -> Manifest:
-    """The status of a definition that is to go."""
+def _with_terminating_condition(status: Manifest, now: str) -> Manifest:
+    """Add the Terminating condition to the status of a CRD."""
     condition = {
         "type": "Terminating",
         "status": "True",
@@ -144,12 +144,12 @@ def _condemned(status: Manifest, now: str) -> Manifest:
 
 
 def is_namespace(target: Target) -> bool:
-    """Is it about a Namespace, which goes in its own way?"""
+    """Return True if the target is a Namespace, which has its own deletion rules."""
     return target.key.resource == "namespaces"
 
 
 def grace_of(target: Target, live: Manifest, how: DeleteOptions) -> int:
-    """Seconds that a Pod on a node has to end; everything else has none."""
+    """Return the grace period in seconds. It is 0 except for a scheduled Pod that has not finished."""
     if target.key.resource != "pods" or not (live.get("spec") or {}).get("nodeName"):
         return 0
     if (live.get("status") or {}).get("phase") in ("Succeeded", "Failed"):
@@ -159,12 +159,12 @@ def grace_of(target: Target, live: Manifest, how: DeleteOptions) -> int:
 
 
 def is_graceful(target: Target, live: Manifest, how: DeleteOptions) -> bool:
-    """Does it have time to end?"""
+    """Return True if the deletion has a grace period."""
     return grace_of(target, live, how) > 0
 
 
 def leaving(target: Target, live: Manifest, finalizers: list[str], now: datetime, grace: int) -> Manifest:
-    """An object that is deleted but still there."""
+    """Return the object marked as terminating."""
     metadata = dict(live["metadata"])
     first = "deletionTimestamp" not in metadata
     if first:
@@ -181,12 +181,12 @@ def leaving(target: Target, live: Manifest, finalizers: list[str], now: datetime
         metadata.pop("finalizers", None)
     new = live | {"metadata": metadata}
     if target.key.resource == CRDS and first:
-        new = new | {"status": _condemned(live.get("status") or {}, metadata["deletionTimestamp"])}
+        new = new | {"status": _with_terminating_condition(live.get("status") or {}, metadata["deletionTimestamp"])}
     if is_namespace(target):
         new = new | {"status": (live.get("status") or {}) | {"phase": "Terminating"}}
     return new
 
 
 def stamp(now: datetime) -> str:
-    """A time as objects have it: RFC 3339, whole seconds, UTC."""
+    """Format a UTC time for an object: RFC 3339 in whole seconds."""
     return now.strftime("%Y-%m-%dT%H:%M:%SZ")

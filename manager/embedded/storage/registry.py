@@ -8,7 +8,7 @@ from manager.apimachinery.meta.served import Served
 
 
 class Registry:
-    """The served kinds. `version` grows with each change: what was computed from them is then stale."""
+    """The served kinds. `version` increases with each change, so that caches can detect it."""
 
     def __init__(self, builtin: Iterable[Served]) -> None:
         self.builtin = tuple(builtin)
@@ -20,15 +20,15 @@ class Registry:
             self._add(served)
 
     def find(self, group: str, version: str, plural: str) -> Served | None:
-        """The kind behind a path."""
+        """Look up a kind by the group, version and plural of a request path."""
         return self._by_path.get((group, version, plural))
 
     def of_kind(self, group: str, version: str, kind: str) -> Served | None:
-        """The kind that an object names."""
+        """Look up a kind by group, version and kind."""
         return self._by_kind.get((group, version, kind))
 
     def named(self, api_version: str, kind: str) -> Served | None:
-        """The kind that an owner reference names. Any version of a group means the same objects."""
+        """Look up the kind of an owner reference. If its version is not served, any other version is returned."""
         group, _, version = api_version.rpartition("/")
         exact = self.of_kind(group, version, kind)
         if exact is not None:
@@ -36,7 +36,7 @@ class Registry:
         return next((served for served in self if served.group == group and served.kind == kind), None)
 
     def define(self, definition: str, served: Sequence[Served]) -> None:
-        """Serve the versions of a definition, instead of those it had; none of them takes it away."""
+        """Replace the served versions of a CRD. An empty `served` unregisters the CRD."""
         for old in self._definitions.pop(definition, ()):
             self._by_path.pop((old.group, old.version, old.plural), None)
             self._by_kind.pop((old.group, old.version, old.kind), None)
@@ -47,14 +47,14 @@ class Registry:
         self.version += 1
 
     def of_definition(self, definition: str) -> tuple[Served, ...]:
-        """What is served for a definition."""
+        """Return the served versions of a CRD."""
         return self._definitions.get(definition, ())
 
     def __iter__(self) -> Iterator[Served]:
         return iter(self._by_path.values())
 
     def stored(self) -> list[Served]:
-        """One version of each resource of which objects are kept and can be deleted."""
+        """Return one version of each resource whose objects are stored and can be deleted."""
         found: dict[str, Served] = {}
         for served in self:
             if "delete" in served.verbs:
@@ -62,11 +62,11 @@ class Registry:
         return list(found.values())
 
     def defined(self, group: str, version: str) -> list[Served]:
-        """The kinds of definitions in a group version."""
+        """Return the custom kinds in a group version."""
         return [served for served in self if served.custom and (served.group, served.version) == (group, version)]
 
     def groups(self) -> dict[str, list[str]]:
-        """The versions of each group, the preferred one first; built-in groups before those of definitions."""
+        """Return the versions of each group, with the preferred version first. Built-in groups come before custom groups."""
         found: dict[str, list[str]] = {}
         for served in self:
             versions = found.setdefault(served.group, [])
@@ -80,7 +80,7 @@ class Registry:
 
 
 def place_of(served: Served) -> str:
-    """What the objects of a kind are kept under."""
+    """Return the resource name under which the objects of a kind are stored."""
     return STORED.get(served.resource, served.resource)
 
 
@@ -88,7 +88,7 @@ _VERSION = re.compile(r"v([1-9]\d*)(?:(alpha|beta)([1-9]\d*))?")
 
 
 def priority(version: str) -> tuple[int, int, int, str]:
-    """Sorts versions as Kubernetes does: v2, v1, v2beta1, v1beta2, v1alpha1, then others by name."""
+    """Return a sort key for Kubernetes version priority: v2, v1, v2beta1, v1beta2, v1alpha1, then others by name."""
     found = _VERSION.fullmatch(version)
     if found is None:
         return 3, 0, 0, version

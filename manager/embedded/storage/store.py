@@ -21,17 +21,17 @@ from apis.meta import Manifest
 from manager.apimachinery.meta.status import expired
 
 WINDOW = 10_000
-"""Changes that are kept for watches and for pages of lists."""
+"""The number of changes to keep for watches and paginated lists."""
 
 DECODED = 2_000
-"""Objects whose decoded form is kept at hand."""
+"""The number of decoded objects to cache."""
 
 FIRST = 100
-"""The revision of an empty store: an apply with resourceVersion "1" means create-only, so no object may ever have that."""
+"""The revision of an empty store. No object may have the resourceVersion "1", because in an apply that means create-only."""
 
 
 class StoreKey(NamedTuple):
-    """Where an object is: the resource as in `Served.resource`, the namespace ("" for cluster scope) and the name."""
+    """Identifies an object by its resource (as in `Served.resource`), namespace ("" for cluster scope) and name."""
 
     resource: str
     namespace: str
@@ -40,7 +40,7 @@ class StoreKey(NamedTuple):
 
 @dataclass(eq=False, slots=True)
 class Stored:
-    """One state of one object. `raw` is its JSON, resourceVersion and all; `labels` are at hand for selectors."""
+    """One version of an object. `raw` is its complete JSON. `labels` are kept separately for selectors."""
 
     key: StoreKey
     revision: int
@@ -49,7 +49,7 @@ class Stored:
 
 
 class ChangeType(StrEnum):
-    """What happened to an object, in the words of a watch."""
+    """The type of a change, as in a watch event."""
 
     ADDED = "ADDED"
     MODIFIED = "MODIFIED"
@@ -58,7 +58,7 @@ class ChangeType(StrEnum):
 
 @dataclass(eq=False, slots=True)
 class StoreChange:
-    """One write. Of a deletion, `stored` is the last state with the revision at which it ended."""
+    """One write. For a deletion, `stored` is the last state with the revision of the deletion."""
 
     kind: ChangeType
     stored: Stored
@@ -66,7 +66,7 @@ class StoreChange:
 
     @property
     def revision(self) -> int:
-        """The revision that this write made."""
+        """The revision of this write."""
         return self.stored.revision
 
 
@@ -75,17 +75,17 @@ _ORDER = (
     *("deletionTimestamp", "deletionGracePeriodSeconds", "labels", "annotations", "ownerReferences", "finalizers"),
     "managedFields",
 )
-"""Metadata as Go writes them."""
+"""The order in which Go encodes the metadata fields."""
 
 Listener = Callable[[StoreChange], None]
-"""Told of each change in the step that makes it; it must not write."""
+"""A callback that runs synchronously for each change. It must not write to the store."""
 
 Objects = dict[str, dict[str, Stored]]
 """The objects of a resource: namespace -> name -> object."""
 
 
 class Store:
-    """All objects. `keeping` says that changes are collected in `journal` for a disk."""
+    """Holds all objects. If `keeping` is set, changes are collected in `journal` to be written to disk."""
 
     def __init__(self, *, window: int = WINDOW, keeping: bool = False) -> None:
         self.revision = FIRST
@@ -93,31 +93,31 @@ class Store:
         self._keeping = keeping
         self._objects: dict[str, Objects] = {}
         self._ring: deque[StoreChange] = deque(maxlen=window)
-        self._forgotten = FIRST  # the newest revision whose change is not kept
+        self._forgotten = FIRST  # the latest revision whose change is no longer retained
         self._decoded: OrderedDict[int, tuple[Stored, Manifest]] = OrderedDict()
         self._listeners: dict[str, list[Listener]] = {}
         self._touched: dict[str, int] = {}
 
     def restore(self, objects: Iterator[tuple[StoreKey, int, bytes]], revision: int) -> None:
-        """Fill an empty store with what a journal kept. Revisions go on from there; older changes are forgotten."""
+        """Fill an empty store with saved objects. Revisions continue from `revision`, and earlier changes are not available."""
         for key, made, raw in objects:
-            self._place(Stored(key, made, raw, _labels(orjson.loads(raw))))
+            self._insert(Stored(key, made, raw, _labels(orjson.loads(raw))))
             self._touched[key.resource] = max(self._touched.get(key.resource, 0), made)
         self.revision = self._forgotten = max(revision, FIRST)
 
     # Reading.
 
     def get(self, key: StoreKey) -> Stored | None:
-        """The object, or None."""
+        """Return the stored object, or None."""
         return self._objects.get(key.resource, {}).get(key.namespace, {}).get(key.name)
 
     def read(self, key: StoreKey) -> Manifest | None:
-        """The object decoded, or None. It is shared: whoever wants another makes a copy."""
+        """Return the decoded object, or None. It is shared, so copy it before modifying it."""
         stored = self.get(key)
         return None if stored is None else self.decode(stored)
 
     def decode(self, stored: Stored) -> Manifest:
-        """The decoded form of a state."""
+        """Decode a stored object, using the cache."""
         known = self._decoded.get(id(stored))
         if known is not None:
             self._decoded.move_to_end(id(stored))
@@ -125,33 +125,33 @@ class Store:
         return self._remember(stored, orjson.loads(stored.raw))
 
     def members(self, resource: str, namespace: str = "") -> list[Stored]:
-        """The objects of a resource in the order of their keys; of all namespaces when that is empty."""
-        return _ordered(self._objects.get(resource, {}), namespace)
+        """Return the objects of a resource, sorted by key. An empty `namespace` means all namespaces."""
+        return _sorted_objects(self._objects.get(resource, {}), namespace)
 
     def manifests(self, resource: str, namespace: str = "") -> Iterator[Manifest]:
-        """The decoded objects of a resource."""
+        """Yield the decoded objects of a resource."""
         return map(self.decode, self.members(resource, namespace))
 
     def count(self, resource: str) -> int:
-        """How many objects a resource has."""
+        """Return the number of objects of a resource."""
         return sum(map(len, self._objects.get(resource, {}).values()))
 
     def resources(self) -> list[str]:
-        """The resources that have objects."""
+        """Return the resources that have objects."""
         return [resource for resource, places in self._objects.items() if any(places.values())]
 
     def touched(self, resource: str) -> int:
-        """The revision of the last change to any object of a resource, 0 if there was none: what a cache compares."""
+        """Return the revision of the last change to a resource, or 0. Caches use it to detect changes."""
         return self._touched.get(resource, 0)
 
     def at(self, resource: str, revision: int, namespace: str = "") -> list[Stored]:
-        """The objects as they were at a revision. Raises 410 when changes since then are not kept any more."""
+        """Return the objects as they were at a revision. Raises 410 if the changes since then are no longer retained."""
         if revision >= self.revision:
             return self.members(resource, namespace)
         if revision < self._forgotten:
             raise expired(f"too old resource version: {revision} ({self._forgotten})")
         places = {place: dict(names) for place, names in self._objects.get(resource, {}).items()}
-        for change in self._undoing(revision):
+        for change in self._changes_newest_first(revision):
             key = change.stored.key
             if key.resource != resource:
                 continue
@@ -160,38 +160,38 @@ class Store:
                 names.pop(key.name, None)
             else:
                 names[key.name] = change.previous
-        return _ordered(places, namespace)
+        return _sorted_objects(places, namespace)
 
     def since(self, revision: int) -> list[StoreChange]:
-        """The changes after a revision, oldest first. Raises 410 when some of them are not kept any more."""
+        """Return the changes after a revision, oldest first. Raises 410 if they are no longer retained."""
         if revision < self._forgotten:
             raise expired(f"too old resource version: {revision} ({self._forgotten})")
-        return list(self._undoing(revision))[::-1]
+        return list(self._changes_newest_first(revision))[::-1]
 
     def forget(self) -> None:
-        """Drop the kept changes, as time does: watches and pages from before now are 410."""
+        """Discard the retained changes, like an etcd compaction. Older watches and continue tokens then get 410."""
         self._ring.clear()
         self._forgotten = self.revision
 
     # Writing.
 
     def put(self, key: StoreKey, manifest: Manifest) -> Stored:
-        """Store an object, new or in place of what is there; `metadata.resourceVersion` is set on a copy.
+        """Create or replace an object. `metadata.resourceVersion` is set on a copy.
 
-        Preconditions were checked by the caller in the same step.
+        The caller must check preconditions first, without yielding to the event loop.
         """
         previous = self.get(key)
-        stored, manifest = self._next(key, manifest)
-        self._place(stored)
+        stored, manifest = self._next_version(key, manifest)
+        self._insert(stored)
         self._remember(stored, manifest)
         self._record(StoreChange(ChangeType.ADDED if previous is None else ChangeType.MODIFIED, stored, previous))
         return stored
 
     def delete(self, key: StoreKey) -> Stored:
-        """Drop an object that is there; its last state, with the revision at which it ended."""
+        """Remove an existing object. Return its last state, with the revision of the deletion."""
         names = self._objects[key.resource][key.namespace]
         previous = names[key.name]
-        stored, _ = self._next(key, self.decode(previous))
+        stored, _ = self._next_version(key, self.decode(previous))
         del names[key.name]
         if not names:
             del self._objects[key.resource][key.namespace]
@@ -199,23 +199,23 @@ class Store:
         return stored
 
     def listen(self, listener: Listener, resource: str = "") -> Callable[[], None]:
-        """Tell `listener` of each change (of one resource) from now on; calling the answer ends that."""
+        """Call `listener` for each future change, optionally of one resource only. Return a function that unsubscribes it."""
         listeners = self._listeners.setdefault(resource, [])
         listeners.append(listener)
         return lambda: listeners.remove(listener)
 
-    # Parts.
+    # Helpers.
 
-    def _next(self, key: StoreKey, manifest: Manifest) -> tuple[Stored, Manifest]:
+    def _next_version(self, key: StoreKey, manifest: Manifest) -> tuple[Stored, Manifest]:
         revision = self.revision + 1
-        # In this order, so that the head of `raw` can be told (and left out in lists) without decoding it.
+        # apiVersion and kind come first, so that lists can strip them from `raw` without decoding it.
         given = manifest["metadata"] | {"resourceVersion": str(revision)}
         metadata = {field: given[field] for field in _ORDER if field in given} | given
         manifest = {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": metadata} | manifest
         manifest["metadata"] = metadata
         return Stored(key, revision, orjson.dumps(manifest), _labels(manifest)), manifest
 
-    def _place(self, stored: Stored) -> None:
+    def _insert(self, stored: Stored) -> None:
         key = stored.key
         self._objects.setdefault(key.resource, {}).setdefault(key.namespace, {})[key.name] = stored
 
@@ -230,12 +230,12 @@ class Store:
         for listener in (*self._listeners.get("", ()), *self._listeners.get(change.stored.key.resource, ())):
             listener(change)
 
-    def _undoing(self, revision: int) -> Iterator[StoreChange]:
-        """The kept changes after a revision, newest first. They are numbered without gaps."""
+    def _changes_newest_first(self, revision: int) -> Iterator[StoreChange]:
+        """Yield the retained changes after a revision, newest first. Their revisions are consecutive."""
         return islice(reversed(self._ring), max(0, self.revision - revision))
 
     def _remember(self, stored: Stored, manifest: Manifest) -> Manifest:
-        # By identity; the entry holds the state, so its id is not given to another meanwhile.
+        # The key is `id(stored)`. The entry keeps `stored` alive, so the id cannot be reused.
         self._decoded[id(stored)] = (stored, manifest)
         if len(self._decoded) > DECODED:
             self._decoded.popitem(last=False)
@@ -249,7 +249,7 @@ def _labels(manifest: Manifest) -> Mapping[str, str]:
     return manifest["metadata"].get("labels") or _NONE
 
 
-def _ordered(places: Objects, namespace: str) -> list[Stored]:
+def _sorted_objects(places: Objects, namespace: str) -> list[Stored]:
     if namespace:
         names = places.get(namespace, {})
         return [names[name] for name in sorted(names)]

@@ -14,7 +14,7 @@ from manager.embedded.storage.store import StoreKey
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """An object, or (without a name) a collection."""
+    """An object, or a collection if `name` is empty."""
 
     served: Served
     namespace: str = ""
@@ -23,21 +23,21 @@ class Target:
 
     @property
     def key(self) -> StoreKey:
-        """Where it is stored."""
+        """The key of the object in the store."""
         return StoreKey(place_of(self.served), self.namespace if self.served.namespaced else "", self.name)
 
     @property
     def about(self) -> ObjectName:
-        """What an answer calls it."""
+        """The name for most error messages, with the plural of the resource."""
         return ObjectName(self.served.group, self.served.plural, self.name)
 
     @property
     def kind(self) -> ObjectName:
-        """What an error of validation calls it."""
+        """The name for validation errors, with the kind."""
         return ObjectName(self.served.group, self.served.kind, self.name)
 
     def named(self, name: str) -> "Target":
-        """Another object of the same collection."""
+        """Return the target with another name."""
         return replace(self, name=name)
 
 
@@ -48,9 +48,9 @@ APPLY = "application/apply-patch+yaml"
 
 @dataclass(frozen=True, slots=True)
 class RequestOptions:
-    """How a write is meant. `manager` is the field manager that the client named, `agent` its User-Agent.
+    """The options of a write. `manager` is the fieldManager parameter, and `agent` is the User-Agent header.
 
-    `doubts` is what strict validation has against the text of the body itself.
+    `doubts` holds the strict validation messages about duplicate keys in the body.
     """
 
     user: User
@@ -61,10 +61,10 @@ class RequestOptions:
     force: bool = False
     doubts: tuple[str, ...] = ()
     kind: str = ""  # CreateOptions, UpdateOptions, PatchOptions, DeleteOptions
-    further: Manifest = field(default_factory=dict)  # what else was given, as admission sees it
+    further: Manifest = field(default_factory=dict)  # other options, in the form that admission receives
 
     def manifest(self) -> Manifest:
-        """The options as admission sees them: what was given."""
+        """Return the options object that admission receives."""
         given: Manifest = {"kind": self.kind or "UpdateOptions", "apiVersion": "meta.k8s.io/v1"}
         if self.dry_run:
             given["dryRun"] = ["All"]
@@ -76,10 +76,15 @@ class RequestOptions:
 
 
 def options(request: Request, user: User, kind: str, *, patch: str = "") -> RequestOptions:
-    """Read the query of a write. `kind` is CreateOptions, UpdateOptions or PatchOptions. Raises 422."""
+    """Parse the query of a write. `kind` is CreateOptions, UpdateOptions or PatchOptions. Raises 422."""
     manager, validation = request.parameter("fieldManager"), request.parameter("fieldValidation")
     dry_run = [value for value in request.parameters.get("dryRun", ()) if value]
-    causes = [*_force(request, patch), *_manager(manager, patch), *_dry_run(dry_run), *_validation(validation)]
+    causes = [
+        *_validate_force(request, patch),
+        *_validate_manager(manager, patch),
+        *_validate_dry_run(dry_run),
+        *_validate_field_validation(validation),
+    ]
     if causes:
         raise invalid(ObjectName("meta.k8s.io", kind), causes)
     return RequestOptions(
@@ -94,13 +99,13 @@ def options(request: Request, user: User, kind: str, *, patch: str = "") -> Requ
     )
 
 
-def _force(request: Request, patch: str) -> Sequence[Cause]:
+def _validate_force(request: Request, patch: str) -> Sequence[Cause]:
     if patch and patch != APPLY and "force" in request.parameters:
         return (Cause("FieldValueForbidden", "Forbidden: may not be specified for non-apply patch", "force"),)
     return ()
 
 
-def _manager(manager: str, patch: str) -> Sequence[Cause]:
+def _validate_manager(manager: str, patch: str) -> Sequence[Cause]:
     if patch == APPLY and not manager:
         return (Cause("FieldValueRequired", "Required value: is required for apply patch", "fieldManager"),)
     if len(manager.encode()) > LONGEST_MANAGER:
@@ -112,14 +117,14 @@ def _manager(manager: str, patch: str) -> Sequence[Cause]:
     return ()
 
 
-def _dry_run(values: Sequence[str]) -> Sequence[Cause]:
+def _validate_dry_run(values: Sequence[str]) -> Sequence[Cause]:
     if all(value == "All" for value in values):
         return ()
     shown = ",".join(f'"{value}"' for value in values)
     return (Cause("FieldValueNotSupported", f'Unsupported value: [{shown}]: supported values: "All"', "dryRun"),)
 
 
-def _validation(value: str) -> Sequence[Cause]:
+def _validate_field_validation(value: str) -> Sequence[Cause]:
     if value in ("", IGNORE, WARN, STRICT):
         return ()
     said = f'Unsupported value: "{value}": supported values: "", "Ignore", "Strict", "Warn"'
@@ -131,20 +136,20 @@ BACKGROUND, FOREGROUND, ORPHAN = "Background", "Foreground", "Orphan"
 
 @dataclass(frozen=True, slots=True)
 class DeleteOptions:
-    """How a deletion is meant. None is: not said."""
+    """The options of a delete. None means that the option is not set."""
 
     options: RequestOptions
     uid: str | None = None
     resource_version: str | None = None
     propagation: str | None = None
-    orphan: bool | None = None  # the older form of propagation
+    orphan: bool | None = None  # the deprecated orphanDependents
     grace: int | None = None  # seconds
-    collection: bool = False  # one of many: the request names none
-    judged: bool = False  # admission has seen another form of it: an eviction
+    collection: bool = False  # part of a deletecollection, so the request has no name
+    judged: bool = False  # already admitted as an eviction
 
 
 def delete_options(request: Request, user: User, body: object) -> DeleteOptions:
-    """Read the options of a deletion, from its body or its query. Raises 400, 422."""
+    """Parse the options of a delete from its body or query. Raises 400, 422."""
     given = body if isinstance(body, dict) else {}
     preconditions = given.get("preconditions") or {}
     dry_run = given.get("dryRun") or [value for value in request.parameters.get("dryRun", ()) if value]
@@ -152,7 +157,7 @@ def delete_options(request: Request, user: User, body: object) -> DeleteOptions:
     orphan = given.get("orphanDependents")
     if orphan is None and "orphanDependents" in request.parameters:
         orphan = request.flag("orphanDependents")
-    causes = [*_dry_run(dry_run), *_propagation(propagation, orphan)]
+    causes = [*_validate_dry_run(dry_run), *_validate_propagation(propagation, orphan)]
     if causes:
         raise invalid(ObjectName("meta.k8s.io", "DeleteOptions"), causes)
     grace = _grace(given.get("gracePeriodSeconds"), request.parameter("gracePeriodSeconds"))
@@ -178,7 +183,7 @@ def delete_options(request: Request, user: User, body: object) -> DeleteOptions:
     )
 
 
-def _propagation(policy: str | None, orphan: bool | None) -> Sequence[Cause]:
+def _validate_propagation(policy: str | None, orphan: bool | None) -> Sequence[Cause]:
     if policy is not None and orphan is not None:
         said = f'Invalid value: "{policy}": orphanDependents and deletionPropagation cannot be both set'
         return (Cause("FieldValueInvalid", said, "propagationPolicy"),)
@@ -200,5 +205,5 @@ def _grace(given: object, parameter: str) -> int | None:
 
 
 def bad_number(text: str) -> StatusError:
-    """400: a parameter that is no number."""
+    """Build the 400 error for a parameter that is not a number."""
     return bad_request(f'strconv.ParseInt: parsing "{text}": invalid syntax')

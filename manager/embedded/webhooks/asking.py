@@ -18,7 +18,7 @@ from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 
 ROUNDS = 20
-"""How often a request is handled anew: once for the webhooks of each object that it touches, in practice."""
+"""How many times a request can be handled. Each round of webhook calls takes one."""
 
 HEADERS = "Content-Type: application/json\r\nAccept: application/json\r\n"
 OK = 200
@@ -27,7 +27,7 @@ Ask = Callable[[WebhookCall], Awaitable[CallResult]]
 
 
 async def answered(handle: Callable[[], T], ask: Ask) -> T:
-    """Call `handle` until it needs no further answer of a webhook. Raises what it raises, and 504 after too many rounds."""
+    """Call `handle` until it needs no more webhook responses. Raises its errors, or 504 after too many rounds."""
     outcomes: dict[str, CallResult] = {}
     names: dict[str, str] = {}
     for _ in range(ROUNDS):
@@ -45,7 +45,7 @@ async def answered(handle: Callable[[], T], ask: Ask) -> T:
 
 
 async def ask(call: WebhookCall) -> CallResult:
-    """Ask one webhook. A webhook that cannot be reached, or says nonsense, is an outcome too."""
+    """Call one webhook. A connection error or an invalid response is returned as a failed result."""
     hook = call.hook
     if not hook.url:
         return CallResult({}, "failed to call webhook: Services have no endpoints in this cluster; use clientConfig.url")

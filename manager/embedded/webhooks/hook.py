@@ -18,24 +18,24 @@ TIMEOUT = 10
 
 @dataclass(frozen=True, slots=True)
 class Hook:
-    """A webhook, compiled. `url` is empty for one that names a Service: nothing in this cluster runs behind those."""
+    """A compiled webhook. `url` is empty if it refers to a Service, because Services have no endpoints in this cluster."""
 
     name: str
     configuration: str
     url: str
-    ca: str  # PEM; empty for the roots of the system
+    ca: str  # PEM; empty to use the system's root certificates
     timeout: int  # seconds
     lenient: bool  # failurePolicy Ignore
     dry_runs: bool  # it has no side effects on a dry run
     versions: tuple[str, ...]
-    mutating: bool  # it may answer a patch
-    again: bool  # reinvocationPolicy IfNeeded: asked once more when others changed the object after it
+    mutating: bool  # it may return a patch
+    again: bool  # reinvocationPolicy IfNeeded: called again if a later webhook changed the object
     constraints: Constraints
     conditions: tuple[CelExpression, ...]
 
     @classmethod
     def of(cls, manifest: Manifest, configuration: str, *, mutating: bool = False) -> "Hook":
-        """Read one of `webhooks`."""
+        """Parse one entry of a configuration's `webhooks`."""
         client = manifest.get("clientConfig") or {}
         rules = [{"scope": "*", **rule} for rule in manifest.get("rules") or ()]
         return cls(
@@ -57,9 +57,9 @@ class Hook:
         )
 
     def match(self, request: AdmissionRequest, labels_of: NamespaceLabels) -> Matched | None:
-        """The version in which it wants to see the request, or None when it is not about it; conditions are looked at later."""
+        """Return the version in which the webhook receives the request, or None if it does not match. Ignores matchConditions."""
         return self.constraints.match(request, labels_of) if self.constraints.rules else None
 
     def concerned(self, known: Mapping[str, Any]) -> bool:
-        """Do its match conditions hold? Raises NoResult when one cannot be evaluated."""
+        """Return True if all matchConditions are true. Raises NoResult if one cannot be evaluated."""
         return holds(self.conditions, known)

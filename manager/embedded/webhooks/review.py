@@ -20,51 +20,51 @@ from manager.embedded.webhooks.hook import Hook
 API_VERSION = "admission.k8s.io/v1"
 KIND = "AdmissionReview"
 BAD_REQUEST = 400
-_NEW_EACH_TIME = ("uid", "creationTimestamp", "managedFields")
-"""Metadata that the server sets, and sets anew when the request is handled again."""
+_VOLATILE_METADATA = ("uid", "creationTimestamp", "managedFields")
+"""Metadata that the server sets to new values each time that the request is handled."""
 
 
 @dataclass(frozen=True, slots=True)
 class WebhookCall:
-    """A webhook that has to be asked. `digest` is the same for the same question."""
+    """A pending webhook call. Equivalent calls have the same `digest`."""
 
     hook: Hook
     request: Manifest
     digest: str
 
     def body(self, uid: str) -> bytes:
-        """The AdmissionReview that is sent; `uid` marks this call."""
+        """Encode the AdmissionReview to send. `uid` identifies this call."""
         return orjson.dumps({"kind": KIND, "apiVersion": API_VERSION, "request": {"uid": uid, **self.request}})
 
 
 @dataclass(frozen=True, slots=True)
 class CallResult:
-    """What came of a call: the response, or why there was none."""
+    """The result of a call: the response, or the reason for the failure."""
 
     response: Manifest
     failure: str = ""
 
 
 def call(hook: Hook, request: AdmissionRequest, matched: Matched) -> WebhookCall:
-    """The question to a webhook about a request."""
+    """Build the call to a webhook for a request."""
     shown = request.shown(matched.resource, matched.kind)
     version = matched.kind.version
     objects = {"object": in_version(request.object, request, version), "oldObject": in_version(request.old, request, version)}
     asked = {**shown, **objects}
-    settled = {**asked, **{name: _settled(each) for name, each in objects.items()}}
+    settled = {**asked, **{name: _without_volatile_metadata(each) for name, each in objects.items()}}
     text = orjson.dumps([hook.configuration, hook.name, hook.url, settled], option=orjson.OPT_SORT_KEYS)
     return WebhookCall(hook, asked, hashlib.sha256(text).hexdigest())
 
 
-def _settled(manifest: Manifest | None) -> Manifest | None:
+def _without_volatile_metadata(manifest: Manifest | None) -> Manifest | None:
     if manifest is None:
         return None
-    metadata = {key: value for key, value in manifest["metadata"].items() if key not in _NEW_EACH_TIME}
+    metadata = {key: value for key, value in manifest["metadata"].items() if key not in _VOLATILE_METADATA}
     return {**manifest, "metadata": metadata}
 
 
 def read(body: bytes, uid: str, *, mutating: bool = False) -> CallResult:
-    """The outcome of an answered call."""
+    """Parse and validate the response of a webhook."""
     try:
         review = orjson.loads(body)
     except orjson.JSONDecodeError as error:
@@ -78,12 +78,12 @@ def read(body: bytes, uid: str, *, mutating: bool = False) -> CallResult:
     wanted, given = _kind(API_VERSION, KIND), _kind(review.get("apiVersion") or "", review.get("kind") or "")
     if given != wanted:
         return CallResult({}, f"received invalid webhook response: expected webhook response of {wanted}, got {given}")
-    wrong = _wrong_patch(response, mutating=mutating)
+    wrong = _patch_error(response, mutating=mutating)
     return CallResult({}, f"received invalid webhook response: {wrong}") if wrong else CallResult(response)
 
 
-def _wrong_patch(response: Manifest, *, mutating: bool) -> str:
-    """What is wrong with the patch of a response, or with there being one."""
+def _patch_error(response: Manifest, *, mutating: bool) -> str:
+    """Return an error message if the patch in a response is invalid or not allowed, or ""."""
     given = [field for field in ("patch", "patchType") if response.get(field)]
     if not mutating:
         return f"validating webhook may not return response.{given[0]}" if given else ""
@@ -96,7 +96,7 @@ def _wrong_patch(response: Manifest, *, mutating: bool) -> str:
 
 
 def changed(outcome: CallResult, shown: Manifest) -> Manifest:
-    """The object that a webhook was shown, with its patch. Raises StatusError when that does not apply."""
+    """Apply a webhook's patch to the object that it received. Raises StatusError if the patch cannot be applied."""
     if not outcome.response.get("patch"):
         return shown
     try:
@@ -111,26 +111,28 @@ def changed(outcome: CallResult, shown: Manifest) -> Manifest:
 
 
 def judge(hook: Hook, outcome: CallResult) -> list[str]:
-    """The warnings of a webhook that allows the request. Raises StatusError when it does not, or gave no answer and must."""
+    """Return a webhook's warnings. Raises StatusError if it denied the request, or if it failed and its failurePolicy is Fail."""
     if outcome.failure:
         if hook.lenient:
             return []
         why = f"failed calling webhook {quote(hook.name)}: {outcome.failure}"
-        raise StatusError(500, "InternalError", f"Internal error occurred: {why}", ObjectName("", ""), [_Bare("", why)])
+        raise StatusError(
+            500, "InternalError", f"Internal error occurred: {why}", ObjectName("", ""), [_MessageOnlyCause("", why)]
+        )
     if not outcome.response.get("allowed"):
-        raise _denied(hook, outcome.response.get("status") or {})
+        raise _denial_error(hook, outcome.response.get("status") or {})
     return [str(warning) for warning in outcome.response.get("warnings") or ()]
 
 
-class _Bare(Cause):
-    """A cause that is nothing but a message."""
+class _MessageOnlyCause(Cause):
+    """A cause that has only a message."""
 
     def manifest(self) -> Manifest:
         return {"message": self.message}
 
 
 class _Denial(StatusError):
-    """The status that a webhook gives, which goes to the client as it is, but for its message."""
+    """A webhook's denial. The client receives the webhook's status, with a prefix added to the message."""
 
     def __init__(self, message: str, status: Mapping[str, Any]) -> None:
         super().__init__(max(status.get("code") or 0, BAD_REQUEST), status.get("reason") or "", message)
@@ -143,7 +145,7 @@ class _Denial(StatusError):
         return plain | details | {"code": code}
 
 
-def _denied(hook: Hook, status: Mapping[str, Any]) -> StatusError:
+def _denial_error(hook: Hook, status: Mapping[str, Any]) -> StatusError:
     said = f"admission webhook {quote(hook.name)} denied the request"
     why = status.get("message") or status.get("reason")
     return _Denial(f"{said}: {why}" if why else f"{said} without explanation", status)

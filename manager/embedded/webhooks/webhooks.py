@@ -21,14 +21,14 @@ from manager.embedded.webhooks.review import CallResult, WebhookCall, call, chan
 CONFIGURATIONS = "validatingwebhookconfigurations.admissionregistration.k8s.io"
 MUTATING = "mutatingwebhookconfigurations.admissionregistration.k8s.io"
 EXEMPT = policies.EXEMPT | {(policies.GROUP, f"{sort}WebhookConfiguration") for sort in ("Validating", "Mutating")}
-"""Kinds that no webhook sees. Policies do see webhook configurations."""
+"""Kinds that are never sent to webhooks. Policies, in contrast, do apply to webhook configurations."""
 
 OUTCOMES: ContextVar[Mapping[str, CallResult] | None] = ContextVar("outcomes", default=None)
-"""The answers at hand, by the digest of the call. None: nobody can ask, as when a controller writes; no webhook is asked then."""
+"""The results so far, by the digest of the call. None disables webhooks, for example for writes by controllers."""
 
 
 class Unanswered(Exception):
-    """A request cannot be judged before these calls are made."""
+    """These webhook calls must be made before the request can be handled."""
 
     def __init__(self, calls: Sequence[WebhookCall]) -> None:
         super().__init__(f"{len(calls)} webhooks have to be asked")
@@ -36,7 +36,7 @@ class Unanswered(Exception):
 
 
 class Webhooks:
-    """The webhooks in force, in the order of their configurations' names; nothing is paid for while there are none."""
+    """The active webhooks, sorted by the name of their configuration. If there are none, they add no cost."""
 
     def __init__(self, objects: Objects, authorizer: RbacAuthorizer) -> None:
         self._objects = objects
@@ -47,7 +47,7 @@ class Webhooks:
 
     @property
     def present(self) -> bool:
-        """Is there any webhook? Without one, a request can be handled in one step."""
+        """True if any webhook is configured. Otherwise a request can be handled in one step."""
         stamps = self._objects.touched(CONFIGURATIONS), self._objects.touched(MUTATING)
         if stamps != self._stamps:
             self._hooks = tuple(self._read(CONFIGURATIONS))
@@ -56,9 +56,9 @@ class Webhooks:
         return bool(self._hooks or self._mutating)
 
     def mutate(self, request: AdmissionRequest) -> tuple[Manifest | None, list[str]]:
-        """The object as all mutating webhooks that the request matches want it, and their warnings.
+        """Apply all matching mutating webhooks. Return the resulting object and their warnings.
 
-        Raises StatusError when one denies it or fails, Unanswered when the next one has not been asked yet.
+        Raises StatusError if one denies the request or fails, and Unanswered if the next one has not been called yet.
         """
         outcomes = OUTCOMES.get()
         if not self.present or outcomes is None or request.object is None or (request.kind.group, request.kind.kind) in EXEMPT:
@@ -66,16 +66,16 @@ class Webhooks:
         warnings: list[str] = []
         left: list[tuple[Hook, Manifest | None]] = []
         for hook in self._mutating:
-            request, said = self._mutated(hook, request, outcomes)
+            request, said = self._apply_webhook(hook, request, outcomes)
             warnings += said
             left.append((hook, request.object))
         for hook, after in left:
             if hook.again and request.object != after:
-                request, said = self._mutated(hook, request, outcomes)
+                request, said = self._apply_webhook(hook, request, outcomes)
                 warnings += said
         return request.object, warnings
 
-    def _mutated(
+    def _apply_webhook(
         self, hook: Hook, request: AdmissionRequest, outcomes: Mapping[str, CallResult]
     ) -> tuple[AdmissionRequest, list[str]]:
         calls = list(self._calls((hook,), request))
@@ -89,9 +89,9 @@ class Webhooks:
         return replace(request, object=made | {"apiVersion": request.object["apiVersion"]}), warnings
 
     def admit(self, request: AdmissionRequest) -> list[str]:
-        """The warnings of all validating webhooks that the request matches.
+        """Return the warnings of all matching validating webhooks.
 
-        Raises StatusError when one denies it or fails, Unanswered when some have not been asked yet.
+        Raises StatusError if one denies the request or fails, and Unanswered if some have not been called yet.
         """
         outcomes = OUTCOMES.get()
         if not self.present or outcomes is None or (request.kind.group, request.kind.kind) in EXEMPT:
