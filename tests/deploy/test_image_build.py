@@ -70,11 +70,11 @@ def test_the_image_has_the_controller_and_helm_but_no_development_tools(pytestco
     output("make", "image", f"ENGINE={' '.join(buildah.words)}", f"ARGS={' '.join(['--pull-never', *mounts, *caches])}")
 
     container = buildah("from", "--pull-never", f"copyhold:{VERSION}")
-    run = ("run", *mounts, container, "--")
-    assert buildah(*run, "id", "-u") == "65532"
-    assert buildah(*run, "copyhold", "--version").endswith(VERSION)
-    assert buildah(*run, "helm", "version", "--template={{.Version}}") == f"v{pinned(MODULE, HELM)}"
-    assert "passed" in buildah(*run, "sh", "-c", "copyhold init quota && copyhold test quota")
+    run = ("run", *mounts, container, "--", "/bin/sh", "-c")
+    assert buildah(*run, "id -u") == "65532"
+    assert buildah(*run, "copyhold --version").endswith(VERSION)
+    assert buildah(*run, "helm version --template={{.Version}}") == f"v{pinned(MODULE, HELM)}"
+    assert "passed" in buildah(*run, "copyhold init quota && copyhold test quota")
     installed = {path.name for path in Path(buildah("mount", container)).glob("opt/copyhold/lib/*/site-packages/*")}
     assert "aiohttp" in installed
     assert installed.isdisjoint({"pytest", "hatchling", "mypy", "kubernetes", "pip"})

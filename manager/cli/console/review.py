@@ -144,7 +144,7 @@ async def _fetch(page: Page) -> tuple[Manifest, bool]:
         for permit in page.viewer.deleted:
             if place_of(permit) == f"{page.namespace}/{name}":
                 return permit, True
-        why = "Copyhold deletes a permit when it ends or is denied, unless its template sets keepFor."
+        why = "Unless its template sets keepFor, Copyhold deletes a permit when it ends, or a day after it is denied."
         raise Gone(f"ResourcePermit {page.namespace}/{name} does not exist. {why}") from None
 
 
@@ -196,7 +196,7 @@ async def _transition(page: Page, permit: Manifest) -> web.Response:
     stored = await request_transition(page.viewer.session(page.namespace), name, phase, review=review, request=request)
     if phase == Phase.EXPIRED:
         page.viewer.notices += [("warn", text) for text in await warnings_about(page.viewer.session(page.namespace), stored)]
-    deleted = phase in (Phase.DENIED, Phase.EXPIRED) and not (status_of(stored).get("request") or {}).get("keepFor")
+    deleted = phase == Phase.EXPIRED and not (status_of(stored).get("request") or {}).get("keepFor")
     return page.redirect(
         f"You {'withdrew' if was_withdrawn(stored) else done} {place_of(permit)}.",
         "permits",
