@@ -13,7 +13,7 @@ Start = Callable[..., Console]
 
 def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: Start) -> None:
     permits.stage.manager(permits=True)
-    permit = permits.asked(permits.template(defaultDuration="1h", keepFor="1h", approvals={"required": 2}))
+    permit = permits.asked(permits.template(defaultDuration="1h", approvals={"required": 2}))
     with signed_in(console(permits.bob).address) as bob:
         shown = bob.get(path_of(permit))
         refused = [press(bob, shown, "approve", digest=""), press(bob, shown, "approve", uid="another")]
@@ -22,7 +22,8 @@ def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: S
             assert response.status_code == 409
             assert "so nothing was sent" in response.text
         assert len(permits.stage.read(permit)["status"]["review"]["approvals"]) == 1
-        assert "You denied" in press(bob, shown, "deny", message="too long").text
+        denied = press(bob, shown, "deny", message="too long")
+        assert ("You denied" in denied.text, denied.url.path) == (True, shown.url.path)
     review = permits.reaches(permit, "Denied")["status"]["review"]
     assert (review["reviewer"]["name"], review["message"]) == (permits.bob, "too long")
 
