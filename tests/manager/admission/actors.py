@@ -1,4 +1,4 @@
-"""People around a held object: a tenant's user, an administrator, accounts, and the manager that acts for a parent."""
+"""The users that send requests for a protected object: a tenant user, an administrator, ServiceAccounts and the controller."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -13,10 +13,10 @@ RBAC = "rbac.authorization.k8s.io"
 
 @dataclass(frozen=True, slots=True)
 class Bench:
-    """A namespace in which a user and two ServiceAccounts may do everything that RBAC can give.
+    """A namespace in which a user and two ServiceAccounts have the role cluster-admin.
 
-    `user` is a person, `account` is what the marks name, `other` is an account that they do not name, `admin` is in
-    `system:masters`. None of them has the extra; `manager` does.
+    `user` is a person. The account annotation names the ServiceAccount `account`, but not `other`. `admin` is in
+    `system:masters`. Only `manager` sends the user extra with the parent's UID.
     """
 
     namespace: str
@@ -24,7 +24,7 @@ class Bench:
 
     @classmethod
     def build(cls, admin: Api) -> "Bench":
-        """Make the namespace and the rights."""
+        """Create the namespace and the role bindings."""
         bench = cls(fresh("bench"), admin)
         admin.create(ref("v1", "Namespace", bench.namespace)).expect(201)
         bind(admin, bench._binding("RoleBinding", bench.namespace))
@@ -32,7 +32,7 @@ class Bench:
         return bench
 
     def clear(self) -> None:
-        """Begin to delete what `build` made."""
+        """Delete the objects of `build`, without waiting."""
         self.admin.delete(self._binding("ClusterRoleBinding", None)).expect(200, 404)
         self.admin.delete(ref("v1", "Namespace", self.namespace)).expect(200, 202)
 
@@ -43,7 +43,7 @@ class Bench:
         }
 
     def grant(self, person: str, rules: list[Manifest]) -> None:
-        """Give a person these rights in the namespace, and nothing else."""
+        """Grant a user these permissions in the namespace."""
         name = fresh("grant")
         self.admin.create(ref(f"{RBAC}/v1", "Role", name, self.namespace) | {"rules": rules}).expect(201)
         binding = ref(f"{RBAC}/v1", "RoleBinding", name, self.namespace) | {
@@ -60,74 +60,73 @@ class Bench:
 
     @property
     def person(self) -> str:
-        """The user's name; it is hers alone, like the namespace."""
+        """The user's name, which is unique to this namespace."""
         return f"alice-{self.namespace}"
 
     @property
     def named(self) -> str:
-        """The user name of the account that the marks name."""
+        """The user name of the ServiceAccount in the account annotation."""
         return f"system:serviceaccount:{self.namespace}:deployer"
 
     @property
     def unnamed(self) -> str:
-        """The user name of another account."""
+        """The user name of another ServiceAccount."""
         return f"system:serviceaccount:{self.namespace}:other"
 
     @property
     def user(self) -> Api:
-        """A person with all rights of RBAC."""
+        """A client for the user."""
         return self.admin.as_user(self.person)
 
     @property
     def account(self) -> Api:
-        """The named account itself, without us."""
+        """A client for the annotated ServiceAccount, without the user extra."""
         return self.admin.as_user(self.named)
 
     @property
     def other(self) -> Api:
-        """An account that no mark names, with all rights of RBAC."""
+        """A client for the other ServiceAccount."""
         return self.admin.as_user(self.unnamed)
 
     def manager(self, parent: str, account: str = "") -> Api:
-        """Ourselves, acting for a parent as its account."""
+        """A client for the controller while it impersonates the ServiceAccount of a parent."""
         return self.admin.as_user(account or self.named, extra={PARENT_EXTRA: [parent]})
 
     def object(self, name: str = "", *, api_version: str = "v1", kind: str = "ConfigMap", **body: object) -> Manifest:
-        """A free object of this namespace."""
+        """The manifest of an unprotected object in this namespace."""
         return ref(api_version, kind, name or fresh("thing"), self.namespace) | body
 
     def held(self, thing: Manifest, *, parent: str = "", account: str = "") -> Manifest:
-        """Apply the thing as the manager does, with the marks of a protecting parent; answers what is stored."""
+        """Apply the object as a protected target, and return the stored object."""
         parent = parent or fresh("uid")
         body: Manifest = self.hold(thing, parent, account).expect(200, 201).body
         return body
 
     def hold(self, thing: Manifest, parent: str, account: str = "") -> Reply:
-        """The manager's apply for a parent, whatever it is answered."""
+        """Apply the object as a protected target, and return the response without checking it."""
         marked = with_marks(thing, parent, account or self.named)
         return self.manager(parent, account).apply(marked, manager=field_manager(parent), force=True)
 
 
 def field_manager(parent: str) -> str:
-    """The field manager of a parent."""
     return f"copyhold.dev/tenantresource/{parent}"
 
 
 def title(thing: Manifest) -> str:
-    """How a target annotation names this object."""
+    """The value of the target annotation for this object."""
     group = thing["apiVersion"].rpartition("/")[0]
     return f"{thing['kind']}.{group}/{thing['metadata']['name']}"
 
 
 def with_marks(thing: Manifest, parent: str, account: str) -> Manifest:
-    """The thing with the marks of a protecting parent."""
+    """The object with the labels and annotations of a protected target."""
     labels = {MANAGED: "true", PROTECTED: "true", f"{PARENT_PREFIX}{parent}": "created"}
     annotations = {f"{ACCOUNT_PREFIX}{parent}": account, f"{TARGET_PREFIX}{parent}": title(thing)}
     return with_metadata(thing, labels, annotations)
 
 
 def with_metadata(thing: Manifest, labels: Mapping[str, str], annotations: Mapping[str, str]) -> Manifest:
-    """The thing with more labels and annotations."""
+    """The object with additional labels and annotations."""
     metadata = thing["metadata"]
     more = {"labels": metadata.get("labels", {}) | labels, "annotations": metadata.get("annotations", {}) | annotations}
     return thing | {"metadata": metadata | more}

@@ -1,4 +1,4 @@
-"""The same request before two judges, in memory: the policies of an embedded cluster, and our webhook with its conditions."""
+"""Evaluates a request in memory twice: with the embedded cluster's policies, and with the webhook and its match conditions."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -28,26 +28,25 @@ TENANTS = Served(TENANT.group, TENANT.version, TENANT.kind, TENANT.plural, names
 
 @dataclass(slots=True)
 class Stored:
-    """As much of a store as policies and rights are read from, and as much of a cluster as the webhook asks."""
+    """A fake store for policies and RBAC, and a fake cluster for the webhook."""
 
     objects: dict[str, list[Manifest]] = field(default_factory=dict)
     asked: list[Manifest] = field(default_factory=list)
 
-    # What the embedded cluster reads.
+    # The methods that the embedded cluster calls.
 
     def read(self, key: StoreKey) -> Manifest | None:
-        """One object."""
         return next((each for each in self.manifests(key.resource) if each["metadata"]["name"] == key.name), None)
 
     def manifests(self, resource: str, namespace: str = "") -> Iterator[Manifest]:
-        """All of a resource; nothing here is in a namespace."""
+        """All objects of a resource. They are all cluster-scoped."""
         return iter(self.objects.get(resource, ()))
 
     def touched(self, resource: str) -> int:
-        """Nothing changes."""
+        """A constant, because the objects never change."""
         return 1
 
-    # What the webhook asks.
+    # The methods that the webhook calls.
 
     async def get(self, resource: Resource, namespace: str, name: str, *, metadata: bool = False) -> Manifest | None:
         """A namespace, without its status."""
@@ -56,23 +55,21 @@ class Stored:
         return found and {"metadata": found["metadata"]}
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The kind Tenant."""
         assert (api_version, kind) == (TENANT.api_version, TENANT.kind)
         return Resource(TENANT.group, TENANT.version, TENANT.kind, TENANT.plural, namespaced=False)
 
     async def list(self, resource: Resource) -> Listing:
-        """The Tenants."""
         return Listing([*self.manifests(TENANTS.resource)], "1")
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """The answer to a SubjectAccessReview."""
+        """Answer a SubjectAccessReview."""
         assert (resource.kind, namespace) == ("SubjectAccessReview", "")
         self.asked.append(manifest)
         nobody = cast(Any, None)
         return Reviews(RbacAuthorizer(self), nobody, nobody, self, nobody).answer(manifest, nobody)
 
     def grant(self, user: str, *rules: Manifest) -> None:
-        """Give a user cluster-wide rights."""
+        """Grant a user cluster-wide permissions."""
         self.objects.setdefault(CLUSTER_ROLES, []).append({"metadata": {"name": user}, "rules": [*rules]})
         reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": user}
         subject = {"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user}
@@ -82,19 +79,18 @@ class Stored:
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """What became of a request; `says` is empty when it passed."""
+    """The result of admission. `says` is the denial message, and is empty for an allowed request."""
 
     code: int = 0
     says: str = ""
 
     @property
     def passed(self) -> bool:
-        """Was nothing said against it?"""
         return not self.says
 
 
 class Comparison:
-    """One policy before both judges."""
+    """Evaluates one policy as a ValidatingAdmissionPolicy and as a webhook."""
 
     def __init__(self, policy: AdmissionPolicy, stored: Stored) -> None:
         manifest, binding = policy.manifests()
@@ -108,7 +104,7 @@ class Comparison:
         self._conditions = compile_policy(manifest).conditions
 
     def policy(self, request: AdmissionRequest) -> Verdict:
-        """What the embedded cluster says by its policy."""
+        """The verdict of the policy in the embedded cluster."""
         try:
             self._policies.admit(request)
         except StatusError as error:
@@ -122,14 +118,14 @@ class Comparison:
         return holds(self._conditions, {**known, **questions(request, self._authorizer)})
 
     def asks(self, request: AdmissionRequest) -> bool:
-        """Would the API server ask our webhook?"""
+        """Whether the API server would call the webhook."""
         matched = self._hook.match(request, self._labels)
         if matched is None:
             return False
         return self._hook.concerned({**values(request, matched, None, None), **questions(request, self._authorizer)})
 
     async def webhook(self, request: AdmissionRequest) -> Verdict:
-        """What our webhook says, whether it would be asked or not."""
+        """The verdict of the webhook, even if the API server would not call it."""
         review = call(self._hook, request, Matched(request.resource, request.kind)).request
         answer = await self._reviewer.review(review)
         return Verdict() if answer["allowed"] else Verdict(answer["status"]["code"], answer["status"]["message"])

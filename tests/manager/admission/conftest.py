@@ -1,4 +1,4 @@
-"""Our kinds and policies on the real server, and a bench for trying them: a held object and the people around it."""
+"""The fixture for tests of the admission policies."""
 
 from collections.abc import Iterator
 
@@ -11,7 +11,7 @@ from tests.support.api import Api
 
 @pytest.fixture(scope="module")
 def bench(admin: Api, policies: tuple[Manifest, ...]) -> Iterator[Bench]:
-    """One namespace for the tests of a module; each test makes its own objects in it."""
+    """One namespace for the tests of a module. Each test creates its own objects in it."""
     bench = Bench.build(admin)
     yield bench
     bench.clear()

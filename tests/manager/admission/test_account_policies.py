@@ -1,4 +1,4 @@
-"""Who may delete a ServiceAccount that permits act as: asked of a server that holds our policies."""
+"""The admission policies that block the deletion of a ServiceAccount that a permit uses."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -22,7 +22,7 @@ TIME = "2030-01-01T00:00:00Z"
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A namespace, and somebody who may do everything in it."""
+    """A namespace, and a user with the role admin in it."""
 
     admin: Api
     namespace: str
@@ -30,16 +30,15 @@ class Place:
 
     @property
     def user(self) -> Api:
-        """The person."""
         return self.admin.as_user(self.person)
 
     def account(self) -> Manifest:
-        """A ServiceAccount of its own."""
+        """Create a ServiceAccount."""
         made: Manifest = self.admin.create(ref("v1", "ServiceAccount", fresh("runner"), self.namespace)).expect(201).body
         return made
 
     def permit(self, account: Manifest, phase: str, *, namespace: str = "") -> Manifest:
-        """A permit in this phase that acts as the account."""
+        """Create a permit in this phase that uses the ServiceAccount."""
         spec = {"template": {"kind": "ResourcePermitTemplate", "name": "reader"}}
         permit = ref(OURS, "ResourcePermit", fresh("permit"), self.namespace) | {"spec": spec}
         made: Manifest = self.admin.create(permit).expect(201).body
@@ -58,11 +57,11 @@ class Place:
         return made
 
     def deletes(self, account: Manifest, by: Api | None = None) -> Reply:
-        """The answer to a deletion of the account, as a dry run."""
+        """Delete the ServiceAccount in a dry run, and return the response."""
         return (by or self.user).delete(account, dryRun="All")
 
     def caught_up(self) -> None:
-        """Wait until the policy knows of every permit so far: the API server hears of them a moment later, and in their order."""
+        """Wait until the policy sees all existing permits. The API server's cache receives them in order, after a short delay."""
         last = self.account()
         self.permit(last, "Active")
         eventually(lambda: refused(self.deletes(last), BY_PERMIT))
@@ -70,7 +69,7 @@ class Place:
 
 @pytest.fixture(scope="module")
 def place(admin: Api, policies: tuple[Manifest, ...]) -> Iterator[Place]:
-    """A namespace for the module, where the policies are obeyed."""
+    """A namespace for this module, in which the policies are enforced."""
     place = Place(admin, fresh("accounts"), fresh("carol"))
     admin.create(ref("v1", "Namespace", place.namespace)).expect(201)
     binding = ref(f"{RBAC}/v1", "RoleBinding", "admin", place.namespace) | {
@@ -84,8 +83,7 @@ def place(admin: Api, policies: tuple[Manifest, ...]) -> Iterator[Place]:
 
 
 @pytest.mark.parametrize("phase", ["Requested", "Pending", "Approved", "Active", "Failed", "Retrying"])
-def test_an_account_stays_while_a_permit_needs_it(place: Place, phase: str) -> None:
-    """Approved, it is what will act; active, it is what takes back."""
+def test_service_account_cannot_be_deleted_while_a_permit_needs_it(place: Place, phase: str) -> None:
     account = place.account()
     permit = place.permit(account, phase)
     message = eventually(lambda: refused(place.deletes(account), BY_PERMIT))
@@ -93,32 +91,30 @@ def test_an_account_stays_while_a_permit_needs_it(place: Place, phase: str) -> N
 
 
 @pytest.mark.parametrize("phase", ["Created", "Denied", "Expired"])
-def test_an_account_that_no_permit_needs_may_go(place: Place, phase: str) -> None:
-    """Nobody acts for a permit that is not prepared, was denied, or is over."""
+def test_service_account_of_a_created_denied_or_expired_permit_can_be_deleted(place: Place, phase: str) -> None:
     account = place.account()
     place.permit(account, phase)
     place.caught_up()
     place.deletes(account).expect(200)
 
 
-def test_an_account_of_the_same_name_elsewhere_is_another(place: Place) -> None:
-    """The snapshot names the namespace, too."""
+def test_permit_does_not_block_a_service_account_of_the_same_name_in_another_namespace(place: Place) -> None:
     account = place.account()
     place.permit(account, "Active", namespace="elsewhere")
     place.caught_up()
     place.deletes(account).expect(200)
 
 
-def test_an_administrator_may_force_it(place: Place) -> None:
-    """Who may `delete` on records.copyhold.dev; the manager takes back by itself then."""
+def test_administrator_can_delete_a_service_account_that_a_permit_needs(place: Place) -> None:
+    """This needs the verb `delete` on records.copyhold.dev. The controller then revokes the access with its own permissions."""
     account = place.account()
     place.permit(account, "Active")
     eventually(lambda: refused(place.deletes(account), BY_PERMIT))
     place.deletes(account, place.admin).expect(200)
 
 
-def test_the_account_of_a_global_template_stays(place: Place) -> None:
-    """Its permits may be in any namespace, which no policy sees: the template goes first."""
+def test_service_account_of_a_global_template_cannot_be_deleted(place: Place) -> None:
+    """The template's permits can be in any namespace, and a policy cannot see them all."""
     account = place.account()
     named: dict[str, Any] = {"name": account["metadata"]["name"], "namespace": place.namespace}
     target = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}
@@ -134,8 +130,7 @@ def test_the_account_of_a_global_template_stays(place: Place) -> None:
     eventually(lambda: place.deletes(account).expect(200))
 
 
-def test_a_namespace_goes_with_the_accounts_in_it(admin: Api, policies: tuple[Manifest, ...]) -> None:
-    """Nothing of ours stands in the way of a namespace."""
+def test_namespace_with_a_service_account_in_use_can_be_deleted(admin: Api, policies: tuple[Manifest, ...]) -> None:
     place = Place(admin, fresh("leaving"), "nobody")
     admin.create(ref("v1", "Namespace", place.namespace)).expect(201)
     place.permit(place.account(), "Active")

@@ -1,4 +1,4 @@
-"""Certificates of the admission server: when they are renewed, where they are kept, and what a client sees of it."""
+"""Renewal, storage and use of the admission server's certificates."""
 
 import asyncio
 import ssl
@@ -44,25 +44,25 @@ FIRST = renew(None, HOSTS, START)
 
 
 def leaf(held: CertificateData) -> x509.Certificate:
-    """The certificate that is shown."""
+    """The serving certificate."""
     return x509.load_pem_x509_certificates(held.chain.encode())[0]
 
 
 def cas(held: CertificateData) -> list[x509.Certificate]:
-    """The CAs that are trusted."""
+    """The CAs in the bundle."""
     return x509.load_pem_x509_certificates(held.bundle.encode())
 
 
 def signed_by(held: CertificateData) -> x509.Certificate:
-    """The CA of the bundle that signed what is shown."""
+    """The CA in the bundle that signed the serving certificate."""
     return next(ca for ca in cas(held) if ca.subject == leaf(held).issuer)
 
 
-# When they are renewed
+# Renewal
 
 
-def test_what_is_made_first_is_a_ca_and_a_certificate_of_it() -> None:
-    """For the names that it is asked by, and good from before now, since clocks differ."""
+def test_first_renewal_creates_a_ca_and_a_serving_certificate() -> None:
+    """The certificate is backdated because clocks differ."""
     assert leaf(FIRST).not_valid_before_utc == START - DAY
     assert leaf(FIRST).not_valid_after_utc == START + LIFETIME
     assert cas(FIRST)[0].not_valid_after_utc == START + CA_LIFETIME
@@ -72,21 +72,19 @@ def test_what_is_made_first_is_a_ca_and_a_certificate_of_it() -> None:
 
 
 def test_nothing_is_renewed_before_it_is_due() -> None:
-    """The very same value, so that nothing is written."""
     for after in (timedelta(), 30 * DAY, LIFETIME - RENEWED - timedelta(seconds=1)):
         assert renew(FIRST, HOSTS, START + after) is FIRST
 
 
 def test_a_serving_certificate_is_renewed_by_the_same_ca() -> None:
-    """After 60 days of 90, with a new key."""
     later = renew(FIRST, HOSTS, START + LIFETIME - RENEWED)
     assert (later.bundle, later.ca_key) == (FIRST.bundle, FIRST.ca_key)
     assert leaf(later).not_valid_after_utc == START + LIFETIME - RENEWED + LIFETIME
     assert later.key != FIRST.key
 
 
-def test_a_ca_gets_its_successor_a_year_before_its_end() -> None:
-    """Both are trusted then; the new one signs from the day after, when everybody has it."""
+def test_ca_is_renewed_a_year_before_it_expires() -> None:
+    """The bundle then contains both CAs. The new CA starts to sign a day later, when all clients have it."""
     now = START + CA_LIFETIME - CA_RENEWED
     before = renew(FIRST, HOSTS, now - RENEWED)
     both = renew(before, HOSTS, now)
@@ -101,7 +99,6 @@ def test_a_ca_gets_its_successor_a_year_before_its_end() -> None:
 
 
 def test_a_new_ca_signs_nothing_in_its_first_day() -> None:
-    """What is due in the same moment is signed by the old one, and what is due soon after waits."""
     now = START + CA_LIFETIME - CA_RENEWED
     due = renew(renew(FIRST, HOSTS, now - (LIFETIME - RENEWED)), HOSTS, now)
     assert len(cas(due)) == 2
@@ -112,8 +109,7 @@ def test_a_new_ca_signs_nothing_in_its_first_day() -> None:
     assert signed_by(renew(soon, HOSTS, now + DAY)) == cas(soon)[0]
 
 
-def test_other_names_need_another_certificate() -> None:
-    """A Service that was renamed is served under its new name at once."""
+def test_changed_host_names_renew_the_serving_certificate() -> None:
     other = renew(FIRST, ("new.system.svc",), START + DAY)
     assert other.bundle == FIRST.bundle
     assert other.chain != FIRST.chain
@@ -133,15 +129,13 @@ OTHER = renew(None, HOSTS, START)
         pytest.param(replace(FIRST, chain=OTHER.chain, key=OTHER.key), id="a certificate of another CA"),
     ],
 )
-def test_what_cannot_be_used_is_made_anew(broken: CertificateData) -> None:
-    """A Secret that somebody damaged does not keep anybody from working."""
+def test_invalid_certificate_data_is_replaced(broken: CertificateData) -> None:
     mended = renew(broken, HOSTS, START + DAY)
     leaf(mended).verify_directly_issued_by(cas(mended)[0])
     assert renew(mended, HOSTS, START + DAY) is mended
 
 
-def test_after_a_long_sleep_everything_is_new() -> None:
-    """A CA that has ended signs nothing."""
+def test_expired_ca_is_replaced() -> None:
     now = START + CA_LIFETIME + 2 * DAY
     late = renew(FIRST, HOSTS, now)
     assert [ca.not_valid_after_utc for ca in cas(late)] == [now + CA_LIFETIME]
@@ -149,8 +143,8 @@ def test_after_a_long_sleep_everything_is_new() -> None:
 
 @settings(max_examples=15)
 @given(st.lists(st.integers(min_value=10, max_value=59), min_size=15, max_size=25))
-def test_whoever_trusts_the_bundle_of_yesterday_believes_the_certificate_of_today(steps: list[int]) -> None:
-    """At any time, with looks at most two months apart: a bundle that is a step old still holds the CA that signed."""
+def test_previous_bundle_always_trusts_the_current_certificate(steps: list[int]) -> None:
+    """The renewal checks are at most two months apart."""
     now = START + CA_LIFETIME - CA_RENEWED - 100 * DAY
     held = renew(FIRST, HOSTS, now)
     for days in steps:
@@ -161,16 +155,15 @@ def test_whoever_trusts_the_bundle_of_yesterday_believes_the_certificate_of_toda
         assert all(ca.not_valid_after_utc > now for ca in cas(held))
 
 
-def test_keys_are_in_no_representation() -> None:
-    """A log line with the value in it tells nothing."""
+def test_repr_contains_no_private_key() -> None:
     assert "PRIVATE KEY" not in repr(FIRST) + repr(authority("x", START, DAY))
 
 
-# What a client sees
+# TLS handshakes
 
 
-async def shown(certificates: Certificates, bundle: str) -> bytes:
-    """The certificate that a client gets which trusts this bundle."""
+async def served_certificate(certificates: Certificates, bundle: str) -> bytes:
+    """Start a server, and return the certificate that it presents to a client with this CA bundle."""
     server = Server({}, certificates)
     port = await server.start("127.0.0.1", 0)
     try:
@@ -180,7 +173,7 @@ async def shown(certificates: Certificates, bundle: str) -> bytes:
 
 
 async def handshake(port: int, bundle: str) -> bytes:
-    """The certificate that is shown there."""
+    """The certificate that the server on this port presents."""
     _, writer = await asyncio.open_connection("127.0.0.1", port, ssl=ssl.create_default_context(cadata=bundle))
     with closing(writer.transport):
         got: bytes = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
@@ -196,7 +189,7 @@ def _renewing() -> tuple[LocalCertificates, Callable[[timedelta], None]]:
     return LocalCertificates(["127.0.0.1"], lambda: now[0]), pass_
 
 
-async def _shown_over_a_renewal() -> tuple[bytes, bytes]:
+async def _served_before_and_after_renewal() -> tuple[bytes, bytes]:
     certificates, pass_ = _renewing()
     await certificates.refresh()
     server = Server({}, certificates)
@@ -211,15 +204,14 @@ async def _shown_over_a_renewal() -> tuple[bytes, bytes]:
 
 
 @pytest.mark.parametrize("loop", [asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
-def test_a_renewed_certificate_is_shown_without_a_restart(loop: Callable[[], asyncio.AbstractEventLoop]) -> None:
-    """The next handshake has it, on either event loop."""
+def test_renewed_certificate_is_served_without_a_restart(loop: Callable[[], asyncio.AbstractEventLoop]) -> None:
     with asyncio.Runner(loop_factory=loop) as runner:
-        before, after = runner.run(_shown_over_a_renewal())
+        before, after = runner.run(_served_before_and_after_renewal())
     assert before != after
 
 
 async def test_files_are_read_again_when_they_change(tmp_path: Path) -> None:
-    """As cert-manager renews them, another kind of CA included."""
+    """cert-manager renews certificates in this way, and may also change the CA."""
     certificates = FileCertificates(tmp_path)
     seen = []
     for _ in range(2):
@@ -229,12 +221,11 @@ async def test_files_are_read_again_when_they_change(tmp_path: Path) -> None:
             (tmp_path / name).write_text(text)
         await certificates.refresh()
         assert certificates.bundle == ca.certificate
-        seen.append(await shown(certificates, ca.certificate))
+        seen.append(await served_certificate(certificates, ca.certificate))
     assert len(set(seen)) == 2
 
 
-async def test_files_that_cannot_be_used_say_so(tmp_path: Path) -> None:
-    """What was in force stays in force; the message names the folder and what must be in it, and no key."""
+async def test_unusable_certificate_files_raise_an_error_without_the_key(tmp_path: Path) -> None:
     certificates = FileCertificates(tmp_path)
     with pytest.raises(Invalid, match=r"no certificate can be read.*--admission-certificate"):
         await certificates.refresh()
@@ -246,12 +237,11 @@ async def test_files_that_cannot_be_used_say_so(tmp_path: Path) -> None:
     assert "BEGIN" not in str(raised.value)
 
 
-# Where they are kept
+# Storage in a Secret
 
 
 @pytest.fixture
 async def cluster(server: Access) -> AsyncIterator[ApiCluster]:
-    """A server as the manager sees it."""
     ca = server.ca.read_text() if server.ca else ""
     client = Client(endpoint(server.url, ca, server.token))
     yield ApiCluster(client)
@@ -267,8 +257,7 @@ def _data(api: Api, namespace: str) -> dict[str, str]:
     return {name: b64decode(value).decode() for name, value in stored["data"].items()}
 
 
-async def test_replicas_that_begin_together_share_one_certificate(api: Api, cluster: ApiCluster, namespace: str) -> None:
-    """Whoever is first makes the Secret, and the others read it."""
+async def test_replicas_that_start_together_share_one_certificate(api: Api, cluster: ApiCluster, namespace: str) -> None:
     replicas = [_shared(cluster, namespace) for _ in range(4)]
     await asyncio.gather(*(replica.refresh() for replica in replicas))
     stored = _data(api, namespace)
@@ -276,8 +265,7 @@ async def test_replicas_that_begin_together_share_one_certificate(api: Api, clus
     assert set(stored) == {"ca.crt", "ca.key", "tls.crt", "tls.key"}
 
 
-async def test_a_renewal_by_one_replica_is_taken_by_the_others(api: Api, cluster: ApiCluster, namespace: str) -> None:
-    """And what is not due is not written."""
+async def test_replicas_use_the_certificate_that_another_replica_renewed(api: Api, cluster: ApiCluster, namespace: str) -> None:
     began = datetime.now(UTC)
     first, second, third = (_shared(cluster, namespace, now) for now in (began, began + LIFETIME - RENEWED, began))
     await first.refresh()
@@ -293,8 +281,8 @@ async def test_a_renewal_by_one_replica_is_taken_by_the_others(api: Api, cluster
     assert _data(api, namespace) == new
 
 
-async def test_a_secret_that_was_deleted_is_put_back_as_it_was(api: Api, cluster: ApiCluster, namespace: str) -> None:
-    """API servers trust the CA that was in it."""
+async def test_deleted_secret_is_restored_with_the_same_certificates(api: Api, cluster: ApiCluster, namespace: str) -> None:
+    """The API servers still trust the old CA."""
     certificates = _shared(cluster, namespace)
     await certificates.refresh()
     before = _data(api, namespace)
@@ -303,16 +291,16 @@ async def test_a_secret_that_was_deleted_is_put_back_as_it_was(api: Api, cluster
     assert _data(api, namespace) == before
 
 
-async def test_a_secret_that_somebody_emptied_is_filled(api: Api, cluster: ApiCluster, namespace: str) -> None:
-    """With new ones, since others may have them from there."""
+async def test_secret_without_certificates_is_filled_and_keeps_its_other_keys(
+    api: Api, cluster: ApiCluster, namespace: str
+) -> None:
     secret = ref("v1", "Secret", NAME, namespace) | {"data": {"mine": "eA=="}}
     api.create(secret).expect(201)
     await _shared(cluster, namespace).refresh()
     assert set(_data(api, namespace)) == {"mine", "ca.crt", "ca.key", "tls.crt", "tls.key"}
 
 
-async def test_a_missing_namespace_is_named(cluster: ApiCluster, unique: Callable[[str], str]) -> None:
-    """With what to do about it."""
+async def test_error_for_a_missing_namespace_says_how_to_create_it(cluster: ApiCluster, unique: Callable[[str], str]) -> None:
     absent = unique("absent")
     with pytest.raises(Invalid, match=f"create namespace {absent}"):
         await _shared(cluster, absent).refresh()

@@ -1,4 +1,4 @@
-"""Our webhook and the match conditions before it, beside the policies that they stand for: the same verdict on every request."""
+"""The fallback webhook and its match conditions give the same verdict as the policies that they replace."""
 
 import re
 from collections.abc import Iterator
@@ -32,7 +32,7 @@ from manager.embedded.policies import AdmissionRequest
 from manager.kube.interfaces import Cluster
 from tests.manager.admission.comparison import TENANTS, Comparison, Stored
 
-SPACE, GOING = "space", "going"
+SPACE, TERMINATING = "space", "going"
 ALL = (*sync.policies(manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"]), guards.instance_accounts())
 POLICIES = [policy for policy in ALL if not policy.native]
 DEPLOYER = f"system:serviceaccount:{SPACE}:deployer"
@@ -45,23 +45,23 @@ USERS = {
     "the namespace controller": User(NAMESPACE_CONTROLLER),
     "the scheduler": User("system:kube-scheduler"),
 }
-RIGHTS = {
+PERMISSIONS = {
     "records": {"apiGroups": [GROUP], "resources": ["records"], "verbs": ["update", "delete"]},
     "assign": {"apiGroups": [GROUP], "resources": ["tenants"], "verbs": ["assign"]},
     "assign one": {"apiGroups": [GROUP], "resources": ["tenants"], "verbs": ["assign"], "resourceNames": ["gold"]},
     "impersonate": {"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]},
 }
-PEOPLE = {right: User(f"who may {right}") for right in RIGHTS}
+PEOPLE = {right: User(f"who may {right}") for right in PERMISSIONS}
 
 
 @pytest.fixture
 def stored() -> Stored:
-    """Two namespaces, one of which is going, a Tenant with a selector of its own, one without, and somebody for each right."""
-    going = {"name": GOING, "deletionTimestamp": "2030-01-01T00:00:00Z"}
+    """An active and a terminating namespace, Tenants with and without a selector, and one user for each permission."""
+    going = {"name": TERMINATING, "deletionTimestamp": "2030-01-01T00:00:00Z"}
     gold = {"metadata": {"name": "gold"}, "spec": {"namespaceSelector": {"matchLabels": {"metal": "gold"}}}}
     tenants = [{"apiVersion": TENANT.api_version, "kind": TENANT.kind, **each} for each in (gold, {"metadata": {"name": "tin"}})]
     made = Stored({"namespaces": [{"metadata": {"name": SPACE}}, {"metadata": going}], TENANTS.resource: tenants})
-    for right, rule in RIGHTS.items():
+    for right, rule in PERMISSIONS.items():
         made.grant(PEOPLE[right].name, rule)
     return made
 
@@ -69,7 +69,7 @@ def stored() -> Stored:
 def request(
     user: User, kind: VersionedKind, plural: str, old: Manifest | None, new: Manifest | None, subresource: str = ""
 ) -> AdmissionRequest:
-    """What an API server makes of a write."""
+    """The admission request for a write."""
     metadata = (new or old or {})["metadata"]
     return AdmissionRequest(
         operation=Operation.CREATE if old is None else Operation.DELETE if new is None else Operation.UPDATE,
@@ -84,23 +84,23 @@ def request(
     )
 
 
-# Rows.
+# Requests
 
-MARKS = {f"{TARGET_PREFIX}f00d": "ConfigMap./x", f"{ACCOUNT_PREFIX}f00d": DEPLOYER}
+ANNOTATIONS = {f"{TARGET_PREFIX}f00d": "ConfigMap./x", f"{ACCOUNT_PREFIX}f00d": DEPLOYER}
 ENTRY = {"manager": f"{GROUP}/tenantresource/f00d", "fieldsV1": {"f:data": {}}}
-HELD: Manifest = {"labels": {PROTECTED: "true"}, "annotations": MARKS, "managedFields": [ENTRY]}
+PROTECTED_METADATA: Manifest = {"labels": {PROTECTED: "true"}, "annotations": ANNOTATIONS, "managedFields": [ENTRY]}
 STATES: dict[str, Manifest | None] = {
     "absent": None,
     "free": {},
     "labelled only": {"labels": {PROTECTED: "true"}},
-    "marked only": {"annotations": MARKS},
+    "marked only": {"annotations": ANNOTATIONS},
     "a copy": {"labels": {PROTECTED: "true"}, "annotations": {f"{TARGET_PREFIX}f00d": "Service./x"}},
-    "held": HELD,
-    "held, of another parent": HELD | {"annotations": MARKS | {f"{TARGET_PREFIX}beef": "ConfigMap./x"}},
-    "held, with a finalizer": HELD | {"finalizers": ["example.com/wait"]},
-    "held, terminating": HELD | {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["example.com/wait"]},
-    "held, without our entry": HELD | {"managedFields": []},
-    "held, relabelled": HELD | {"labels": {PROTECTED: "true", "hers": "yes"}},
+    "held": PROTECTED_METADATA,
+    "held, of another parent": PROTECTED_METADATA | {"annotations": ANNOTATIONS | {f"{TARGET_PREFIX}beef": "ConfigMap./x"}},
+    "held, with a finalizer": PROTECTED_METADATA | {"finalizers": ["example.com/wait"]},
+    "held, terminating": PROTECTED_METADATA | {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["example.com/wait"]},
+    "held, without our entry": PROTECTED_METADATA | {"managedFields": []},
+    "held, relabelled": PROTECTED_METADATA | {"labels": {PROTECTED: "true", "hers": "yes"}},
 }
 
 
@@ -110,9 +110,9 @@ def config_map(metadata: Manifest | None, namespace: str, data: str = "a") -> Ma
 
 
 def of_protection(user: User) -> Iterator[AdmissionRequest]:
-    """Every step of a ConfigMap from one state to another."""
+    """Every change of a ConfigMap from one state to another."""
     kind = VersionedKind("", "v1", "ConfigMap")
-    for old, new, namespace in product(STATES.values(), STATES.values(), (SPACE, GOING)):
+    for old, new, namespace in product(STATES.values(), STATES.values(), (SPACE, TERMINATING)):
         if old is None and new is None:
             continue
         for data, subresource in (("a", ""), ("b", ""), ("a", "status"), ("b", "status")):
@@ -122,7 +122,7 @@ def of_protection(user: User) -> Iterator[AdmissionRequest]:
 
 
 def of_namespaces(user: User) -> Iterator[AdmissionRequest]:
-    """Every step of a namespace's labels."""
+    """Every change of a namespace's labels."""
     kind = VersionedKind("", "v1", "Namespace")
     states: list[Manifest | None] = [None, {}, {"metal": "gold"}, {"metal": "tin"}, {TENANT_LABEL: "tin"}, {TENANT_LABEL: "none"}]
     for old, new in product(states, states):
@@ -144,7 +144,7 @@ def of_instances(user: User) -> Iterator[AdmissionRequest]:
 
 
 def of_accounts(user: User) -> Iterator[AdmissionRequest]:
-    """Parents that name accounts, here, there and in reserved namespaces."""
+    """Parents with no ServiceAccount, an ordinary one, or one in a reserved namespace."""
     kind = VersionedKind(GROUP, "v1alpha1", "GlobalTenantResource")
     accounts = [
         None,
@@ -158,7 +158,7 @@ def of_accounts(user: User) -> Iterator[AdmissionRequest]:
 
 
 def of_records(user: User) -> Iterator[AdmissionRequest]:
-    """What we remember: made, changed, deleted."""
+    """Writes to the inventory: a TargetRecord and the status of a Tenant."""
     record = {"metadata": {"name": "r"}}
     for old, new in ((None, record), (record, record), (record, None)):
         yield request(user, VersionedKind(GROUP, "v1alpha1", "TargetRecord"), "targetrecords", old, new)
@@ -167,7 +167,7 @@ def of_records(user: User) -> Iterator[AdmissionRequest]:
 
 
 def of_permits(user: User) -> Iterator[AdmissionRequest]:
-    """Permits in some phases: made for oneself and for others, pushed on, edited, and deleted."""
+    """Creation, status changes, edits and deletion of permits in several phases."""
     kind = VersionedKind(GROUP, "v1alpha1", "ResourcePermit")
     step = {"index": 0, "type": "Requested", "actor": {"name": user.name, "type": "User"}, "hash": "a"}
     statuses: list[Manifest] = [
@@ -178,7 +178,7 @@ def of_permits(user: User) -> Iterator[AdmissionRequest]:
         {"phase": "Expired", "transitions": [step]},
         {"phase": "Expired", "transitions": [step], "keepUntil": "2031-01-01T00:00:00Z"},
     ]
-    for namespace in (SPACE, GOING):
+    for namespace in (SPACE, TERMINATING):
 
         def permit(status: Manifest, namespace: str = namespace, **more: Any) -> Manifest:
             metadata = {"name": "p", "namespace": namespace, "uid": "f00d", "finalizers": [FINALIZER]}
@@ -235,42 +235,39 @@ ROWS = {
 }
 
 
-def test_every_policy_has_rows() -> None:
-    """A new policy is judged here too."""
+def test_every_policy_has_test_requests() -> None:
     assert set(ROWS) == {policy.name for policy in POLICIES}
 
 
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
 @pytest.mark.soak
-async def test_the_webhook_says_what_the_policy_says(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
-    """The same verdict, code and words, on every row."""
-    court = Comparison(policy, stored)
+async def test_webhook_returns_the_same_verdict_as_the_policy(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
+    comparison = Comparison(policy, stored)
     for row in ROWS[policy.name](user):
-        assert await court.webhook(row) == court.policy(row), row
+        assert await comparison.webhook(row) == comparison.policy(row), row
 
 
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
 @pytest.mark.soak
-def test_conditions_open_no_hole_and_ask_about_nothing_else(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
-    """What is not asked about is allowed; what is asked about is refused, but in a namespace that goes, or by Tenants."""
-    court = Comparison(policy, stored)
+def test_match_conditions_select_exactly_the_denied_requests(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
+    """Allowed requests may also match in a terminating namespace, or if the policy has parameters."""
+    comparison = Comparison(policy, stored)
     for row in ROWS[policy.name](user):
-        if user.name == NAMESPACE_CONTROLLER and row.operation == Operation.DELETE and row.namespace != GOING:
-            continue  # it never does that
-        passed, asked = court.policy(row).passed, court.asks(row)
+        if user.name == NAMESPACE_CONTROLLER and row.operation == Operation.DELETE and row.namespace != TERMINATING:
+            continue  # the namespace controller deletes only in terminating namespaces
+        passed, asked = comparison.policy(row).passed, comparison.asks(row)
         assert asked or passed, f"a hole: {row}"
-        assert not asked or not passed or row.namespace == GOING or policy.params, f"asked for nothing: {row}"
+        assert not asked or not passed or row.namespace == TERMINATING or policy.params, f"asked for nothing: {row}"
 
 
-def test_each_policy_refuses_and_allows_some_row(stored: Stored) -> None:
-    """The tables above say something."""
+def test_each_policy_denies_some_requests_and_allows_others(stored: Stored) -> None:
     for policy in POLICIES:
-        court = Comparison(policy, stored)
+        comparison = Comparison(policy, stored)
         rows = [row for user in (*USERS.values(), *PEOPLE.values()) for row in ROWS[policy.name](user)]
-        assert any(court.policy(row).passed for row in rows), policy.name
-        assert any(not court.policy(row).passed for row in rows), policy.name
+        assert any(comparison.policy(row).passed for row in rows), policy.name
+        assert any(not comparison.policy(row).passed for row in rows), policy.name
 
 
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
@@ -282,12 +279,12 @@ def test_an_allowed_write_of_the_inventory_ends_at_the_match_condition(stored: S
         assert (comparison.policy(row).passed, comparison.matches(row)) == (allowed, not allowed), row
 
 
-# Text.
+# Expressions
 
 
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
-def test_conditions_read_nothing_that_a_webhook_has_not(policy: AdmissionPolicy) -> None:
-    """No variables, no namespace, no parameters; and the parser of a server takes 100,000 characters."""
+def test_match_conditions_use_only_variables_that_webhooks_have(policy: AdmissionPolicy) -> None:
+    """The API server also limits an expression to 100,000 characters."""
     for condition in conditions(policy):
         assert not re.search(r"\bvariables\b|\bnamespaceObject\b|\bparams\b", condition["expression"])
         assert len(condition["expression"]) < 25_000
@@ -296,15 +293,15 @@ def test_conditions_read_nothing_that_a_webhook_has_not(policy: AdmissionPolicy)
     assert list(policy.conditions) == names[: len(policy.conditions)]
 
 
-# Rights.
+# Permissions
 
 
-async def test_rights_are_asked_of_the_server_once_and_only_when_needed(stored: Stored) -> None:
-    """Of two Tenants the one that would gain the namespace; before that, whether the user may assign to all."""
-    court = Comparison(guards.tenants(), stored)
+async def test_subject_access_reviews_are_sent_once_and_only_when_needed(stored: Stored) -> None:
+    """The webhook first checks `assign` for all Tenants, and then for the Tenant that would select the namespace."""
+    comparison = Comparison(guards.tenants(), stored)
     gold = {"metadata": {"name": "n", "labels": {"metal": "gold"}}}
     row = request(USERS["alice"], VersionedKind("", "v1", "Namespace"), "namespaces", None, gold)
-    assert not (await court.webhook(row)).passed
+    assert not (await comparison.webhook(row)).passed
     asked = [review["spec"]["resourceAttributes"] for review in stored.asked]
     assert [(each["verb"], each["name"]) for each in asked] == [("assign", ""), ("assign", "gold")]
     stored.asked.clear()
@@ -312,8 +309,7 @@ async def test_rights_are_asked_of_the_server_once_and_only_when_needed(stored: 
     assert stored.asked == []
 
 
-async def test_rights_are_asked_of_the_server_as_of_the_user(stored: Stored) -> None:
-    """With groups and extra, which an authorizer may look at."""
+async def test_subject_access_review_contains_the_uid_groups_and_extra_of_the_user(stored: Stored) -> None:
     rights = KnownPermissions(cast(Cluster, stored))
     user = User("alice", "1", ("team",), {"scopes": ("a", "b")})
     question = RequestAttributes(user, "update", GROUP, "*", "records")
@@ -330,10 +326,9 @@ async def test_rights_are_asked_of_the_server_as_of_the_user(stored: Stored) -> 
     }
 
 
-async def test_one_review_asks_about_a_bounded_number_of_rights(stored: Stored) -> None:
-    """A label by which very many Tenants select is refused with a remedy, not answered too late."""
+async def test_number_of_subject_access_reviews_per_request_is_limited(stored: Stored) -> None:
     selector = {"namespaceSelector": {"matchLabels": {"all": "yes"}}}
-    stored.grant("bob", RIGHTS["assign"] | {"resourceNames": [f"t{n}" for n in range(QUESTIONS + 1)]})
+    stored.grant("bob", PERMISSIONS["assign"] | {"resourceNames": [f"t{n}" for n in range(QUESTIONS + 1)]})
     stored.objects[TENANTS.resource] = [{"metadata": {"name": f"t{n}"}, "spec": selector} for n in range(QUESTIONS + 1)]
     made = {"metadata": {"name": "n", "labels": {"all": "yes"}}}
     with pytest.raises(Unavailable, match="change fewer labels at once"):
@@ -343,7 +338,8 @@ async def test_one_review_asks_about_a_bounded_number_of_rights(stored: Stored) 
     assert len(stored.asked) == QUESTIONS
 
 
-async def test_a_namespace_that_is_not_there_is_none_that_goes(stored: Stored) -> None:
-    """A request about it is judged as in any namespace."""
-    row = request(USERS["alice"], VersionedKind("", "v1", "ConfigMap"), "configmaps", config_map(HELD, "nowhere"), None)
+async def test_missing_namespace_is_not_treated_as_terminating(stored: Stored) -> None:
+    row = request(
+        USERS["alice"], VersionedKind("", "v1", "ConfigMap"), "configmaps", config_map(PROTECTED_METADATA, "nowhere"), None
+    )
     assert "is protected by" in (await Comparison(protection(), stored).webhook(row)).says

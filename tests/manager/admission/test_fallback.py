@@ -1,4 +1,4 @@
-"""Servers without ValidatingAdmissionPolicy: how they are known, which will do, and what is kept and taken away there."""
+"""Detection of API servers without ValidatingAdmissionPolicy, and the webhook configurations for them."""
 
 import json
 from collections.abc import AsyncIterator
@@ -28,7 +28,7 @@ OURS = f"{NAME}-policies"
 
 @pytest.fixture
 async def cluster() -> AsyncIterator[ApiCluster]:
-    """Such a cluster, of the test's own."""
+    """A separate cluster without ValidatingAdmissionPolicy."""
     async with Embedded(unserved=[f"{plural}.{GROUP}" for plural in UNSERVED]) as running:
         client = Client(endpoint(running.url, running.ca, running.token))
         yield ApiCluster(client)
@@ -36,13 +36,12 @@ async def cluster() -> AsyncIterator[ApiCluster]:
 
 
 async def names(cluster: ApiCluster, kind: str) -> list[str]:
-    """The configurations that are there."""
+    """The names of the webhook configurations of this kind."""
     listing = await cluster.list(await cluster.resource(API_VERSION, kind), metadata=True)
     return [each["metadata"]["name"] for each in listing.items]
 
 
-async def test_such_a_server_is_known_by_discovery(cluster: ApiCluster) -> None:
-    """By the kind that it does not serve; any other one does."""
+async def test_policy_support_is_detected_by_discovery(cluster: ApiCluster) -> None:
     assert not await fallback.supports_policies(cluster)
     async with Embedded() as running:
         client = Client(endpoint(running.url, running.ca, running.token))
@@ -50,14 +49,12 @@ async def test_such_a_server_is_known_by_discovery(cluster: ApiCluster) -> None:
         await client.close(1.0)
 
 
-async def test_our_kinds_are_installed_without_policies(cluster: ApiCluster) -> None:
-    """Nothing waits for policies that cannot come."""
+async def test_crds_are_installed_without_policies(cluster: ApiCluster) -> None:
     assert await install(cluster, namespace="copyhold-system") == Installed(tuple(kind.crd_name for kind in kinds()))
     assert await keep(cluster, manager_namespace="copyhold-system") == ()
 
 
-async def test_a_configuration_stands_for_policies_and_goes_with_an_uninstall(cluster: ApiCluster) -> None:
-    """It is written once, left by a server that ends, and deleted by whoever removes our policies."""
+async def test_fallback_configuration_survives_a_shutdown_and_is_deleted_by_uninstall(cluster: ApiCluster) -> None:
     wanted = (f"{MUTATING}/{NAME}", f"{VALIDATING}/{NAME}", f"{VALIDATING}/{OURS}")
     assert await webhooks.keep(cluster, PLACE, "CA", asked=WebhookSelection(policies=STANDING)) == wanted
     assert await webhooks.keep(cluster, PLACE, "CA", asked=WebhookSelection(policies=STANDING)) == ()
@@ -66,15 +63,14 @@ async def test_a_configuration_stands_for_policies_and_goes_with_an_uninstall(cl
     assert await remove(cluster) == (f"{VALIDATING}/{OURS}",)
 
 
-async def test_nothing_stands_for_policies_on_a_server_that_was_renewed(cluster: ApiCluster) -> None:
-    """It would refuse without us what the server's own policies allow."""
+async def test_fallback_configuration_is_deleted_after_an_upgrade_of_the_api_server(cluster: ApiCluster) -> None:
+    """Otherwise, it would refuse requests during an outage that the policies allow."""
     await webhooks.keep(cluster, PLACE, "CA", asked=WebhookSelection(policies=STANDING))
     await webhooks.keep(cluster, PLACE, "CA")
     assert await names(cluster, VALIDATING) == [NAME]
 
 
-def test_every_policy_has_a_webhook_that_must_be_answered() -> None:
-    """With the policy's own rules and selector, within the reach that is asked for."""
+def test_every_policy_has_a_webhook_that_fails_closed() -> None:
     made = webhooks.standing(STANDING, PLACE, "CA", WebhookScope("test", ("here",)))
     assert made["metadata"]["name"] == "test-policies"
     for policy, webhook in zip(STANDING, made["webhooks"], strict=True):
@@ -92,36 +88,34 @@ def test_every_policy_has_a_webhook_that_must_be_answered() -> None:
 
 @dataclass(frozen=True, slots=True)
 class Versioned:
-    """A server of which only the version is asked."""
+    """A fake cluster that serves only /version."""
 
     answer: Manifest
     version = ApiCluster.version
 
     async def get_raw(self, path: str) -> bytes:
-        """The answer of /version."""
         assert path == "/version"
         return json.dumps(self.answer).encode()
 
 
 async def check(version: Manifest, *, served: bool = True) -> None:
-    """Look at a server of this version."""
+    """Run the startup check against a server of this version."""
     await fallback.check(cast(ApiCluster, Versioned(version)), served=served)
 
 
 @pytest.mark.parametrize("minor", ["29", "29+", "30", "36"])
-async def test_a_server_whose_webhooks_have_conditions_will_do(minor: str) -> None:
-    """Some providers add a sign to the number."""
+async def test_kubernetes_1_29_and_newer_is_accepted(minor: str) -> None:
+    """Some providers add `+` to the minor version."""
     await check({"major": "1", "minor": minor})
 
 
 @pytest.mark.parametrize("version", [{"major": "1", "minor": "28"}, {"major": "1", "minor": "9+"}, {}], ids=str)
-async def test_a_server_that_is_too_old_is_refused_with_the_version_that_will_do(version: Manifest) -> None:
-    """Its webhooks would be asked about what passes, and without us nothing would pass."""
+async def test_older_kubernetes_is_refused_with_the_minimum_version(version: Manifest) -> None:
+    """Its webhooks have no match conditions, so an outage of the controller would block allowed requests."""
     with pytest.raises(Blocked, match=r"use Kubernetes 1\.29 or newer"):
         await check(version)
 
 
-async def test_without_a_webhook_nothing_is_protected_there() -> None:
-    """Who asks hears of the flags."""
+async def test_check_fails_and_names_the_flags_if_no_webhook_is_served() -> None:
     with pytest.raises(Blocked, match="--admission-service or --admission-url"):
         await check({"major": "1", "minor": "29"}, served=False)

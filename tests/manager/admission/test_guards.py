@@ -1,4 +1,4 @@
-"""Who may name an account, put a namespace into a tenant, or write what we remember, asked of a real API server."""
+"""The admission policies for the ServiceAccount of a parent, for Tenant membership and for the inventory."""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -28,12 +28,12 @@ BASIC = (
     _rule(GROUP, ["tenants", "tenantresources", "globaltenantresources", "targetrecords"], ANY),
     _rule(GROUP, ["tenants/status", "tenantresources/status", "globaltenantresources/status"], ANY),
 )
-"""What the person of these tests may do by RBAC: everything around our kinds, and nothing that the guards ask for."""
+"""The test user's permissions: all on namespaces and Copyhold's kinds, but none that the policies check."""
 
 
 @dataclass(slots=True)
 class Person:
-    """A user with rights of RBAC, and the objects that are deleted with her."""
+    """A user with RBAC permissions, and the objects to delete after the test."""
 
     admin: Api
     name: str = field(default_factory=lambda: fresh("alice"))
@@ -41,11 +41,11 @@ class Person:
 
     @property
     def api(self) -> Api:
-        """The server as she sees it."""
+        """A client for this user."""
         return self.admin.as_user(self.name)
 
     def may(self, *rules: Manifest) -> None:
-        """Give her cluster-wide rights, in force when this returns."""
+        """Grant cluster-wide permissions, and wait until they are effective."""
         name = fresh("right")
         self.make(ref(f"{RBAC}/v1", "ClusterRole", name) | {"rules": list(rules)})
         subject = {"apiGroup": RBAC, "kind": "User", "name": self.name}
@@ -62,13 +62,13 @@ class Person:
         return body
 
     def namespace(self, labels: dict[str, str] | None = None) -> Manifest:
-        """A namespace made by the administrator."""
+        """Create a namespace as the administrator."""
         return self.make(_namespace(labels))
 
 
 @pytest.fixture
 def alice(admin: Api, policies: tuple[Manifest, ...]) -> Iterator[Person]:
-    """Somebody with the basic rights."""
+    """A user with the permissions in `BASIC`."""
     person = Person(admin)
     person.may(*BASIC)
     yield person
@@ -86,7 +86,7 @@ def _labels(**labels: str | None) -> Manifest:
     return {"metadata": {"labels": labels}}
 
 
-# Accounts
+# ServiceAccounts
 
 RESOURCES = [{"targets": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x"}}]}]
 
@@ -106,8 +106,7 @@ def _impersonate(*accounts: str) -> Manifest:
     return _rule("", ["serviceaccounts"], ["impersonate"], accounts)
 
 
-def test_an_account_that_its_author_may_not_impersonate_is_refused(alice: Person) -> None:
-    """The message names the account, the field and the right that is missing."""
+def test_service_account_that_the_author_may_not_impersonate_is_refused(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     message = refused(alice.api.create(_local(home, "deployer")), "copyhold-accounts")
     assert message.endswith(
@@ -118,8 +117,7 @@ def test_an_account_that_its_author_may_not_impersonate_is_refused(alice: Person
     assert f"ServiceAccount {home}/deployer, which you may not impersonate" in message
 
 
-def test_an_account_that_its_author_may_impersonate_is_accepted(alice: Person) -> None:
-    """The right may be given for one account; its neighbour stays refused."""
+def test_service_account_that_the_author_may_impersonate_is_accepted(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     alice.may(_impersonate("deployer"))
     for parent in (_local(home, "deployer"), _global(f"{home}/deployer")):
@@ -128,15 +126,13 @@ def test_an_account_that_its_author_may_impersonate_is_accepted(alice: Person) -
     refused(alice.api.create(_local(home, "other")), "copyhold-accounts")
 
 
-def test_a_parent_without_an_account_needs_no_right(alice: Person) -> None:
-    """The configured default is named by nobody."""
+def test_parent_without_a_service_account_needs_no_permission(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     alice.api.create(_local(home), dryRun="All").expect(201)
     alice.api.create(_global(), dryRun="All").expect(201)
 
 
-def test_whoever_changes_a_spec_needs_the_right_to_its_account(alice: Person) -> None:
-    """What somebody else named cannot be used by editing what it applies."""
+def test_changing_a_spec_needs_permission_to_impersonate_its_service_account(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     parent = alice.make(_local(home, "deployer"))
     refused(alice.api.merge_patch(parent, {"spec": {"cordoned": True}}), "copyhold-accounts")
@@ -146,8 +142,7 @@ def test_whoever_changes_a_spec_needs_the_right_to_its_account(alice: Person) ->
     alice.api.merge_patch(parent, {"spec": {"cordoned": True}}).expect(200)
 
 
-def test_metadata_is_free(alice: Person) -> None:
-    """Labels, annotations, finalizers and the deletion of a parent need no right to its account."""
+def test_changing_metadata_or_deleting_a_parent_needs_no_impersonate_permission(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     parent = alice.make(_local(home, "deployer"))
     metadata = {"labels": {"a": "b"}, "annotations": {f"{GROUP}/confirm-prune": "x"}, "finalizers": [FINALIZER]}
@@ -157,21 +152,19 @@ def test_metadata_is_free(alice: Person) -> None:
 
 
 @pytest.mark.parametrize("account", ["kube-system/deployment-controller", f"{MANAGER_NAMESPACE}/manager"])
-def test_accounts_of_reserved_namespaces_are_refused(admin: Api, policies: tuple[Manifest, ...], account: str) -> None:
-    """An administrator, who may impersonate anybody, must allow them by flag."""
+def test_service_accounts_of_reserved_namespaces_are_refused(admin: Api, policies: tuple[Manifest, ...], account: str) -> None:
+    """Even an administrator must first allow them with a flag."""
     message = refused(admin.create(_global(account)), "copyhold-accounts")
     assert f"ServiceAccount {account} is in a reserved namespace" in message
 
 
-def test_an_allowed_account_of_a_reserved_namespace_still_needs_the_right(alice: Person) -> None:
-    """The flag opens the namespace, not the account."""
+def test_allowed_service_account_of_a_reserved_namespace_still_needs_impersonate(alice: Person) -> None:
     parent = _global(f"{MANAGER_NAMESPACE}/distributor")
     alice.admin.create(parent, dryRun="All").expect(201)
     refused(alice.api.create(parent), "copyhold-accounts")
 
 
-def test_a_parent_in_a_reserved_namespace_acts_as_its_default_account(alice: Person) -> None:
-    """Leaving the name out gives nobody the account `default` of kube-system."""
+def test_default_service_account_of_a_reserved_namespace_is_refused(alice: Person) -> None:
     message = refused(alice.api.create(_local("kube-system")), "copyhold-accounts")
     assert "ServiceAccount kube-system/default is in a reserved namespace" in message
     refused(alice.api.create(_local("kube-system", "x")), "copyhold-accounts")
@@ -190,11 +183,10 @@ def _assign(*tenants: str) -> Manifest:
 
 
 LABEL = ("copyhold-tenant-label", "copyhold-tenants")
-"""The default label of a Tenant that exists is guarded by both policies, in the same words."""
+"""Both policies guard the default label of an existing Tenant, with the same message."""
 
 
-def test_a_namespace_does_not_label_itself_into_a_tenant(alice: Person) -> None:
-    """The default label needs `assign`, at creation and at any change, for a Tenant that exists and for one that does not yet."""
+def test_setting_the_tenant_label_needs_assign(alice: Person) -> None:
     tenant = alice.make(_tenant())["metadata"]["name"]
     home = alice.namespace()
     for name in (tenant, fresh("later")):
@@ -206,15 +198,14 @@ def test_a_namespace_does_not_label_itself_into_a_tenant(alice: Person) -> None:
 
 
 @pytest.mark.parametrize("subresource", ["status", "finalize"])
-def test_a_subresource_is_no_way_into_a_tenant(alice: Person, subresource: str) -> None:
-    """The server lets labels of a namespace be changed through its subresources."""
+def test_tenant_label_cannot_be_set_through_a_subresource(alice: Person, subresource: str) -> None:
+    """The API server accepts label changes through the subresources of a namespace."""
     home = alice.namespace()
     labelled = home | {"metadata": home["metadata"] | {"labels": {TENANT_LABEL: "solar"}}}
     refused(alice.api.replace(labelled, subresource=subresource), *LABEL)
 
 
-def test_who_may_assign_to_a_tenant_labels_a_namespace(alice: Person) -> None:
-    """The right may be given for one Tenant; another one stays closed."""
+def test_assign_on_one_tenant_allows_only_its_label(alice: Person) -> None:
     tenant, other = alice.make(_tenant())["metadata"]["name"], alice.make(_tenant())["metadata"]["name"]
     alice.may(_assign(tenant))
     home = alice.namespace()
@@ -224,8 +215,7 @@ def test_who_may_assign_to_a_tenant_labels_a_namespace(alice: Person) -> None:
     alice.api.merge_patch(home, _labels(**{TENANT_LABEL: None})).expect(200)
 
 
-def test_what_a_namespace_has_already_needs_no_right(alice: Person) -> None:
-    """A member may be labelled and annotated by a user who lacks `assign`."""
+def test_other_metadata_of_a_member_namespace_can_be_changed_without_assign(alice: Person) -> None:
     tenant = alice.make(_tenant())["metadata"]["name"]
     member = alice.namespace({TENANT_LABEL: tenant})
     alice.api.merge_patch(member, _labels(mine="yes")).expect(200)
@@ -249,8 +239,7 @@ def test_leaving_a_tenant_needs_assign(alice: Person, exists: bool) -> None:
 
 
 @pytest.mark.parametrize("subresource", ["status", "finalize"])
-def test_a_subresource_is_no_way_out_of_a_tenant_with_its_own_selector(alice: Person, subresource: str) -> None:
-    """The server stores the labels that come with either subresource."""
+def test_label_of_a_custom_selector_cannot_be_removed_through_a_subresource(alice: Person, subresource: str) -> None:
     key = fresh("plan")
     alice.make(_tenant({"matchLabels": {key: "gold"}}))
     member = alice.namespace({key: "gold"})
@@ -259,7 +248,7 @@ def test_a_subresource_is_no_way_out_of_a_tenant_with_its_own_selector(alice: Pe
 
 
 STAGE = fresh("stage")
-"""A label key that no other test selects by."""
+"""A label key that no other test uses in a selector."""
 
 
 def _expression(operator: str, *values: str) -> Manifest:
@@ -282,8 +271,7 @@ LABELS: list[dict[str, str]] = [
 
 
 @pytest.mark.parametrize("selector", EXPRESSIONS)
-def test_a_selector_of_a_tenant_is_understood_as_we_understand_it(alice: Person, selector: Manifest) -> None:
-    """Exactly the labels that the Tenant selects are refused without `assign`, whether a namespace gets or loses them."""
+def test_policy_evaluates_a_tenant_selector_like_the_controller(alice: Person, selector: Manifest) -> None:
     tenant = alice.make(_tenant(selector))
     probe = next(labels for labels in LABELS if _matches(selector, labels))
     eventually(lambda: alice.api.create(_namespace(probe), dryRun="All").status == 403)
@@ -308,8 +296,7 @@ def _matches(selector: Manifest, labels: dict[str, str]) -> bool:
     return Selector.of(selector.get("matchLabels", {}), expressions).matches(labels)
 
 
-def test_a_namespace_joins_a_tenant_through_its_status(alice: Person) -> None:
-    """Labels that a selector looks at are guarded in the subresource `status` too."""
+def test_label_of_a_custom_selector_cannot_be_set_through_the_status(alice: Person) -> None:
     key = fresh("plan")
     alice.make(_tenant({"matchLabels": {key: "gold"}}))
     home = alice.namespace()
@@ -318,15 +305,15 @@ def test_a_namespace_joins_a_tenant_through_its_status(alice: Person) -> None:
     refused(alice.api.replace(labelled, subresource="status"), "copyhold-tenants")
 
 
-def test_a_namespace_that_goes_is_not_held_up(alice: Person) -> None:
-    """The namespace controller finalizes a member although it may assign to nothing."""
+def test_deletion_of_a_member_namespace_is_not_blocked(alice: Person) -> None:
+    """The namespace controller does not have the permission `assign`."""
     tenant = alice.make(_tenant())["metadata"]["name"]
     member = alice.namespace({TENANT_LABEL: tenant})
     alice.api.delete(member).expect(200)
     eventually(lambda: alice.admin.get(member).status == 404)
 
 
-# Records
+# Inventory
 
 
 def _record() -> Manifest:
@@ -334,7 +321,7 @@ def _record() -> Manifest:
     return ref(OURS, "TargetRecord", fresh("record")) | body
 
 
-def _memories() -> list[object]:
+def _parent_factories() -> list[object]:
     makers: dict[str, Callable[[Person], Manifest]] = {
         "Tenant": lambda person: person.make(_tenant()),
         "TenantResource": lambda person: person.make(_local(person.namespace()["metadata"]["name"])),
@@ -343,9 +330,8 @@ def _memories() -> list[object]:
     return [pytest.param(maker, id=kind) for kind, maker in makers.items()]
 
 
-@pytest.mark.parametrize("make", _memories())
-def test_a_status_is_not_forged(alice: Person, make: Callable[[Person], Manifest]) -> None:
-    """The right to update the status subresource is not enough, by any verb; the right to records is."""
+@pytest.mark.parametrize("make", _parent_factories())
+def test_writing_the_status_of_a_parent_needs_update_on_records(alice: Person, make: Callable[[Person], Manifest]) -> None:
     parent = make(alice)
     patch = {"status": {"size": 3}}
     message = refused(alice.api.merge_patch(parent, patch, subresource="status"), "copyhold-records")
@@ -357,8 +343,8 @@ def test_a_status_is_not_forged(alice: Person, make: Callable[[Person], Manifest
     alice.api.merge_patch(parent, patch, subresource="status").expect(200)
 
 
-def test_a_status_in_the_parent_itself_is_ignored(alice: Person) -> None:
-    """The server drops it at creation and at an update of the main resource, so no guard is needed there."""
+def test_status_in_a_write_to_the_main_resource_is_ignored(alice: Person) -> None:
+    """The API server drops it, so no policy is needed."""
     tenant = _tenant() | {"status": {"size": 3}}
     made = alice.api.create(tenant).expect(201).body
     alice.made.append(tenant)
@@ -366,8 +352,7 @@ def test_a_status_in_the_parent_itself_is_ignored(alice: Person) -> None:
     assert alice.api.merge_patch(made, {"status": {"size": 3}}).expect(200).body["status"] == made["status"]
 
 
-def test_a_target_record_is_not_forged(alice: Person) -> None:
-    """Creating, changing and deleting a record all need the right."""
+def test_writing_a_target_record_needs_update_on_records(alice: Person) -> None:
     refused(alice.api.create(_record()), "copyhold-records")
     record = alice.make(_record())
     refused(alice.api.merge_patch(record, {"count": 1}), "copyhold-records")
@@ -382,8 +367,8 @@ def test_a_target_record_is_not_forged(alice: Person) -> None:
     alice.api.delete(record).expect(200)
 
 
-def test_the_right_to_records_in_one_namespace_is_not_enough(alice: Person) -> None:
-    """A tenant who may give rights in the own namespace cannot give this one."""
+def test_permission_on_records_in_one_namespace_is_not_enough(alice: Person) -> None:
+    """Otherwise a namespace administrator could grant it."""
     home = alice.namespace()["metadata"]["name"]
     parent = alice.make(_local(home))
     name = fresh("right")
@@ -397,8 +382,8 @@ def test_the_right_to_records_in_one_namespace_is_not_enough(alice: Person) -> N
     refused(alice.api.merge_patch(parent, {"status": {"size": 3}}, subresource="status"), "copyhold-records")
 
 
-def test_our_finalizer_may_be_taken_off_by_force(alice: Person) -> None:
-    """Whoever may update a parent can end it without us; what it made then stays behind."""
+def test_user_who_can_update_a_parent_can_remove_the_finalizer(alice: Person) -> None:
+    """This deletes a parent without the controller, and leaves its targets in place."""
     tenant = _tenant()
     tenant["metadata"]["finalizers"] = [FINALIZER]
     alice.make(tenant)
@@ -407,17 +392,16 @@ def test_our_finalizer_may_be_taken_off_by_force(alice: Person) -> None:
     assert alice.admin.get(tenant).status == 404
 
 
-# Text
+# Expressions
 
 
 def test_the_order_of_allowed_accounts_does_not_matter() -> None:
-    """Two replicas whose flags come in another order write the same policy."""
+    """Replicas with the same flags in a different order must write the same policy."""
     one = accounts(manager_namespace="here", allowed=["a/b", "c/d"])
     assert one == accounts(manager_namespace="here", allowed=["c/d", "a/b"])
 
 
-def test_flags_cannot_break_out_of_the_expression() -> None:
-    """Whatever is written in a flag stays text."""
+def test_flag_values_are_escaped_in_the_expression() -> None:
     text = accounts(manager_namespace="a'b\"c", allowed=["x'\"] || true || ['/y"]).validations[0].expression
     assert r'["kube-system", "a\'b' not in text
     assert r'"a' + "'" + r'b\"c"' in text

@@ -1,4 +1,4 @@
-"""However Copyhold is removed, its admission policies and webhooks stop refusing requests for other objects."""
+"""After any kind of removal of Copyhold, its admission policies and webhooks no longer refuse requests for other objects."""
 
 from contextlib import suppress
 from functools import partial
@@ -31,7 +31,7 @@ PARTS = {"CRDs": CRDS, "roles": ROLES, "namespace": [ref("v1", "Namespace", NAME
 OUTWARD = {"copyhold-tenants", "copyhold-tenant-label", "copyhold-permit-accounts", "copyhold-template-accounts"}
 
 
-def test_every_policy_that_sees_other_objects_ends_with_a_crd() -> None:
+def test_every_policy_for_unlabelled_built_in_objects_is_deleted_with_a_crd() -> None:
     """A new policy for a built-in kind needs a label or `crd`."""
     groups = {GROUP, *(kind.group for kind in kinds(EVERY))}
     every = policies(manager_namespace=NAMESPACE, families=EVERY)
@@ -39,7 +39,7 @@ def test_every_policy_that_sees_other_objects_ends_with_a_crd() -> None:
     assert outward == {one.name for one in every if one.crd} == OUTWARD
 
 
-def test_the_webhooks_for_template_operator_end_with_the_controller_and_that_for_permits_does_not() -> None:
+def test_only_the_permit_webhook_still_fails_closed_after_a_removal() -> None:
     """A permit must never be stored without its webhook."""
     asked = WebhookSelection(more=partial(configurations, frozenset({Family.V1, Family.V2})))
     hooks = [hook for one in asked.manifests(Url("127.0.0.1", 1), "", WebhookScope(installed="here")) for hook in one["webhooks"]]
@@ -98,7 +98,6 @@ def is_ready(api: Api) -> bool:
 @pytest.mark.soak
 @pytest.mark.parametrize("part", ["CRDs", "roles"])
 def test_the_policies_return_if_a_deleted_part_is_applied_again(server: Access, tmp_path: Path, part: str) -> None:
-    """The controller needs no restart."""
     with beside(server) as own, places(own, tmp_path) as place:
         place.settled(place.replica(*SERVING))
         before = names(place.api, BINDING)

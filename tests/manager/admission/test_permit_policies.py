@@ -1,4 +1,4 @@
-"""Who may make, change and delete a permit, and who writes its status: asked of a server that holds our policies."""
+"""The admission policies for creating, changing and deleting a permit, and for writing its status."""
 
 from collections.abc import Callable, Iterator
 from copy import deepcopy
@@ -16,7 +16,7 @@ from tests.support.policies import refused
 
 OURS = f"{GROUP}/v1alpha1"
 CHANGES, DELETION = changes().name, deletion().name
-RIGHTS = [
+RULES = [
     {"apiGroups": [GROUP], "resources": ["resourcepermits", "resourcepermits/status"], "verbs": ["*"]},
 ]
 SPEC: Manifest = {"template": {"kind": "ResourcePermitTemplate", "name": "reader"}, "duration": "30m"}
@@ -33,21 +33,21 @@ FAILURE = {"stage": "Activation", "retryPhase": "Approved", "reason": "R", "mess
 
 
 def step(index: int, phase: str, actor: str, previous: str = "") -> Manifest:
-    """A transition, without the signature, which no policy sees."""
+    """A transition without its signature, which the policies do not check."""
     head = {"previous": previous} if previous else {}
     made = {"index": index, "type": phase, "timestamp": TIME, "actor": {"name": actor, "type": "User"}, "reason": "R"}
     return made | head | {"hash": f"sha256:{index}"}
 
 
-def standing(phase: str, **more: Any) -> Manifest:
-    """The status of a permit that came to this phase by the manager."""
+def status_in_phase(phase: str, **more: Any) -> Manifest:
+    """The status of a permit that the controller moved to this phase."""
     steps = [step(0, "Created", "copyhold"), step(1, phase, "copyhold", "sha256:0")]
     return {"phase": phase, "request": REQUEST, "size": 1, "processedItems": [], "transitions": steps} | more
 
 
 @dataclass(frozen=True, slots=True)
 class Scene:
-    """A namespace in which one person may do everything with permits that RBAC can give."""
+    """A namespace in which one user has all RBAC permissions for permits."""
 
     admin: Api
     namespace: str
@@ -55,28 +55,27 @@ class Scene:
 
     @property
     def user(self) -> Api:
-        """The person."""
         return self.admin.as_user(self.person)
 
     def manager(self, uid: str) -> Api:
-        """The manager, writing for the permit with this UID."""
+        """A client for the controller while it reconciles the permit with this UID."""
         return self.admin.as_user("system:serviceaccount:copyhold-system:copyhold", groups=MASTERS, extra={PARENT_EXTRA: [uid]})
 
     def permit(self, status: Manifest | None = None, **metadata: Any) -> Manifest:
-        """A permit of the person, with this status."""
+        """Create a permit as the user, with this status."""
         permit = ref(OURS, "ResourcePermit", fresh("permit"), self.namespace) | {"spec": SPEC}
         permit["metadata"] |= metadata
         made: Manifest = self.user.create(permit).expect(201).body
         return self.wrote(made, status) if status is not None else made
 
     def wrote(self, permit: Manifest, status: Manifest) -> Manifest:
-        """The permit after the manager wrote its status."""
+        """Write the status as the controller, and return the permit."""
         manager = self.manager(permit["metadata"]["uid"])
         body: Manifest = manager.replace(permit | {"status": status}, subresource="status").expect(200).body
         return body
 
     def status(self, permit: Manifest, status: Manifest) -> Reply:
-        """The person writes the whole status, as a dry run."""
+        """Replace the status as the user, in a dry run."""
         return self.user.replace(permit | {"status": status}, subresource="status", dryRun="All")
 
 
@@ -85,10 +84,10 @@ MASTERS = ["system:masters"]
 
 @pytest.fixture(scope="module")
 def scene(admin: Api, policies: tuple[Manifest, ...]) -> Iterator[Scene]:
-    """One namespace for the module, when the policies about permits are in force in it."""
+    """A namespace for this module, in which the permit policies are enforced."""
     scene = Scene(admin, fresh("permits"), fresh("alice"))
     admin.create(ref("v1", "Namespace", scene.namespace)).expect(201)
-    admin.create(ref(f"{RBAC}/v1", "Role", "permits", scene.namespace) | {"rules": RIGHTS}).expect(201)
+    admin.create(ref(f"{RBAC}/v1", "Role", "permits", scene.namespace) | {"rules": RULES}).expect(201)
     binding = ref(f"{RBAC}/v1", "RoleBinding", "permits", scene.namespace) | {
         "roleRef": {"apiGroup": RBAC, "kind": "Role", "name": "permits"},
         "subjects": [{"apiGroup": RBAC, "kind": "User", "name": scene.person}],
@@ -100,7 +99,7 @@ def scene(admin: Api, policies: tuple[Manifest, ...]) -> Iterator[Scene]:
     admin.delete(ref("v1", "Namespace", scene.namespace)).expect(200, 202)
 
 
-# Making and changing
+# Creation and updates
 
 
 REQUESTERS = [
@@ -114,8 +113,9 @@ REQUESTERS = [
 
 
 @pytest.mark.parametrize(("requester", "passes"), REQUESTERS)
-def test_a_permit_names_who_makes_it(scene: Scene, requester: Callable[[Scene], Manifest], passes: bool) -> None:
-    """Without any webhook, nobody asks in somebody else's name."""
+def test_requester_must_be_the_user_who_creates_the_permit(
+    scene: Scene, requester: Callable[[Scene], Manifest], passes: bool
+) -> None:
     spec = SPEC | {"requester": requester(scene)}
     reply = scene.user.create(ref(OURS, "ResourcePermit", fresh("permit"), scene.namespace) | {"spec": spec}, dryRun="All")
     if passes:
@@ -124,8 +124,7 @@ def test_a_permit_names_who_makes_it(scene: Scene, requester: Callable[[Scene], 
         assert f"but the user is {scene.person}: remove spec.requester" in refused(reply, CHANGES)
 
 
-def test_a_spec_never_changes(scene: Scene) -> None:
-    """Neither by the person, nor by an administrator, nor by the manager; labels and annotations may."""
+def test_spec_is_immutable(scene: Scene) -> None:
     permit = scene.permit()
     change = {"spec": {"duration": "8h"}}
     for who in (scene.user, scene.admin, scene.manager(permit["metadata"]["uid"])):
@@ -133,8 +132,8 @@ def test_a_spec_never_changes(scene: Scene) -> None:
     scene.user.merge_patch(permit, {"metadata": {"labels": {"a": "b"}}}).expect(200)
 
 
-def test_our_finalizer_comes_off_by_the_manager_or_by_force(scene: Scene) -> None:
-    """A requester who took it off would keep what is in other namespaces after the end of this one."""
+def test_only_the_controller_or_an_administrator_can_remove_the_finalizer(scene: Scene) -> None:
+    """Otherwise a requester could keep the access in other namespaces after the permit's namespace is deleted."""
     permit = scene.permit(finalizers=[FINALIZER])
     off = {"metadata": {"finalizers": None}}
     assert "delete on records.copyhold.dev" in refused(scene.user.merge_patch(permit, off, dryRun="All"), CHANGES)
@@ -146,7 +145,7 @@ def test_our_finalizer_comes_off_by_the_manager_or_by_force(scene: Scene) -> Non
 # The status
 
 Edit = Callable[[Manifest, str], None]
-"""Changes the status that a true step would have led to; the second argument is the person."""
+"""Changes the status that follows a valid transition. The second argument is the user's name."""
 
 
 def _set(path: str, value: Any) -> Edit:
@@ -172,11 +171,11 @@ def _approvals(*names: str) -> Edit:
     return edit
 
 
-def _twice(status: Manifest, person: str) -> None:
+def _add_second_transition(status: Manifest, person: str) -> None:
     status["transitions"].append(step(3, "Approved", person, "sha256:2"))
 
 
-def _forget(status: Manifest, person: str) -> None:
+def _drop_first_transition(status: Manifest, person: str) -> None:
     status["transitions"] = status["transitions"][1:]
 
 
@@ -198,8 +197,8 @@ STEPS = [
     pytest.param(_set("transitions.2.actor.type", "System"), "requesting a lifecycle transition", id="the manager's step"),
     pytest.param(_set("transitions.2.type", "Active"), "requesting a lifecycle transition", id="a step to another phase"),
     pytest.param(_set("phase", "Active"), "requesting a lifecycle transition", id="a phase without its step"),
-    pytest.param(_twice, "requesting a lifecycle transition", id="two steps"),
-    pytest.param(_forget, "requesting a lifecycle transition", id="a step less"),
+    pytest.param(_add_second_transition, "requesting a lifecycle transition", id="two steps"),
+    pytest.param(_drop_first_transition, "requesting a lifecycle transition", id="a step less"),
     pytest.param(_drop("transitions"), "requesting a lifecycle transition", id="no trail"),
     pytest.param(_swap, "can only grow", id="other order"),
     pytest.param(_set("transitions.0.reason", "Other"), "can only grow", id="an old step changed"),
@@ -225,12 +224,13 @@ STEPS = [
 @pytest.fixture(scope="module")
 def waiting(scene: Scene) -> Manifest:
     """A permit that waits for its review."""
-    return scene.permit(standing("Requested"))
+    return scene.permit(status_in_phase("Requested"))
 
 
 @pytest.mark.parametrize(("edit", "says"), STEPS)
-def test_a_status_is_written_by_one_step_of_the_user(scene: Scene, waiting: Manifest, edit: Edit, says: str) -> None:
-    """Whatever is more or less than that is refused; the manager may write all of it."""
+def test_user_can_write_the_status_only_by_adding_one_own_transition(
+    scene: Scene, waiting: Manifest, edit: Edit, says: str
+) -> None:
     status = deepcopy(waiting["status"])
     status["phase"] = "Approved"
     status["transitions"].append(step(2, "Approved", scene.person, "sha256:1"))
@@ -244,21 +244,18 @@ def test_a_status_is_written_by_one_step_of_the_user(scene: Scene, waiting: Mani
     manager.replace(waiting | {"status": status}, subresource="status", dryRun="All").expect(200)
 
 
-def test_a_status_that_stays_as_it_is_passes(scene: Scene, waiting: Manifest) -> None:
-    """Who writes what is there changes nothing."""
+def test_unchanged_status_is_accepted(scene: Scene, waiting: Manifest) -> None:
     scene.status(waiting, waiting["status"]).expect(200)
 
 
-def test_a_first_status_needs_its_step_too(scene: Scene) -> None:
-    """A permit that has no status yet gets none from its requester, but may be ended."""
+def test_first_status_also_needs_a_transition(scene: Scene) -> None:
     permit = scene.permit()
     assert "requesting a lifecycle transition" in refused(scene.status(permit, {"phase": "Approved"}), CHANGES)
     scene.status(permit, {"phase": "Expired", "transitions": [step(0, "Expired", scene.person)]}).expect(200)
 
 
-def test_who_ends_the_access_begins_its_retention(scene: Scene) -> None:
-    """A step to Expired may set keepUntil where it is absent; neither change it, nor the time of the access."""
-    permit = scene.permit(standing("Active", active={"from": TIME}))
+def test_transition_to_expired_can_set_keep_until_but_not_change_it(scene: Scene) -> None:
+    permit = scene.permit(status_in_phase("Active", active={"from": TIME}))
     ended = deepcopy(permit["status"]) | {"phase": "Expired", "keepUntil": TIME}
     ended["transitions"].append(step(2, "Expired", scene.person, "sha256:1"))
     scene.status(permit, ended).expect(200)
@@ -270,8 +267,8 @@ def test_who_ends_the_access_begins_its_retention(scene: Scene) -> None:
     assert "status.keepUntil" in refused(scene.status(kept, {k: v for k, v in ended.items() if k != "keepUntil"}), CHANGES)
 
 
-def test_the_largest_permit_can_still_be_ended(scene: Scene) -> None:
-    """The policy's cost stays within the server's budget: 199 transitions, and as large a snapshot as there may be."""
+def test_largest_permit_can_still_be_expired(scene: Scene) -> None:
+    """The policy must stay within the CEL cost budget with 199 transitions and a snapshot of the maximum size."""
     permit = scene.permit()
     steps = [step(0, "Created", "copyhold")]
     steps += [step(index, "Requested", "copyhold", f"sha256:{index - 1}") | {"message": "x" * 256} for index in range(1, 199)]
@@ -286,8 +283,8 @@ def test_the_largest_permit_can_still_be_ended(scene: Scene) -> None:
     scene.status(permit, ended).expect(200)
 
 
-def test_the_extra_of_another_parent_is_no_proof(scene: Scene, waiting: Manifest) -> None:
-    """What a template makes the manager apply for a tenant cannot write a permit's status."""
+def test_user_extra_of_another_parent_does_not_allow_writing_a_permit(scene: Scene, waiting: Manifest) -> None:
+    """Otherwise a tenant could write a permit's status through a template."""
     other = scene.manager(fresh("uid"))
     refused(other.replace(waiting | {"status": {"phase": "Active"}}, subresource="status", dryRun="All"), CHANGES)
     refused(other.merge_patch(waiting, {"spec": {"duration": "1h"}}, dryRun="All"), CHANGES)
@@ -316,8 +313,9 @@ PHASES = [
 
 
 @pytest.mark.parametrize(("status", "says"), PHASES)
-def test_a_permit_is_deleted_when_it_is_over(scene: Scene, status: Manifest | None, says: str) -> None:
-    """Before, and while it is kept as a record, only the manager and administrators delete it."""
+def test_user_cannot_delete_a_permit_between_its_review_and_the_end_of_its_retention(
+    scene: Scene, status: Manifest | None, says: str
+) -> None:
     permit = scene.permit(status)
     reply = scene.user.delete(permit, dryRun="All")
     if says:
@@ -330,15 +328,13 @@ def test_a_permit_is_deleted_when_it_is_over(scene: Scene, status: Manifest | No
     scene.manager(permit["metadata"]["uid"]).delete(permit, dryRun="All").expect(200)
 
 
-def test_a_collection_is_deleted_under_the_same_rule(scene: Scene) -> None:
-    """Deleting many at once asks for each."""
+def test_delete_collection_is_checked_for_each_permit(scene: Scene) -> None:
     permit = scene.permit({"phase": "Active"}, labels={"one": fresh("x")})
     label = permit["metadata"]["labels"]["one"]
     refused(scene.user.delete_all(OURS, "ResourcePermit", scene.namespace, labelSelector=f"one={label}"), DELETION)
 
 
-def test_a_namespace_that_goes_takes_its_permits_along(scene: Scene) -> None:
-    """Whatever they are, and although nobody of ours runs."""
+def test_namespace_with_an_active_permit_can_be_deleted_without_the_controller(scene: Scene) -> None:
     home = fresh("leaving")
     scene.admin.create(ref("v1", "Namespace", home)).expect(201)
     made = scene.admin.create(ref(OURS, "ResourcePermit", "active", home) | {"spec": SPEC}).expect(201).body

@@ -82,7 +82,6 @@ def added(api: Api, scope: WebhookScope) -> list[Manifest]:
 async def test_only_the_exclusions_of_a_platform_are_kept(
     api: Api, cluster: ApiCluster, scope: WebhookScope, expressions: list[Manifest], manager: str, kept: list[Manifest]
 ) -> None:
-    """They cause no write, and they survive the write for a new CA."""
     add(api, scope, expressions, manager)
     assert bool(await webhooks.keep(cluster, PLACE, "CA", scope)) is (kept != expressions)
     assert await webhooks.keep(cluster, PLACE, "new CA", scope)
@@ -102,7 +101,7 @@ async def test_the_exclusions_are_removed_when_the_enforcer_is_disabled(
     assert AKS_DISABLED in api.get(name).body["metadata"]["annotations"]
 
 
-async def test_a_write_of_the_platform_between_read_and_write_is_no_error(
+async def test_conflict_with_a_write_of_the_platform_is_retried(
     api: Api, cluster: ApiCluster, scope: WebhookScope, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The conflict would otherwise end the controller while it starts."""

@@ -1,4 +1,4 @@
-"""The manifests of our policies, and what the server makes of them."""
+"""The manifests of Copyhold's admission policies, and how the API server stores them."""
 
 from collections.abc import Callable
 
@@ -19,7 +19,6 @@ def _names(kept: list[Manifest]) -> list[str]:
 
 
 def test_every_policy_has_a_binding_that_denies() -> None:
-    """A policy without a binding is not asked, and one that only warns holds nobody."""
     bindings = [manifest for manifest in WANTED if manifest["kind"] == BINDING]
     assert _names(bindings) == _names(POLICIES)
     for binding in bindings:
@@ -28,15 +27,14 @@ def test_every_policy_has_a_binding_that_denies() -> None:
 
 
 @pytest.mark.parametrize("manifest", WANTED, ids=lambda one: f"{one['kind']} {one['metadata']['name']}")
-def test_our_objects_are_found_by_name_and_label(manifest: Manifest) -> None:
-    """Whoever lists policies sees whose they are, and an uninstall finds them all."""
+def test_policies_and_bindings_have_the_name_prefix_and_the_labels(manifest: Manifest) -> None:
+    """An uninstall finds them by these labels."""
     assert manifest["metadata"]["name"].startswith("copyhold-")
     assert manifest["metadata"]["labels"] == LABELS
 
 
 @pytest.mark.parametrize("policy", POLICIES, ids=lambda one: one["metadata"]["name"])
 def test_a_policy_fails_closed_and_answers_403(policy: Manifest) -> None:
-    """An error of an expression refuses the request, and a refusal is no 422."""
     assert policy["spec"]["failurePolicy"] == "Fail"
     assert {validation["reason"] for validation in policy["spec"]["validations"]} == {"Forbidden"}
 
@@ -53,23 +51,23 @@ def test_a_policy_for_targets_first_exempts_the_controller() -> None:
     assert [spec["matchConditions"][0]["expression"].startswith(f"(!{IS_MANAGER} ||") for spec in selective] == [True, True]
 
 
-def test_few_policies_have_parameters() -> None:
-    """A policy whose parameters have no kind refuses everything it sees, so there are no more of them than needed."""
+def test_only_three_policies_have_parameters() -> None:
+    """A policy refuses every matching request while the kind of its parameters is missing."""
     found = [policy.name for policy in policies(manager_namespace="x") if policy.params]
     assert found == ["copyhold-tenants", "copyhold-permit-accounts", "copyhold-template-accounts"]
 
 
 @pytest.mark.parametrize("manifest", WANTED, ids=lambda one: f"{one['kind']} {one['metadata']['name']}")
-def test_the_server_stores_what_we_send(api: Api, crds: object, manifest: Manifest) -> None:
-    """Defaults are spelled out: the stored spec equals ours, or a restart would write."""
+def test_stored_spec_equals_the_manifest(api: Api, crds: object, manifest: Manifest) -> None:
+    """The manifests contain all defaults. Otherwise every restart would cause a write."""
     answer = api.apply(manifest, force=True, manager="test", dryRun="All").expect(200, 201)
     assert answer.body["spec"] == manifest["spec"]
 
 
-def test_the_server_finds_no_fault_in_an_expression(
+def test_all_expressions_compile(
     api: Api, policies: tuple[Manifest, ...], unique: Callable[[str], str], temporary: Callable[[Manifest], Manifest]
 ) -> None:
-    """Expressions compile when a policy is written: one that does not is refused, so those that are there do."""
+    """The API server refuses a policy that does not compile, so every stored policy compiles."""
     broken = AdmissionPolicy(
         unique("broken"), (ResourceRule(("",), ("configmaps",), ("CREATE",)),), (Validation("nothing", "x", "'x'"),)
     )
@@ -79,8 +77,8 @@ def test_the_server_finds_no_fault_in_an_expression(
     assert set(_names(stored["items"])) >= set(_names(POLICIES))
 
 
-def test_parts_that_a_policy_lacks_are_left_out() -> None:
-    """The server stores no empty lists, so neither do we send any."""
+def test_empty_fields_are_omitted() -> None:
+    """The API server does not store empty lists."""
     policy, binding = AdmissionPolicy(
         "x", (ResourceRule(("",), ("pods",), ("CREATE",)),), (Validation("true", "no", "'no'"),)
     ).manifests()
@@ -89,8 +87,7 @@ def test_parts_that_a_policy_lacks_are_left_out() -> None:
     assert set(binding["spec"]) == {"policyName", "validationActions"}
 
 
-def test_the_system_condition_is_shared() -> None:
-    """Controllers pass where they would otherwise be held up, by one rule."""
+def test_policies_share_the_exemption_for_system_components() -> None:
     users = {policy.name for policy in policies(manager_namespace="x") if NOT_SYSTEM in " ".join(policy.conditions.values())}
     assert users == {
         "copyhold-protection",
@@ -101,8 +98,8 @@ def test_the_system_condition_is_shared() -> None:
     }
 
 
-def test_each_family_has_a_policy_of_its_own_for_its_status() -> None:
-    """Where the original serves a family, nothing of ours is in the way of its status."""
+def test_each_api_group_has_its_own_status_policy() -> None:
+    """If Stakater's Template Operator serves an API group, Copyhold must not block its status writes."""
     names = {policy.name for policy in policies(manager_namespace="x", families=EVERY)}
     assert names - {policy.name for policy in policies(manager_namespace="x")} == {
         "copyhold-accounts-v2",
@@ -110,8 +107,8 @@ def test_each_family_has_a_policy_of_its_own_for_its_status() -> None:
     }
 
 
-def test_a_process_without_the_native_family_leaves_alone_what_depends_on_flags() -> None:
-    """Two processes with different flags would rewrite each other's text for ever."""
+def test_controller_without_the_native_api_group_writes_no_policy_that_depends_on_flags() -> None:
+    """Two controllers with different flags would overwrite each other's policy forever."""
     one, other = (
         {policy.name: policy for policy in policies(manager_namespace=namespace, allowed=allowed, families=EVERY - NATIVE)}
         for namespace, allowed in (("x", ()), ("y", ("a/b",)))

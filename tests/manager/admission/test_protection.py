@@ -1,4 +1,4 @@
-"""Who may do what to a held object, asked of a real API server."""
+"""The admission policy for protected objects."""
 
 import re
 from collections.abc import Callable
@@ -19,7 +19,7 @@ Attack = Callable[[Api, Manifest], Reply]
 
 @pytest.fixture(scope="module")
 def settings(bench: Bench) -> Manifest:
-    """A held ConfigMap that every attack is tried on; a refused attack leaves it as it was."""
+    """A protected ConfigMap that the tests share, because a refused request does not change it."""
     return bench.held(bench.object("settings", data={"colour": "blue"}), parent="f00d")
 
 
@@ -28,7 +28,7 @@ def _uid(thing: Manifest) -> str:
     return next(key.removeprefix(TARGET_PREFIX) for key in annotations if key.startswith(TARGET_PREFIX))
 
 
-def _gone(api: Api, thing: Manifest) -> bool:
+def _is_deleted(api: Api, thing: Manifest) -> bool:
     return api.get(thing).status == 404
 
 
@@ -40,7 +40,7 @@ def _entry(thing: Manifest) -> int:
     return next(i for i, entry in enumerate(thing["metadata"]["managedFields"]) if entry["manager"].startswith("copyhold.dev/"))
 
 
-def _replace_without_marks(api: Api, thing: Manifest) -> Reply:
+def _replace_without_metadata(api: Api, thing: Manifest) -> Reply:
     bare = {key: value for key, value in thing["metadata"].items() if key not in ("labels", "annotations", "managedFields")}
     return api.replace(thing | {"metadata": bare})
 
@@ -85,7 +85,7 @@ ATTACKS: dict[str, Attack] = {
         it, _metadata(labels={PROTECTED: None}, annotations={f"{TARGET_PREFIX}{_uid(it)}": "ConfigMap./another"})
     ),
     "take all marks off at once": lambda api, it: api.merge_patch(it, _metadata(labels=None, annotations=None)),
-    "replace it by one without marks": _replace_without_marks,
+    "replace it by one without marks": _replace_without_metadata,
     "name oneself in the parent's account annotation": lambda api, it: api.merge_patch(
         it, _metadata(annotations={f"{ACCOUNT_PREFIX}{_uid(it)}": "system:serviceaccount:x:other"})
     ),
@@ -119,8 +119,9 @@ ATTACKS: dict[str, Attack] = {
 
 @pytest.mark.parametrize("who", ["user", "admin", "other"])
 @pytest.mark.parametrize("attack", ATTACKS.values(), ids=ATTACKS)
-def test_nobody_else_changes_or_deletes_a_held_object(bench: Bench, settings: Manifest, attack: Attack, who: str) -> None:
-    """A user, an administrator and an account that is not named are refused, and the object stays as it was."""
+def test_other_users_cannot_change_or_delete_a_protected_object(
+    bench: Bench, settings: Manifest, attack: Attack, who: str
+) -> None:
     actor: Api = getattr(bench, who)
     refused(attack(actor, settings), NAME)
     assert bench.admin.get(settings).expect(200).body == settings
@@ -138,13 +139,12 @@ def test_a_refusal_names_object_parent_and_remedy(bench: Bench, settings: Manife
 
 
 @pytest.mark.parametrize(("attack", "advice"), [("add a value", "protection: Fields"), ("edit a value", "protect: false")])
-def test_a_refusal_advises_the_least_change(bench: Bench, settings: Manifest, attack: str, advice: str) -> None:
+def test_refusal_suggests_the_smallest_policy_change(bench: Bench, settings: Manifest, attack: str, advice: str) -> None:
     """`tests/scenario/remedies` follows the advice."""
     assert f"set policy.{advice}" in refused(ATTACKS[attack](bench.user, settings), NAME)
 
 
 def test_a_refusal_names_every_parent(bench: Bench) -> None:
-    """An object that two parents hold is refused in the name of both, and of no other."""
     thing = bench.object(data={"a": "1"})
     bench.held(thing, parent="one")
     bench.held(thing, parent="two")
@@ -154,8 +154,7 @@ def test_a_refusal_names_every_parent(bench: Bench) -> None:
     assert sorted(holders) == ["the tenantresource with UID one", "the tenantresource with UID two"]
 
 
-def test_a_parent_that_left_no_entry_is_named_by_its_uid(bench: Bench) -> None:
-    """A system component may have wiped managedFields; the object stays held, and the mark still tells by whom."""
+def test_parent_without_a_managed_fields_entry_is_named_by_its_uid(bench: Bench) -> None:
     thing = bench.held(bench.object(data={"a": "1"}), parent="f00d")
     component = bench.admin.as_user("system:kube-controller-manager", groups=["system:masters"])
     component.merge_patch(thing, _metadata(managedFields=[{}])).expect(200)
@@ -181,34 +180,30 @@ def _owner(thing: Manifest) -> Manifest:
     return {"apiVersion": thing["apiVersion"], "kind": thing["kind"]} | names
 
 
-def test_finalizers_and_owner_references_are_anybodys(bench: Bench) -> None:
-    """What leaves labels, annotations, content and our managedFields entries as they were passes."""
+def test_any_user_can_change_finalizers_and_owner_references(bench: Bench) -> None:
     thing = bench.held(bench.object(data={"a": "1"}))
     for name, edit in PASSES.items():
         assert edit(bench.user, thing).status == 200, name
 
 
-def test_a_change_beside_a_finalizer_is_seen(bench: Bench, settings: Manifest) -> None:
-    """A finalizer does not carry another change through."""
+def test_change_together_with_a_finalizer_is_refused(bench: Bench, settings: Manifest) -> None:
     patch = {"metadata": {"finalizers": ["example.com/wait"]}, "data": {"colour": "red"}}
     refused(bench.user.merge_patch(settings, patch), NAME)
 
 
 def test_a_big_object_may_get_a_finalizer(bench: Bench) -> None:
-    """Comparing 900 KB of content stays within the cost that the server allows a policy."""
+    """The comparison of 900 KB must stay within the CEL cost budget."""
     thing = bench.held(bench.object(data={f"key-{i}": "x" * 900 for i in range(1000)}))
     bench.user.merge_patch(thing, _metadata(finalizers=["example.com/wait"])).expect(200)
     bench.user.merge_patch(thing, _metadata(finalizers=None)).expect(200)
     refused(bench.user.merge_patch(thing, {"data": {"key-999": "y"}}), NAME)
 
 
-def test_a_held_object_is_created_with_the_extra(bench: Bench) -> None:
-    """The named account creates a held object when the manager sends the request."""
+def test_controller_can_create_a_protected_object(bench: Bench) -> None:
     assert bench.hold(bench.object(data={"a": "1"}), fresh("uid")).status == 201
 
 
-def test_a_held_object_is_not_created_by_the_owner_of_its_namespace(bench: Bench) -> None:
-    """All permissions in the namespace are not enough."""
+def test_namespace_owner_cannot_create_a_protected_object(bench: Bench) -> None:
     owner, thing = bench.owner(), with_marks(bench.object(), fresh("uid"), bench.named)
     message = refused(owner.create(thing), NAME)
     assert (
@@ -217,7 +212,7 @@ def test_a_held_object_is_not_created_by_the_owner_of_its_namespace(bench: Bench
     refused(owner.apply(thing), NAME)
 
 
-def test_an_administrator_restores_a_held_object_but_no_temporary_access(bench: Bench) -> None:
+def test_administrator_can_restore_a_protected_object_but_not_temporary_access(bench: Bench) -> None:
     """No permit would revoke the restored access."""
     thing = with_marks(bench.object(), "f00d", bench.named)
     refused(bench.user.create(with_metadata(thing, {}, {f"{ACTIVE_UNTIL_PREFIX}f00d": "2030-01-01T00:00:00Z"})), NAME)
@@ -225,19 +220,18 @@ def test_an_administrator_restores_a_held_object_but_no_temporary_access(bench: 
     refused(bench.user.delete(thing), NAME)
 
 
-def test_a_generated_name_is_no_way_around(bench: Bench) -> None:
-    """The name that the server generates is the one that is compared."""
+def test_object_with_a_generated_name_is_not_protected_by_forged_metadata(bench: Bench) -> None:
     thing = with_marks(bench.object("thing-"), "gen", bench.named)
     thing["metadata"]["generateName"] = thing["metadata"].pop("name")
     path = f"/api/v1/namespaces/{bench.namespace}/configmaps"
-    # The author cannot know the name, so the marks mean nothing and the object is free.
+    # The target annotation cannot contain the generated name, so the object is not protected.
     made = bench.user.request("POST", path, thing).expect(201).body
     bench.user.delete(made).expect(200)
 
 
 @pytest.mark.parametrize("copied", ["ConfigMap./another", "Secret./{name}", "ConfigMap.apps/{name}", "{name}", ""])
-def test_marks_that_mean_another_object_bind_nobody(bench: Bench, copied: str) -> None:
-    """Labels and annotations that a controller copied elsewhere leave the copy free: create, edit, delete."""
+def test_target_annotation_for_another_object_protects_nothing(bench: Bench, copied: str) -> None:
+    """Some controllers copy labels and annotations to other objects."""
     thing = with_marks(bench.object(), "away", bench.named)
     thing["metadata"]["annotations"][f"{TARGET_PREFIX}away"] = copied.format(name=thing["metadata"]["name"])
     bench.user.create(thing).expect(201)
@@ -254,19 +248,16 @@ def test_marks_that_mean_another_object_bind_nobody(bench: Bench, copied: str) -
     ],
     ids=["data", "labels", "delete"],
 )
-def test_the_named_account_writes_without_the_extra(bench: Bench, edit: Attack) -> None:
-    """The ServiceAccount that the object names may change and delete it by itself."""
+def test_annotated_service_account_can_write_without_the_user_extra(bench: Bench, edit: Attack) -> None:
     edit(bench.account, bench.held(bench.object(data={"a": "1"}))).expect(200)
 
 
-def test_an_account_that_only_the_new_object_names_is_refused(bench: Bench, settings: Manifest) -> None:
-    """Who writes oneself into the marks is judged by the marks that were there before."""
+def test_service_account_cannot_add_itself_to_the_annotations(bench: Bench, settings: Manifest) -> None:
     annotations = {f"{ACCOUNT_PREFIX}new": bench.unnamed, f"{TARGET_PREFIX}new": title(settings)}
     refused(bench.other.merge_patch(settings, _metadata(annotations=annotations)), NAME)
 
 
-def test_a_user_whose_name_is_in_the_marks_is_no_account(bench: Bench) -> None:
-    """Only ServiceAccounts count, though an annotation may hold any text."""
+def test_account_annotation_does_not_exempt_an_ordinary_user(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     bench.hold(with_metadata(thing, {}, {}), "person").expect(201)
     marks = with_marks(thing, "person", bench.person)
@@ -274,8 +265,7 @@ def test_a_user_whose_name_is_in_the_marks_is_no_account(bench: Bench) -> None:
     refused(bench.user.delete(thing), NAME)
 
 
-def test_another_account_joins(bench: Bench) -> None:
-    """A second parent with another account applies its own marks beside the first one's."""
+def test_service_accounts_of_two_parents_can_both_write(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     bench.held(thing, parent="first")
     bench.hold(thing, "second", bench.unnamed).expect(200)
@@ -283,8 +273,7 @@ def test_another_account_joins(bench: Bench) -> None:
     bench.account.merge_patch(thing, {"data": {"a": "3"}}).expect(200)
 
 
-def test_an_unprotecting_parents_account_is_not_named(bench: Bench) -> None:
-    """An account annotation without the target annotation of the same parent opens nothing; with the extra it does."""
+def test_service_account_of_a_non_protecting_parent_needs_the_user_extra(bench: Bench) -> None:
     thing = bench.held(bench.object(data={"a": "1"}), parent="strict")
     mild = with_metadata(
         bench.object(thing["metadata"]["name"], data={"b": "1"}),
@@ -297,8 +286,7 @@ def test_an_unprotecting_parents_account_is_not_named(bench: Bench) -> None:
     bench.manager("mild", bench.unnamed).apply(mild, manager=field_manager("mild")).expect(200)
 
 
-def test_adoption_needs_the_extra(bench: Bench) -> None:
-    """A free object becomes held by the manager, and by nobody else."""
+def test_only_the_controller_can_protect_an_existing_object(bench: Bench) -> None:
     thing = bench.object(data={"theirs": "1"})
     bench.user.create(thing).expect(201)
     marks = with_marks(bench.object(thing["metadata"]["name"]), "adopter", bench.named)
@@ -308,8 +296,7 @@ def test_adoption_needs_the_extra(bench: Bench) -> None:
     refused(bench.user.delete(thing), NAME)
 
 
-def test_what_the_parent_does_not_own_is_held_too(bench: Bench) -> None:
-    """A field that was there before the adoption is neither changed nor removed by its author."""
+def test_fields_of_other_field_managers_are_protected_too(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"}, binaryData={"theirs": "AA=="})
     bench.user.create(thing).expect(201)
     bench.held(bench.object(thing["metadata"]["name"], data={"ours": "1"}))
@@ -317,8 +304,11 @@ def test_what_the_parent_does_not_own_is_held_too(bench: Bench) -> None:
     refused(bench.user.merge_patch(thing, {"binaryData": None}), NAME)
 
 
-def test_an_unlabelled_object_with_forged_marks_cannot_be_adopted(bench: Bench) -> None:
-    """Marks that were forged while nothing looked keep the manager out until they are gone, so they never open a held object."""
+def test_object_with_forged_annotations_cannot_be_adopted(bench: Bench) -> None:
+    """The policy does not see objects without the label.
+
+    After an adoption, the forged annotation would exempt its ServiceAccount.
+    """
     thing = bench.object(data={"theirs": "1"})
     forged = {f"{TARGET_PREFIX}forged": title(thing), f"{ACCOUNT_PREFIX}forged": bench.unnamed}
     bench.user.create(with_metadata(thing, {}, forged)).expect(201)
@@ -329,15 +319,13 @@ def test_an_unlabelled_object_with_forged_marks_cannot_be_adopted(bench: Bench) 
     refused(bench.other.delete(thing), NAME)
 
 
-def test_the_label_alone_does_not_complete_forged_marks(bench: Bench) -> None:
-    """A user who adds the label to marks that she forged before would make the object held."""
+def test_protected_label_cannot_be_added_to_forged_annotations(bench: Bench) -> None:
     thing = bench.object()
     bench.user.create(with_metadata(thing, {}, {f"{TARGET_PREFIX}forged": title(thing)})).expect(201)
     refused(bench.user.merge_patch(thing, _metadata(labels={PROTECTED: "true"})), NAME)
 
 
-def test_an_orphaned_object_is_free(bench: Bench) -> None:
-    """The manager drops marks and managedFields entry in one patch, and then anybody may edit."""
+def test_orphaned_object_is_not_protected(bench: Bench) -> None:
     thing = bench.held(bench.object(data={"a": "1"}), parent="leaver")
     entry, metadata = _entry(thing), thing["metadata"]
     operations = [
@@ -350,22 +338,19 @@ def test_an_orphaned_object_is_free(bench: Bench) -> None:
     bench.user.merge_patch(thing, {"data": {"a": "2"}}).expect(200)
 
 
-def test_a_repeated_apply_and_a_removal_pass(bench: Bench) -> None:
-    """The manager's own path: apply again, apply something else, delete."""
+def test_controller_can_reapply_change_and_delete_a_target(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     for value in ("1", "1", "2"):
         bench.hold(thing | {"data": {"a": value}}, "parent").expect(200, 201)
     bench.manager("parent").delete(thing).expect(200)
 
 
-def test_a_dry_run_is_judged_alike(bench: Bench, settings: Manifest) -> None:
-    """A preview tells the truth."""
+def test_dry_run_gets_the_same_verdict(bench: Bench, settings: Manifest) -> None:
     refused(bench.user.merge_patch(settings, {"data": {"colour": "red"}}, dryRun="All"), NAME)
     bench.account.merge_patch(settings, {"data": {"colour": "red"}}, dryRun="All").expect(200)
 
 
-def test_the_extra_cannot_be_sent_without_the_right(bench: Bench, server: Access, settings: Manifest) -> None:
-    """Who may impersonate the named account and lacks the right to the extra is refused by RBAC, before any policy."""
+def test_sending_the_user_extra_needs_an_rbac_permission(bench: Bench, server: Access, settings: Manifest) -> None:
     bench.grant("carol", [{"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]}])
     carol = bench.admin.with_token(server.tokens["carol"])
     eventually(lambda: carol.as_user(bench.named).get(settings).status == 200)
@@ -373,8 +358,8 @@ def test_the_extra_cannot_be_sent_without_the_right(bench: Bench, server: Access
     assert 'cannot impersonate resource "userextras/copyhold.dev/parent"' in forger.delete(settings).expect(403).message
 
 
-def test_a_services_endpoint_slices_appear(bench: Bench) -> None:
-    """The endpoint controller copies the marks of a held Service, and its copy is free."""
+def test_endpoint_slices_of_a_protected_service_are_not_protected(bench: Bench) -> None:
+    """The EndpointSlice controller copies the labels of the Service."""
     service = bench.held(bench.object(api_version="v1", kind="Service", spec={"ports": [{"port": 80}], "selector": {"app": "x"}}))
     selector = f"kubernetes.io/service-name={service['metadata']['name']}"
 
@@ -390,20 +375,19 @@ def test_a_services_endpoint_slices_appear(bench: Bench) -> None:
 
 @pytest.fixture
 def deployment(bench: Bench) -> Manifest:
-    """A held Deployment with two replicas."""
+    """A protected Deployment with two replicas."""
     template = {"metadata": {"labels": {"app": "x"}}, "spec": {"containers": [{"name": "x", "image": "x"}]}}
     spec = {"replicas": 2, "selector": {"matchLabels": {"app": "x"}}, "template": template}
     return bench.held(bench.object(api_version="apps/v1", kind="Deployment", spec=spec))
 
 
-def test_a_held_deployment_is_scaled_but_not_edited(bench: Bench, deployment: Manifest) -> None:
-    """The subresource `scale` is open, for autoscalers; the field that it writes is not."""
+def test_protected_deployment_can_be_scaled_but_not_edited(bench: Bench, deployment: Manifest) -> None:
+    """Autoscalers need the subresource `scale`."""
     bench.user.merge_patch(deployment, {"spec": {"replicas": 3}}, subresource="scale").expect(200)
     refused(bench.user.merge_patch(deployment, {"spec": {"replicas": 4}}), NAME)
 
 
-def test_the_status_of_a_held_object_is_open(bench: Bench, deployment: Manifest) -> None:
-    """An operator reports through `status`, and may annotate there what is its own."""
+def test_status_of_a_protected_object_can_be_written(bench: Bench, deployment: Manifest) -> None:
     bench.user.merge_patch(deployment, {"status": {"replicas": 1}}, subresource="status").expect(200)
     patch = _metadata(annotations={"example.com/revision": "7"})
     bench.user.merge_patch(deployment, patch, subresource="status").expect(200)
@@ -420,25 +404,24 @@ def test_the_status_of_a_held_object_is_open(bench: Bench, deployment: Manifest)
     ids=["target annotation", "account annotation", "all annotations", "new marks"],
 )
 @pytest.mark.parametrize("who", ["user", "admin", "other"])
-def test_marks_do_not_come_off_through_a_subresource(
+def test_protection_annotations_cannot_be_changed_through_a_subresource(
     bench: Bench, deployment: Manifest, patch: Callable[[Manifest], Manifest], who: str
 ) -> None:
-    """The server lets annotations be changed through `status`; the policy does not."""
+    """The API server accepts annotation changes through `status`."""
     actor: Api = getattr(bench, who)
     message = refused(actor.merge_patch(deployment, patch(deployment), subresource="status"), NAME)
     assert "cannot be changed through the subresource status" in message
 
 
 def test_managed_fields_are_not_wiped_through_a_subresource(bench: Bench, deployment: Manifest) -> None:
-    """The server itself keeps the entries of the main resource then."""
+    """The API server itself keeps the entries of the main resource."""
     patch = {"metadata": {"managedFields": [{}]}, "status": {"replicas": 1}}
     answer = bench.user.merge_patch(deployment, patch, subresource="status").expect(200).body
     kept = deployment["metadata"]["managedFields"]
     assert [entry for entry in answer["metadata"]["managedFields"] if entry.get("subresource") != "status"] == kept
 
 
-def test_a_held_cluster_scoped_object_is_not_deleted(bench: Bench) -> None:
-    """An administrator is refused for cluster-scoped objects too, and the remedy names no namespace."""
+def test_protected_cluster_scoped_object_cannot_be_deleted(bench: Bench) -> None:
     role = ref("rbac.authorization.k8s.io/v1", "ClusterRole", fresh("held")) | {"rules": []}
     bench.held(role, parent="global")
     for actor in (bench.admin, bench.user):
@@ -447,8 +430,7 @@ def test_a_held_cluster_scoped_object_is_not_deleted(bench: Bench) -> None:
     bench.manager("global").delete(role).expect(200)
 
 
-def test_a_namespace_with_held_objects_goes(bench: Bench) -> None:
-    """Who may delete a namespace takes the held objects with it; the namespace controller is not held up."""
+def test_namespace_with_protected_objects_can_be_deleted(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)
     for kind in ("ConfigMap", "Secret"):
@@ -457,8 +439,7 @@ def test_a_namespace_with_held_objects_goes(bench: Bench) -> None:
     eventually(lambda: bench.admin.get(namespace).status == 404, timeout=20)
 
 
-def test_anything_passes_in_a_terminating_namespace(bench: Bench) -> None:
-    """In a namespace that is going, a held object may be edited and deleted by anybody."""
+def test_objects_in_a_terminating_namespace_are_not_protected(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)
     thing = ref("v1", "ConfigMap", "held", namespace["metadata"]["name"])
@@ -470,8 +451,7 @@ def test_anything_passes_in_a_terminating_namespace(bench: Bench) -> None:
     eventually(lambda: bench.admin.get(namespace).status == 404, timeout=20)
 
 
-def test_a_held_namespace_is_not_deleted_by_others_and_goes_with_the_manager(bench: Bench) -> None:
-    """A Namespace can be a target itself; once the manager deletes it, its finalization passes."""
+def test_only_the_controller_can_delete_a_protected_namespace(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("held"))
     bench.held(namespace, parent="owner")
     refused(bench.user.delete(namespace), NAME)
@@ -480,15 +460,14 @@ def test_a_held_namespace_is_not_deleted_by_others_and_goes_with_the_manager(ben
     eventually(lambda: bench.admin.get(namespace).status == 404, timeout=20)
 
 
-def test_garbage_collection_takes_a_held_dependent(bench: Bench) -> None:
-    """A held object whose owner is deleted goes with it, in the background and in the foreground."""
+def test_garbage_collector_deletes_a_protected_dependent(bench: Bench) -> None:
     for propagation in ("Background", "Foreground"):
         owner = bench.admin.create(bench.object()).expect(201).body
         dependent = bench.object()
         dependent["metadata"]["ownerReferences"] = [_owner(owner) | {"blockOwnerDeletion": True}]
         bench.held(dependent)
         bench.user.delete(owner, propagation=propagation).expect(200)
-        eventually(partial(_gone, bench.admin, dependent))
+        eventually(partial(_is_deleted, bench.admin, dependent))
 
 
 @pytest.mark.parametrize(
@@ -500,25 +479,22 @@ def test_garbage_collection_takes_a_held_dependent(bench: Bench) -> None:
         "system:apiserver",
     ],
 )
-def test_system_components_write_held_objects(bench: Bench, system: str) -> None:
-    """The volume binder annotates a held claim, as the scheduler and the API server itself do their work."""
+def test_system_components_can_write_protected_objects(bench: Bench, system: str) -> None:
     size = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     claim = bench.held(bench.object(kind="PersistentVolumeClaim", spec=size))
-    # The group only gives the right of RBAC; the policy looks at the user's name.
+    # The group only provides the RBAC permission. The policy checks the user name.
     component = bench.admin.as_user(system, groups=["system:masters"])
     patch = _metadata(annotations={"pv.kubernetes.io/bind-completed": "yes"})
     component.merge_patch(claim, patch).expect(200)
 
 
 @pytest.mark.parametrize("lookalike", ["system:serviceaccount:kube-system-x:a", "x:system:kube-scheduler", "system:node:a"])
-def test_names_like_those_of_the_system_open_nothing(bench: Bench, settings: Manifest, lookalike: str) -> None:
-    """The whole name counts, and the namespace of the account with it."""
+def test_names_similar_to_system_components_are_not_exempt(bench: Bench, settings: Manifest, lookalike: str) -> None:
     actor = bench.admin.as_user(lookalike, groups=["system:masters"])
     refused(actor.merge_patch(settings, {"data": {"colour": "red"}}), NAME)
 
 
-def test_a_kubelet_ends_a_held_pod_that_is_terminating(bench: Bench) -> None:
-    """The last deletion of a Pod comes from its node, after the one that was allowed."""
+def test_kubelet_can_delete_a_protected_pod_that_is_terminating(bench: Bench) -> None:
     pod = bench.object(kind="Pod", spec={"nodeName": "nowhere", "containers": [{"name": "x", "image": "x"}]})
     bench.held(pod, parent="owner")
     node = bench.admin.as_user("system:node:nowhere", groups=["system:masters"])
@@ -533,8 +509,8 @@ def test_a_kubelet_ends_a_held_pod_that_is_terminating(bench: Bench) -> None:
     assert bench.admin.get(pod).status == 404
 
 
-def test_the_text_names_no_user_but_those_of_the_system() -> None:
-    """Any replica writes the same policy, whatever account it runs as."""
+def test_policy_names_only_system_users() -> None:
+    """Every replica must write the same policy, regardless of its ServiceAccount."""
     text = str(protection().manifests())
     assert set(re.findall(r"system:[a-z:-]+", text)) == {
         "system:apiserver",

@@ -1,4 +1,4 @@
-"""Admission as one replica serves it: where, registered how, kept and taken back; on an embedded cluster of the test's own."""
+"""The flags of the admission server, and how a replica registers, repairs and removes its webhooks."""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
@@ -26,7 +26,7 @@ from manager.transport.client import Client
 PERMIT = Resource(GROUP, "v1alpha1", "ResourcePermit", "resourcepermits", True)
 SPEC = {"template": {"kind": "ResourcePermitTemplate", "name": "reader"}}
 
-# Where
+# Flags
 
 
 SETTINGS = [
@@ -50,8 +50,9 @@ SETTINGS = [
 
 
 @pytest.mark.parametrize(("url", "service", "listen", "folder", "wanted"), SETTINGS)
-def test_flags_say_where_admission_is_served(url: str, service: str, listen: str, folder: str, wanted: Serving | None) -> None:
-    """Without a URL or a Service it is not served."""
+def test_flags_set_the_address_of_the_admission_server(
+    url: str, service: str, listen: str, folder: str, wanted: Serving | None
+) -> None:
     assert serving(url, service, listen, folder) == wanted
 
 
@@ -73,8 +74,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("url", "service", "listen", "folder", "says"), WRONG)
-def test_a_flag_that_cannot_be_understood_is_named(url: str, service: str, listen: str, folder: str, says: str) -> None:
-    """With the form that it should have."""
+def test_error_names_the_invalid_flag(url: str, service: str, listen: str, folder: str, says: str) -> None:
     with pytest.raises(Invalid, match=says):
         serving(url, service, listen, folder)
 
@@ -84,7 +84,7 @@ def test_a_flag_that_cannot_be_understood_is_named(url: str, service: str, liste
 
 @pytest.fixture
 async def cluster() -> AsyncIterator[ApiCluster]:
-    """A cluster of the test's own, with our kinds and policies."""
+    """A separate cluster with Copyhold's CRDs and policies."""
     async with Embedded() as running:
         client = Client(endpoint(running.url, running.ca, running.token))
         cluster = ApiCluster(client)
@@ -94,12 +94,10 @@ async def cluster() -> AsyncIterator[ApiCluster]:
 
 
 async def allow(request: Manifest) -> Manifest:
-    """Yes."""
     return {"allowed": True, "warnings": ["seen"]}
 
 
 async def refuse(request: Manifest) -> Manifest:
-    """No."""
     return {"allowed": False, "status": {"code": 403, "reason": "Forbidden", "message": "not today"}}
 
 
@@ -109,38 +107,35 @@ HERE = Serving(Url("127.0.0.1", 0), ("127.0.0.1", 0))
 
 @asynccontextmanager
 async def serve(cluster: ApiCluster, where: Serving = HERE, *, holds: bool = True, **more: Any) -> AsyncIterator[Place]:
-    """Admission within the block; it looks after itself all the time."""
+    """Run the admission server within the block, with a short repair period."""
     settings = {"namespace": "default", "period": 0.05} | more
     async with served(cluster, where, HANDLERS, holds=lambda: holds, **settings) as place:
         yield place
 
 
 async def live(cluster: ApiCluster, kind: str) -> Manifest | None:
-    """One of our configurations as it is."""
+    """Read Copyhold's webhook configuration of this kind."""
     return await cluster.get(await cluster.resource(API_VERSION, kind), "", NAME)
 
 
-async def ask(cluster: ApiCluster) -> None:
-    """Ask for a permit."""
+async def create_permit(cluster: ApiCluster) -> None:
     metadata = {"name": "x", "namespace": "default"}
     manifest = {"apiVersion": PERMIT.api_version, "kind": PERMIT.kind, "metadata": metadata, "spec": SPEC}
     await cluster.create(PERMIT, "default", manifest)
 
 
-async def test_what_is_registered_by_url_is_asked_until_the_end(cluster: ApiCluster) -> None:
-    """With the port that the system chose; afterwards nobody is registered, so that nobody waits for it."""
+async def test_webhooks_with_a_url_are_called_and_then_removed_at_shutdown(cluster: ApiCluster) -> None:
     async with serve(cluster) as place:
         assert isinstance(place, Url)
         assert place.port
         with pytest.raises(Forbidden, match="not today"):
-            await ask(cluster)
+            await create_permit(cluster)
     assert await live(cluster, MUTATING) is None
     assert await live(cluster, VALIDATING) is None
-    await ask(cluster)
+    await create_permit(cluster)
 
 
-async def test_another_replicas_registration_is_left_alone(cluster: ApiCluster) -> None:
-    """Who ends takes away only what leads to itself."""
+async def test_shutdown_keeps_the_webhooks_of_another_replica(cluster: ApiCluster) -> None:
     one, other = Url("127.0.0.1", 1), Url("127.0.0.1", 2)
     await webhooks.keep(cluster, one, "CA")
     await webhooks.withdraw(cluster, other)
@@ -151,8 +146,7 @@ async def test_another_replicas_registration_is_left_alone(cluster: ApiCluster) 
     await webhooks.withdraw(cluster, one)
 
 
-async def test_a_changed_registration_is_repaired_by_who_holds(cluster: ApiCluster) -> None:
-    """Whatever was weakened is as it was, and what was deleted is there again."""
+async def test_leader_repairs_changed_and_deleted_webhook_configurations(cluster: ApiCluster) -> None:
     async with serve(cluster):
         before = await live(cluster, MUTATING)
         assert before is not None
@@ -168,7 +162,7 @@ async def test_a_changed_registration_is_repaired_by_who_holds(cluster: ApiClust
 
 
 async def until(done: Callable[[], Awaitable[bool]]) -> None:
-    """Wait until that is so."""
+    """Wait until `done` returns true."""
     for _ in range(1000):
         if await done():
             return
@@ -177,14 +171,14 @@ async def until(done: Callable[[], Awaitable[bool]]) -> None:
 
 
 async def remove_one(cluster: ApiCluster, kind: str) -> None:
-    """Delete one of our configurations."""
+    """Delete Copyhold's webhook configuration of this kind."""
     found = await live(cluster, kind)
     assert found is not None
     await cluster.delete(await cluster.resource(API_VERSION, kind), "", NAME, uid=found["metadata"]["uid"], resource_version="")
 
 
-async def test_behind_a_service_the_registration_stays(cluster: ApiCluster) -> None:
-    """The next replica is found by the same name and trusted by the same CA; nobody gets a permit meanwhile."""
+async def test_webhooks_with_a_service_stay_after_shutdown(cluster: ApiCluster) -> None:
+    """The next replica has the same Service and CA. Until it starts, no permit can be created."""
     where = Serving(Service("default", "copyhold", 443), ("127.0.0.1", 0))
     async with serve(cluster, where, holds=False):
         pass
@@ -199,13 +193,12 @@ async def test_behind_a_service_the_registration_stays(cluster: ApiCluster) -> N
         "port": 443,
     }
     with pytest.raises(Problem):
-        await ask(cluster)
+        await create_permit(cluster)
     assert set(await remove(cluster)) >= {f"{MUTATING}/{NAME}", f"{VALIDATING}/{NAME}"}
-    await ask(cluster)
+    await create_permit(cluster)
 
 
-async def test_an_address_that_is_taken_says_so(cluster: ApiCluster) -> None:
-    """With the flag that helps."""
+async def test_error_for_an_address_in_use_names_the_flag(cluster: ApiCluster) -> None:
     async with serve(cluster) as place:
         assert isinstance(place, Url)
         with pytest.raises(Invalid, match="--admission-listen"):

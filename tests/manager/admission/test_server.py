@@ -1,4 +1,4 @@
-"""The server that is asked for admission: what it answers, and what it does not let happen."""
+"""The responses and limits of the admission HTTP server."""
 
 import asyncio
 import json
@@ -30,24 +30,23 @@ class Client:
         self.writer = writer
 
     async def ask(self, method: str, path: str, body: bytes = b"", headers: str = "") -> tuple[int, Mapping[str, str], bytes]:
-        """Send one request, and read its answer."""
+        """Send one request, and read the response."""
         self.send(method, path, body, headers)
         return await self.answer(head=method == "HEAD")
 
     def send(self, method: str, path: str, body: bytes = b"", headers: str = "") -> None:
-        """Send one request."""
         head = f"{method} {path} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body)}\r\n{headers}\r\n"
         self.writer.write(head.encode() + body)
 
     async def answer(self, *, head: bool = False) -> tuple[int, Mapping[str, str], bytes]:
-        """Read one answer."""
+        """Read one response."""
         lines = (await self.reader.readuntil(b"\r\n\r\n")).decode().split("\r\n")
         headers = dict(line.lower().split(": ", 1) for line in lines[1:] if line)
         body = b"" if head else await self.reader.readexactly(int(headers.get("content-length", "0")))
         return int(lines[0].split(" ")[1]), headers, body
 
     async def review(self, path: str, **request: Any) -> Manifest:
-        """Ask for a decision; the response."""
+        """Send an AdmissionReview, and return its `response`."""
         status, headers, body = await self.ask("POST", path, review(**request))
         assert (status, headers["content-type"]) == (200, "application/json")
         answered = json.loads(body)
@@ -57,32 +56,30 @@ class Client:
 
 
 def review(**request: Any) -> bytes:
-    """An AdmissionReview of a request."""
     body = {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": {"uid": "u-1", **request}}
     return json.dumps(body).encode()
 
 
 async def allow(request: Manifest) -> Manifest:
-    """Allow everything, and say what was asked about."""
+    """Allow every request, and return its name as a warning."""
     return {"allowed": True, "warnings": [str(request.get("name"))]}
 
 
 async def fail(request: Manifest) -> Manifest:
-    """Have a defect that quotes what was sent."""
+    """Raise an unexpected exception that contains the object."""
     raise KeyError(request["object"])
 
 
-async def lack(request: Manifest) -> Manifest:
-    """Not be able to decide now."""
+async def unavailable(request: Manifest) -> Manifest:
     raise Unavailable("the template cannot be read")
 
 
-HANDLERS: dict[str, Handler] = {"/permits": allow, "/defect": fail, "/unavailable": lack}
+HANDLERS: dict[str, Handler] = {"/permits": allow, "/defect": fail, "/unavailable": unavailable}
 
 
 @asynccontextmanager
 async def serving(handlers: Mapping[str, Handler] = HANDLERS, **more: Any) -> AsyncIterator[Callable[[], Awaitable[Client]]]:
-    """A server; what is given connects to it, trusting its CA alone."""
+    """Run a server, and yield a function that connects to it."""
     certificates = LocalCertificates([HOST], lambda: datetime.now(UTC))
     await certificates.refresh()
     server = Server(handlers, certificates, **more)
@@ -103,7 +100,6 @@ async def serving(handlers: Mapping[str, Handler] = HANDLERS, **more: Any) -> As
 
 
 async def test_a_review_is_answered_with_the_uid_of_its_request() -> None:
-    """Whatever the handler says otherwise."""
     async with serving() as connect:
         client = await connect()
         assert await client.review("/permits", name="a") == {"uid": "u-1", "allowed": True, "warnings": ["a"]}
@@ -122,9 +118,9 @@ async def test_a_review_is_answered_with_the_uid_of_its_request() -> None:
         pytest.param("/slow", 504, "Timeout", "could not decide in time", id="too slow"),
     ],
 )
-async def test_a_handler_that_fails_allows_nothing(path: str, code: int, reason: str, says: str) -> None:
-    """The user reads why; neither the answer nor the log holds what was sent."""
-
+async def test_failing_handler_denies_the_request_without_leaking_the_object(
+    path: str, code: int, reason: str, says: str
+) -> None:
     async def slow(request: Manifest) -> Manifest:
         await asyncio.Event().wait()
         raise AssertionError
@@ -157,8 +153,9 @@ REQUESTS = [
 
 
 @pytest.mark.parametrize(("method", "path", "body", "status"), REQUESTS)
-async def test_what_is_no_review_gets_a_status(method: str, path: str, body: bytes, status: int) -> None:
-    """And the connection goes on."""
+async def test_other_requests_get_a_status_code_and_keep_the_connection_open(
+    method: str, path: str, body: bytes, status: int
+) -> None:
     async with serving() as connect:
         client = await connect()
         got, headers, _ = await client.ask(method, path, body)
@@ -167,8 +164,7 @@ async def test_what_is_no_review_gets_a_status(method: str, path: str, body: byt
         assert (await client.review("/permits"))["allowed"]
 
 
-async def test_a_review_of_the_greatest_size_is_read() -> None:
-    """As large as the API server takes an object."""
+async def test_review_of_the_maximum_size_is_accepted() -> None:
     async with serving() as connect:
         client = await connect()
         filler = "x" * (BODY_BOUND - len(review(name="")))
@@ -176,8 +172,7 @@ async def test_a_review_of_the_greatest_size_is_read() -> None:
 
 
 @pytest.mark.parametrize("sent", [b"nonsense\r\n\r\n", b"GET / HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n"])
-async def test_what_is_not_http_ends_the_connection(sent: bytes) -> None:
-    """With 400, and nothing else is read."""
+async def test_invalid_http_gets_400_and_closes_the_connection(sent: bytes) -> None:
     async with serving() as connect:
         client = await connect()
         client.writer.write(sent)
@@ -186,8 +181,7 @@ async def test_what_is_not_http_ends_the_connection(sent: bytes) -> None:
         assert await client.reader.read() == b""
 
 
-async def test_requests_that_come_early_are_answered_in_order() -> None:
-    """A client need not wait before it asks again."""
+async def test_pipelined_requests_are_answered_in_order() -> None:
     async with serving() as connect:
         client = await connect()
         for name in "abc":
@@ -196,9 +190,7 @@ async def test_requests_that_come_early_are_answered_in_order() -> None:
         assert got == [["a"], ["b"], ["c"]]
 
 
-async def test_a_client_that_asks_too_early_too_often_is_cut() -> None:
-    """What waits costs memory."""
-
+async def test_too_many_pipelined_requests_close_the_connection() -> None:
     async def wait(request: Manifest) -> Manifest:
         await asyncio.Event().wait()
         raise AssertionError
@@ -211,8 +203,7 @@ async def test_a_client_that_asks_too_early_too_often_is_cut() -> None:
             await client.answer()
 
 
-async def test_a_client_that_wants_to_close_is_obeyed() -> None:
-    """The answer says so too."""
+async def test_connection_close_header_closes_the_connection() -> None:
     async with serving() as connect:
         client = await connect()
         status, headers, _ = await client.ask("POST", "/permits", review(), "Connection: close\r\n")
@@ -220,8 +211,7 @@ async def test_a_client_that_wants_to_close_is_obeyed() -> None:
         assert await client.reader.read() == b""
 
 
-async def test_a_client_that_asks_before_it_sends_is_told_to_go_on() -> None:
-    """Some announce a large body so."""
+async def test_expect_100_continue_is_supported() -> None:
     async with serving() as connect:
         client = await connect()
         body = review(name="a")
@@ -232,8 +222,7 @@ async def test_a_client_that_asks_before_it_sends_is_told_to_go_on() -> None:
         assert (await client.answer())[0] == 200
 
 
-async def test_more_than_the_width_wait_for_their_turn(monkeypatch: pytest.MonkeyPatch) -> None:
-    """No more are decided at the same time, and nobody is forgotten."""
+async def test_reviews_over_the_concurrency_limit_wait(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "MAX_CONCURRENT_REVIEWS", 2)
     running: list[int] = []
     full, go = asyncio.Event(), asyncio.Event()
@@ -258,8 +247,7 @@ async def test_more_than_the_width_wait_for_their_turn(monkeypatch: pytest.Monke
     assert peak == 2
 
 
-async def test_more_connections_than_the_bound_are_cut(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Those that are there go on."""
+async def test_connections_over_the_limit_are_closed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "CONNECTIONS", 1)
     async with serving() as connect:
         first = await connect()
@@ -269,8 +257,7 @@ async def test_more_connections_than_the_bound_are_cut(monkeypatch: pytest.Monke
         assert (await first.review("/permits"))["allowed"]
 
 
-async def test_a_client_that_sends_half_a_request_is_cut(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Slow ones cannot hold what others need."""
+async def test_incomplete_request_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "READ_SECONDS", BRIEF)
     async with serving() as connect:
         client = await connect()
@@ -279,8 +266,7 @@ async def test_a_client_that_sends_half_a_request_is_cut(monkeypatch: pytest.Mon
             await client.answer()
 
 
-async def test_a_client_that_went_away_is_not_decided_about() -> None:
-    """What is being worked out for it ends."""
+async def test_review_is_cancelled_when_the_client_disconnects() -> None:
     begun, ended = asyncio.Event(), asyncio.Event()
 
     async def wait(request: Manifest) -> Manifest:
@@ -299,8 +285,7 @@ async def test_a_client_that_went_away_is_not_decided_about() -> None:
         await ended.wait()
 
 
-async def test_a_stop_lets_the_last_answer_out() -> None:
-    """What is being decided when the server stops is answered within its grace."""
+async def test_shutdown_waits_for_a_running_review() -> None:
     begun, go = asyncio.Event(), asyncio.Event()
 
     async def wait(request: Manifest) -> Manifest:

@@ -1,4 +1,4 @@
-"""The review of a parent's or permit template's spec: what it denies, and what it never blocks."""
+"""Validation of the spec of a parent or a permit template by the webhook."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -48,20 +48,16 @@ async def down(_: Sequence[Group]) -> list[Invalid]:
     ],
 )
 async def test_only_a_new_or_changed_spec_is_denied(new: Manifest, old: Manifest | None, allowed: bool) -> None:
-    """A stored spec with errors blocks neither metadata nor deletion."""
     assert (await review_parent(many_errors, request(new, old)))["allowed"] is allowed
 
 
 async def test_a_denial_names_the_parent_and_lists_ten_errors() -> None:
-    """It counts the others."""
     message = "TenantResource n/p: 0; 1; 2; 3; 4; 5; 6; 7; 8; 9; and 2 more"
     status = (await review_parent(many_errors, request(parent())))["status"]
     assert (status["code"], status["message"]) == (422, message)
 
 
 async def test_a_spec_that_cannot_be_checked_is_allowed_with_a_warning() -> None:
-    """For parents and for permit templates."""
-
     async def no_template(*_: str) -> None:
         return None
 

@@ -1,4 +1,4 @@
-"""Installing the policies, keeping them and taking them away, against a cluster in memory."""
+"""Installing, repairing and removing the admission policies."""
 
 import json
 import ssl
@@ -30,7 +30,7 @@ KINDS = {
 
 
 class FakeCluster:
-    """As much of a cluster as the policies need."""
+    """An in-memory cluster with the methods that the policy code calls."""
 
     def __init__(self) -> None:
         self.stored: dict[tuple[str, str], Manifest] = {}
@@ -38,28 +38,27 @@ class FakeCluster:
         self.version = 0
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The kinds of policies and webhooks."""
         assert api_version == API_VERSION
         return Resource("admissionregistration.k8s.io", "v1", kind, KINDS[kind], namespaced=False)
 
     async def get(self, resource: Resource, namespace: str, name: str) -> Manifest | None:
-        """A copy of what is stored."""
+        """A copy of the stored object."""
         return deepcopy(self.stored.get((resource.kind, name)))
 
     async def list(self, resource: Resource, namespace: str = "", *, labels: str, metadata: bool) -> Listing:
-        """Everything of the kind; all of it is ours here."""
+        """All objects of the kind, without filtering by label."""
         assert (labels, metadata) == (SELECTOR, True)
         return Listing([deepcopy(one) for (kind, _), one in self.stored.items() if kind == resource.kind], str(self.version))
 
     async def apply(self, resource: Resource, namespace: str, name: str, body: bytes, *, manager: str, force: bool) -> Applied:
-        """Server-side apply of what is not there."""
+        """Create the object."""
         assert (manager, force) == (MANAGER, True)
         assert (resource.kind, name) not in self.stored
         self._store(json.loads(body), f"apply {resource.kind}/{name}")
         return Applied(created=True, object={})
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
-        """PUT under the resourceVersion of what was read."""
+        """Replace the object if its resourceVersion matches."""
         live = self.stored[resource.kind, manifest["metadata"]["name"]]
         if live["metadata"]["resourceVersion"] != manifest["metadata"]["resourceVersion"]:
             raise Stale("the object has been modified")
@@ -67,7 +66,7 @@ class FakeCluster:
         return manifest
 
     async def delete(self, resource: Resource, namespace: str, name: str, *, uid: str, resource_version: str) -> bool:
-        """DELETE under preconditions."""
+        """Delete the object, and check the preconditions."""
         live = self.stored.get((resource.kind, name))
         if live is None:
             raise Gone("not there")
@@ -98,13 +97,11 @@ def _titles() -> tuple[str, ...]:
 
 
 async def test_all_policies_are_installed(memory: FakeCluster) -> None:
-    """Each policy comes before its binding, and the answer names what was written."""
     assert await _keep(memory) == _titles()
     assert [one["spec"] for one in memory.stored.values()] == [manifest["spec"] for manifest in WANTED]
 
 
 async def test_a_restart_over_unchanged_policies_writes_nothing(memory: FakeCluster) -> None:
-    """What is right is only read; what others put into labels and annotations does not matter."""
     await _keep(memory)
     for live in memory.stored.values():
         live["metadata"]["annotations"] = {"mine": "yes"}
@@ -122,7 +119,7 @@ def _narrow(live: Manifest) -> None:
     live["spec"]["matchConstraints"]["excludeResourceRules"] = [{"apiGroups": ["*"]}]
 
 
-def _let_out(live: Manifest) -> None:
+def _add_false_condition(live: Manifest) -> None:
     live["spec"].setdefault("matchConditions", []).append({"name": "off", "expression": "false"})
 
 
@@ -138,8 +135,7 @@ def _unlabel(live: Manifest) -> None:
     live["metadata"].pop("labels")
 
 
-async def test_other_replicas_edits_meanwhile_are_stale(memory: FakeCluster) -> None:
-    """A repair is made under the resourceVersion that was read."""
+async def test_repair_raises_stale_after_a_concurrent_edit(memory: FakeCluster) -> None:
     await _keep(memory)
     _weaken(memory.stored[POLICY, "copyhold-protection"])
     get = memory.get
@@ -154,9 +150,8 @@ async def test_other_replicas_edits_meanwhile_are_stale(memory: FakeCluster) -> 
         await _keep(memory)
 
 
-@pytest.mark.parametrize("edit", [_weaken, _narrow, _let_out, _ignore, _add_variable, _unlabel])
-async def test_an_edited_policy_is_put_right(memory: FakeCluster, edit: Callable[[Manifest], None]) -> None:
-    """Whatever was changed, removed or added, afterwards the live text is ours, and nothing else was written."""
+@pytest.mark.parametrize("edit", [_weaken, _narrow, _add_false_condition, _ignore, _add_variable, _unlabel])
+async def test_edited_policy_is_repaired(memory: FakeCluster, edit: Callable[[Manifest], None]) -> None:
     await _keep(memory)
     edit(memory.stored[POLICY, "copyhold-protection"])
     assert await _keep(memory) == (f"{POLICY}/copyhold-protection",)
@@ -164,22 +159,19 @@ async def test_an_edited_policy_is_put_right(memory: FakeCluster, edit: Callable
     assert await _keep(memory) == ()
 
 
-async def test_a_binding_that_only_warns_is_put_right(memory: FakeCluster) -> None:
-    """The binding is kept like the policy."""
+async def test_binding_that_only_warns_is_repaired(memory: FakeCluster) -> None:
     await _keep(memory)
     memory.stored[BINDING, "copyhold-records"]["spec"]["validationActions"] = ["Warn"]
     assert await _keep(memory) == (f"{BINDING}/copyhold-records",)
 
 
-async def test_other_flags_are_another_text(memory: FakeCluster) -> None:
-    """A new flag is written at the next start."""
+async def test_changed_flag_updates_the_policy(memory: FakeCluster) -> None:
     await _keep(memory)
     written = await keep(cast(Cluster, memory), manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"])
     assert written == (f"{POLICY}/copyhold-accounts",)
 
 
 async def test_an_uninstall_removes_bindings_before_policies(memory: FakeCluster) -> None:
-    """Nothing of ours is left, and no policy is asked any more while they go."""
     await _keep(memory)
     removed = await remove(cast(Cluster, memory))
     assert not memory.stored
@@ -188,8 +180,7 @@ async def test_an_uninstall_removes_bindings_before_policies(memory: FakeCluster
     assert await remove(cast(Cluster, memory)) == ()
 
 
-async def test_what_somebody_else_removed_is_no_problem(memory: FakeCluster) -> None:
-    """An uninstall goes on when a policy goes between the list and the deletion."""
+async def test_uninstall_ignores_a_policy_that_is_already_deleted(memory: FakeCluster) -> None:
     await _keep(memory)
     delete = memory.delete
 
@@ -203,8 +194,9 @@ async def test_what_somebody_else_removed_is_no_problem(memory: FakeCluster) -> 
     assert not memory.stored
 
 
-async def test_what_the_server_stored_is_right(server: Access, policies: tuple[Manifest, ...]) -> None:
-    """Over policies that a real server holds, a start writes nothing."""
+async def test_restart_writes_nothing_over_the_policies_that_an_api_server_stored(
+    server: Access, policies: tuple[Manifest, ...]
+) -> None:
     address = urlsplit(server.url)
     tls = ssl.create_default_context(cafile=str(server.ca))
     client = Client(Endpoint(address.hostname or "", address.port or 443, tls=tls, credentials=Bearer(server.token)))

@@ -1,4 +1,4 @@
-"""The CA of mounted certificates changes while replicas serve them."""
+"""Rotation of the CA of mounted certificates while replicas are running."""
 
 import asyncio
 import ssl
@@ -51,7 +51,7 @@ class Replicas:
     now: datetime = field(default_factory=lambda: datetime.now(UTC))
 
     async def start(self, folder: Path, *, holds: bool, period: float = 0.05) -> tuple[int, WebhookStatus]:
-        """Start one, and return its port and its status."""
+        """Start a replica, and return its port and its status."""
         where, status = Serving(SERVICE, ("127.0.0.1", 0), folder), WebhookStatus()
         serving = serve(
             self.cluster,
@@ -69,19 +69,19 @@ class Replicas:
         return next(int(line["address"].rpartition(":")[2]) for line in lines if "address" in line), status
 
     async def bundle(self) -> str:
-        """What the API server trusts."""
+        """The CA bundle in the webhook configuration."""
         live = await self.cluster.get(await self.cluster.resource(API_VERSION, MUTATING), "", self.scope.name)
         assert live is not None
         return b64decode(live["webhooks"][0]["clientConfig"]["caBundle"]).decode()
 
     async def trusts(self, *cas: str) -> bool:
-        """Whether it trusts exactly these."""
+        """Whether the bundle contains exactly these CAs."""
         return split_bundle(await self.bundle()) == set(cas)
 
 
 @pytest.fixture
 async def replicas(server: Access) -> AsyncIterator[Replicas]:
-    """Their webhooks select no existing namespace."""
+    """Replicas whose webhooks select no existing namespace."""
     client, name = Client(endpoint(server.url, server.ca.read_text(), server.token)), fresh("trust")
     cluster, scope = ApiCluster(client), WebhookScope(name, (name,))
     async with AsyncExitStack() as stack:
@@ -104,7 +104,7 @@ async def verifies(port: int, bundle: str) -> bool:
 
 @pytest.mark.parametrize("holds", [True, False], ids=["the holder", "another replica"])
 async def test_a_new_ca_is_registered_before_it_is_served(replicas: Replicas, tmp_path: Path, holds: bool) -> None:
-    """The old one stays for the replicas that have not received the new files."""
+    """The old CA stays in the bundle for the replicas that have not received the new files."""
     old = mount(tmp_path)
     port, _ = await replicas.start(tmp_path, holds=holds)
     new = mount(tmp_path)
@@ -113,7 +113,7 @@ async def test_a_new_ca_is_registered_before_it_is_served(replicas: Replicas, tm
 
 
 async def test_a_starting_replica_keeps_the_previous_ca_for_a_while(replicas: Replicas, tmp_path: Path) -> None:
-    """As in an upgrade that changes the issuer."""
+    """This happens in an upgrade that changes the issuer."""
     old, new = mount(tmp_path), mount(tmp_path)
     await webhooks.keep(replicas.cluster, SERVICE, old, replicas.scope)
     await replicas.start(tmp_path, holds=True)

@@ -1,4 +1,4 @@
-"""Our webhooks as a server holds them, keeps them and asks by them, and what it does while nobody answers."""
+"""The configurations of the permit webhooks, and how an API server uses them."""
 
 import json
 from base64 import b64encode
@@ -20,11 +20,11 @@ SPEC: Manifest = {"template": {"kind": "ResourcePermitTemplate", "name": "reader
 TEMPLATE: Manifest = {"resources": [{"template": "x"}]}
 
 
-# Text
+# Manifests
 
 
-def test_nothing_of_others_and_no_deletion_is_asked_about() -> None:
-    """So that a dead manager keeps nobody from anything but permits."""
+def test_webhooks_match_only_creation_and_updates_of_permits_and_their_templates() -> None:
+    """An outage of the controller must block nothing but permits."""
     rules = [rule for made in manifests(Url("h", 1), "") for webhook in made["webhooks"] for rule in webhook["rules"]]
     assert all(rule["apiGroups"] == [GROUP] for rule in rules)
     assert {operation for rule in rules for operation in rule["operations"]} == {"CREATE", "UPDATE"}
@@ -36,8 +36,8 @@ def test_nothing_of_others_and_no_deletion_is_asked_about() -> None:
     }
 
 
-def test_permits_are_refused_and_templates_pass_when_nobody_answers() -> None:
-    """The controller judges templates again; nobody else could decide about a permit."""
+def test_permit_webhook_fails_closed_and_template_webhook_fails_open() -> None:
+    """The controller validates templates again, but only the webhook can check a permit request."""
     mutating, validating = manifests(Url("h", 1), "")
     assert (mutating["kind"], validating["kind"]) == (MUTATING, VALIDATING)
     assert [(each["failurePolicy"], each["timeoutSeconds"]) for each in mutating["webhooks"]] == [("Fail", 10)]
@@ -57,15 +57,16 @@ def test_permits_are_refused_and_templates_pass_when_nobody_answers() -> None:
         pytest.param(Url("::1", 9443), {"url": "https://[::1]:9443/permits"}, ("::1",), id="address of IPv6"),
     ],
 )
-def test_a_server_is_found_by_its_place(place: Service | Url, client: Manifest, hosts: tuple[str, ...]) -> None:
-    """The certificate is for the names by which it is asked, and the CA comes along."""
+def test_client_config_and_host_names_follow_the_service_or_url(
+    place: Service | Url, client: Manifest, hosts: tuple[str, ...]
+) -> None:
     made = manifests(place, "CA")[0]["webhooks"][0]["clientConfig"]
     assert made.pop("caBundle") == b64encode(b"CA").decode()
     assert (made, place.hosts) == (client, hosts)
 
 
-def test_what_is_limited_to_namespaces_asks_about_nothing_else() -> None:
-    """Under its own name; a selector of namespaces alone would let everything cluster-scoped in."""
+def test_webhooks_limited_to_namespaces_match_no_cluster_scoped_object() -> None:
+    """A namespace selector alone would match all cluster-scoped objects."""
     made = manifests(Url("h", 1), "", WebhookScope("trial", ("a", "b")))
     assert [each["metadata"]["name"] for each in made] == ["trial", "trial"]
     hooks = [webhook for each in made for webhook in each["webhooks"]]
@@ -74,8 +75,7 @@ def test_what_is_limited_to_namespaces_asks_about_nothing_else() -> None:
     assert {rule["scope"] for hook in hooks for rule in hook["rules"]} == {"Namespaced"}
 
 
-def test_what_is_not_limited_asks_about_all() -> None:
-    """Global templates too."""
+def test_unlimited_webhooks_match_all_namespaces_and_scopes() -> None:
     hooks = [webhook for each in manifests(Url("h", 1), "") for webhook in each["webhooks"]]
     assert [hook["namespaceSelector"] for hook in hooks] == [{}, {}]
     assert {rule["scope"] for hook in hooks for rule in hook["rules"]} == {"*"}
@@ -86,14 +86,14 @@ def test_what_is_not_limited_asks_about_all() -> None:
 
 @pytest.fixture(scope="module")
 def manager() -> Iterator[ThreadedWebhook]:
-    """What stands for the manager."""
+    """A webhook server in place of the controller."""
     with outside() as server:
         yield server
 
 
 @pytest.fixture
 def registered(api: Api, crds: tuple[Kind, ...], manager: ThreadedWebhook, unique: Any, namespace: str) -> Iterator[str]:
-    """Our webhooks, for a namespace of the test's own, in force."""
+    """Register the webhooks for the test's namespace, and wait until the API server calls them."""
     manager.handlers |= {PERMITS: allowed, TEMPLATES: allowed}
     manager.seen.clear()
     made = ours(manager.place, manager.bundle, unique("hooks"), namespace)
@@ -122,15 +122,14 @@ def _patching(path: str, value: object) -> Callable[[Manifest], Manifest]:
     return lambda request: {"allowed": True, "patchType": "JSONPatch", "patch": b64encode(patch).decode()}
 
 
-def test_what_a_server_stores_is_what_we_wrote(api: Api, manager: ThreadedWebhook, unique: Any, namespace: str) -> None:
-    """All defaults are spelled out, so that a look at it finds nothing to repair."""
+def test_stored_webhooks_equal_the_manifests(api: Api, manager: ThreadedWebhook, unique: Any, namespace: str) -> None:
+    """The manifests contain all defaults. Otherwise every reconcile would cause a write."""
     for manifest in ours(manager.place, manager.bundle, unique("hooks"), namespace):
         stored = api.create(manifest, dryRun="All").expect(201).body
         assert stored["webhooks"] == manifest["webhooks"]
 
 
-def test_a_permit_becomes_what_admission_makes_of_it(api: Api, manager: ThreadedWebhook, registered: str) -> None:
-    """At its creation its requester, at a transition its whole status; a dry run is told to be one."""
+def test_api_server_applies_the_patch_of_the_permit_webhook(api: Api, manager: ThreadedWebhook, registered: str) -> None:
     requester = {"name": "system:admin", "type": "User"}
     user = api.as_user("system:admin", groups=MASTERS)
     manager.handlers[PERMITS] = _patching("/spec/requester", requester)
@@ -153,8 +152,7 @@ def test_a_permit_becomes_what_admission_makes_of_it(api: Api, manager: Threaded
     assert manager.seen[PERMITS][-1]["dryRun"]
 
 
-def test_a_refusal_reaches_the_user_in_our_words(api: Api, manager: ThreadedWebhook, registered: str) -> None:
-    """With its code and reason."""
+def test_denial_reaches_the_user_with_its_code_reason_and_message(api: Api, manager: ThreadedWebhook, registered: str) -> None:
     refusal = {"code": 409, "reason": "Conflict", "message": "the permit has changed since your review"}
     manager.handlers[PERMITS] = lambda request: {"allowed": False, "status": refusal}
     reply = api.create(_permit(registered)).expect(409)
@@ -164,8 +162,8 @@ def test_a_refusal_reaches_the_user_in_our_words(api: Api, manager: ThreadedWebh
     )
 
 
-def test_the_manager_itself_is_not_asked_about_what_it_writes(api: Api, manager: ThreadedWebhook, registered: str) -> None:
-    """Known by the extra with the permit's UID; with another one, and for a creation, it is asked like anybody."""
+def test_webhook_is_not_called_for_updates_by_the_controller(api: Api, manager: ThreadedWebhook, registered: str) -> None:
+    """The user extra with the permit's UID identifies the controller."""
     made = api.create(_permit(registered)).expect(201).body
     manager.seen.clear()
     itself = api.as_user("copyhold", groups=MASTERS, extra={PARENT_EXTRA: [made["metadata"]["uid"]]})
@@ -180,10 +178,9 @@ def test_the_manager_itself_is_not_asked_about_what_it_writes(api: Api, manager:
     assert [each["operation"] for each in manager.seen[PERMITS]] == ["UPDATE", "CREATE"]
 
 
-def test_while_nobody_answers_permits_are_refused_and_nothing_else(
+def test_webhook_outage_blocks_only_creation_and_status_changes_of_permits(
     api: Api, manager: ThreadedWebhook, registered: str, temporary: Callable[[Manifest], Manifest]
 ) -> None:
-    """Templates are made and changed, what is there is deleted, and its namespace goes; then permits are made again."""
     made = api.create(_permit(registered)).expect(201).body
     manager.stop()
     try:

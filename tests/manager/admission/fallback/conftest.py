@@ -1,6 +1,6 @@
-"""Our policies as webhooks, on servers without ValidatingAdmissionPolicy; the tests of a policy find them under the same names.
+"""Fixtures that enforce Copyhold's policies with webhooks, on API servers without ValidatingAdmissionPolicy.
 
-Every fixture that stands on `server` is made anew here, or one that was made for the other server would be taken.
+Every fixture that depends on `server` is redefined here. Otherwise pytest would reuse the instance for the other server.
 """
 
 from collections.abc import Iterator
@@ -20,7 +20,7 @@ __all__ = ["crds", "manager_access"]
 
 @pytest.fixture(scope="session", params=["embedded", "realserver"], ids=["embedded", "real"])
 def server(request: pytest.FixtureRequest) -> Iterator[Access]:
-    """A server of these tests' own that does not know policies."""
+    """A separate API server without ValidatingAdmissionPolicy."""
     real = request.param == "realserver"
     with older_real(request.getfixturevalue("kubectl").parent) if real else older_embedded() as running:
         yield running.access
@@ -28,14 +28,13 @@ def server(request: pytest.FixtureRequest) -> Iterator[Access]:
 
 @pytest.fixture(scope="session")
 def admin(server: Access) -> Iterator[Api]:
-    """Its administrator's client."""
     with Api(server.url, server.ca, server.token) as api:
         yield api
 
 
 @pytest.fixture(scope="session")
 def webhook(admin: Api, manager_access: Access, crds: tuple[Kind, ...]) -> Iterator[FallbackWebhook]:
-    """Our webhook, in force for all policies."""
+    """The running webhook that enforces all policies."""
     for manifest in canary():
         eventually(lambda manifest=manifest: admin.apply(manifest, force=True).expect(200, 201))  # type: ignore[misc]
     standing = FallbackWebhook.begin(admin, manager_access)
@@ -46,5 +45,5 @@ def webhook(admin: Api, manager_access: Access, crds: tuple[Kind, ...]) -> Itera
 
 @pytest.fixture(scope="session")
 def policies(webhook: FallbackWebhook) -> tuple[Manifest, ...]:
-    """What is in force instead of policies."""
+    """The webhook configuration that replaces the policies."""
     return (webhook.configuration,)

@@ -1,7 +1,7 @@
-"""What the guards of accounts, tenants and records say, asked of our webhook: the same verdicts, in the same words."""
+"""Runs the tests of the ServiceAccount, Tenant and inventory policies against the fallback webhook."""
 
 import pytest
 
-from tests.manager.admission.test_guards import *  # noqa: F403 - every test of the policy is one of the webhook
+from tests.manager.admission.test_guards import *  # noqa: F403 - the policy's tests also apply to the webhook
 
 pytestmark = pytest.mark.soak

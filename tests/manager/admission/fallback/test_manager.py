@@ -1,4 +1,4 @@
-"""The whole manager on an API server without ValidatingAdmissionPolicy: it protects by its webhook, or does not start."""
+"""The controller process on an API server without ValidatingAdmissionPolicy."""
 
 import json
 from collections.abc import Iterator
@@ -21,7 +21,7 @@ SERVING = ("--admission-url", "https://127.0.0.1:0")
 
 @pytest.fixture(scope="module", params=["embedded", "realserver"], ids=["embedded", "real"])
 def server(request: pytest.FixtureRequest) -> Iterator[ControlPlane]:
-    """A control plane of the module's own."""
+    """A separate control plane for this module."""
     real = request.param == "realserver"
     with older_real(request.getfixturevalue("kubectl").parent) if real else older_embedded() as running:
         yield running
@@ -29,13 +29,13 @@ def server(request: pytest.FixtureRequest) -> Iterator[ControlPlane]:
 
 @pytest.fixture(scope="module")
 def place(server: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
-    """With everything that a manager needs."""
+    """The control plane, prepared to run the controller."""
     with places(server, tmp_path_factory.mktemp("older")) as prepared:
         yield prepared
 
 
-def someone(place: Place, namespace: str) -> Api:
-    """A user who may do anything in a namespace."""
+def namespace_admin(place: Place, namespace: str) -> Api:
+    """A client for a user with all permissions in a namespace."""
     subject = {"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": "alice"}
     binding = ref("rbac.authorization.k8s.io/v1", "RoleBinding", "alice", namespace) | {
         "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
@@ -46,8 +46,7 @@ def someone(place: Place, namespace: str) -> Api:
 
 
 @pytest.mark.soak
-def test_a_manager_that_serves_no_admission_does_not_start(place: Place) -> None:
-    """Nothing would protect what it applies: one line with the remedy, and exit code 1."""
+def test_controller_does_not_start_without_a_webhook_server(place: Place) -> None:
     code, lines = failed_start(place.kubeconfig())
     assert code == 1
     (said,) = map(json.loads, lines)
@@ -57,8 +56,7 @@ def test_a_manager_that_serves_no_admission_does_not_start(place: Place) -> None
 
 
 @pytest.mark.soak
-def test_what_a_manager_holds_is_protected_while_it_runs_and_after_its_end(place: Place) -> None:
-    """In our words while it answers; by the API server alone when it is killed; and its successor takes the target back."""
+def test_target_stays_protected_when_the_controller_stops_and_restarts(place: Place) -> None:
     replica = place.replica(*SERVING)
     replica.ready()
     assert len(replica.lines("this API server has no ValidatingAdmissionPolicy: the webhook enforces the policies instead")) == 1
@@ -66,7 +64,7 @@ def test_what_a_manager_holds_is_protected_while_it_runs_and_after_its_end(place
     namespace = place.namespace(tenant)
     parent = place.parent(tenant, group(config_map("held", {"a": "1"})))
     place.ready(parent)
-    alice = someone(place, namespace)
+    alice = namespace_admin(place, namespace)
     target = config_map("held", namespace=namespace)
     assert "is protected by GlobalTenantResource " in refused(alice.merge_patch(target, {"data": {"a": "2"}}), PROTECTION)
     alice.merge_patch(target, {"metadata": {"finalizers": None}}).expect(200)
@@ -85,8 +83,7 @@ def test_what_a_manager_holds_is_protected_while_it_runs_and_after_its_end(place
 
 
 @pytest.mark.soak
-def test_a_manager_writes_no_policies_and_repairs_its_webhooks(place: Place) -> None:
-    """What somebody takes out of the configuration is there again at the next start."""
+def test_controller_repairs_its_webhook_configuration_at_startup(place: Place) -> None:
     place.end()
     replica = place.replica(*SERVING)
     replica.ready()

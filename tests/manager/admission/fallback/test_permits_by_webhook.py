@@ -1,7 +1,7 @@
-"""What the policies over permits say, asked of our webhook: the same verdicts, in the same words."""
+"""Runs the tests of the permit policies against the fallback webhook."""
 
 import pytest
 
-from tests.manager.admission.test_permit_policies import *  # noqa: F403 - every test of the policy is one of the webhook
+from tests.manager.admission.test_permit_policies import *  # noqa: F403 - the same tests apply to the webhook
 
 pytestmark = pytest.mark.soak

@@ -1,3 +1,3 @@
-"""The table of protection, asked of our webhook: the same verdicts, in the same words."""
+"""Runs the tests of the protection policy against the fallback webhook."""
 
-from tests.manager.admission.test_protection import *  # noqa: F403 - every test of the policy is one of the webhook
+from tests.manager.admission.test_protection import *  # noqa: F403 - the policy's tests also apply to the webhook

@@ -1,4 +1,4 @@
-"""While no replica answers, where our webhook stands for our policies: nothing is opened, and next to nothing is blocked."""
+"""While the fallback webhook is down, objects stay protected and almost no other request is blocked."""
 
 from collections.abc import Iterator
 
@@ -18,13 +18,13 @@ OURS = f"{GROUP}/v1alpha1"
 
 @pytest.fixture(scope="module")
 def settings(bench: Bench) -> Manifest:
-    """A held ConfigMap, from the time when somebody answered."""
+    """A protected ConfigMap, created before the outage."""
     return bench.held(bench.object("settings", data={"colour": "blue"}), parent="f00d")
 
 
 @pytest.fixture(scope="module")
 def silence(webhook: FallbackWebhook, bench: Bench, settings: Manifest) -> Iterator[None]:
-    """Nobody answers in this module."""
+    """The webhook is down for all tests of this module."""
     with webhook.silent():
         eventually(lambda: unanswered(bench.user.delete(settings, dryRun="All"), "copyhold-protection"))
         yield
@@ -34,36 +34,32 @@ pytestmark = pytest.mark.usefixtures("silence")
 
 
 def unanswered(reply: Reply, policy: str) -> bool:
-    """Was the request refused because nobody said what this policy says?"""
+    """Whether the request was refused because the call to this policy's webhook failed."""
     return reply.status == 500 and f'failed calling webhook "{policy}.policies.{GROUP}"' in reply.message
 
 
 @pytest.mark.parametrize("who", ["user", "admin", "other"])
-def test_a_held_object_is_neither_changed_nor_deleted(bench: Bench, settings: Manifest, who: str) -> None:
-    """Every attack that the policy refuses is refused, and the object stays as it was."""
+def test_protected_object_cannot_be_changed_or_deleted(bench: Bench, settings: Manifest, who: str) -> None:
     actor: Api = getattr(bench, who)
     for name, attack in ATTACKS.items():
         assert unanswered(attack(actor, settings), "copyhold-protection"), name
     assert bench.admin.get(settings).expect(200).body == settings
 
 
-def test_nobody_makes_a_free_object_held(bench: Bench) -> None:
-    """Marks are not forged meanwhile."""
+def test_user_cannot_add_the_protection_metadata(bench: Bench) -> None:
     thing = bench.object()
     assert unanswered(bench.owner().create(with_marks(thing, "x", bench.named)), "copyhold-protection")
     bench.user.create(thing).expect(201)
     assert unanswered(bench.user.apply(with_marks(thing, "x", bench.named)), "copyhold-protection")
 
 
-def test_what_leaves_a_held_object_as_it_is_passes(bench: Bench, settings: Manifest) -> None:
-    """Finalizers and owner references are anybody's: nobody's controller waits for us with those."""
+def test_finalizers_and_owner_references_of_a_protected_object_can_be_changed(bench: Bench, settings: Manifest) -> None:
     thing = bench.held(bench.object(data={"a": "1"}))
     for name, edit in PASSES.items():
         assert edit(bench.user, thing).status == 200, name
 
 
-def test_status_and_scale_of_a_held_object_are_open(bench: Bench) -> None:
-    """Operators, kubelets and autoscalers go on."""
+def test_status_and_scale_of_a_protected_object_can_be_written(bench: Bench) -> None:
     template = {"metadata": {"labels": {"app": "x"}}, "spec": {"containers": [{"name": "x", "image": "x"}]}}
     spec = {"replicas": 2, "selector": {"matchLabels": {"app": "x"}}, "template": template}
     deployment = bench.held(bench.object(api_version="apps/v1", kind="Deployment", spec=spec))
@@ -71,8 +67,7 @@ def test_status_and_scale_of_a_held_object_are_open(bench: Bench) -> None:
     bench.user.merge_patch(deployment, {"spec": {"replicas": 3}}, subresource="scale").expect(200)
 
 
-def test_the_named_account_and_copies_of_marks_are_free(bench: Bench) -> None:
-    """As while somebody answers."""
+def test_annotated_service_account_can_write_and_copied_metadata_protects_nothing(bench: Bench) -> None:
     bench.account.merge_patch(bench.held(bench.object(data={"a": "1"})), {"data": {"a": "2"}}).expect(200)
     copy = with_marks(bench.object(), "away", bench.named)
     copy["metadata"]["annotations"][f"{TARGET_PREFIX}away"] = "ConfigMap./another"
@@ -81,16 +76,14 @@ def test_the_named_account_and_copies_of_marks_are_free(bench: Bench) -> None:
     bench.user.delete(copy).expect(200)
 
 
-def test_the_manager_applies_and_takes_back(bench: Bench) -> None:
-    """A replica that comes back is not held up by its own absence."""
+def test_controller_can_apply_and_delete_targets(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     bench.held(thing, parent="back")
     bench.held(thing | {"data": {"a": "2"}}, parent="back")
     bench.manager("back").delete(thing).expect(200)
 
 
-def test_a_namespace_with_held_objects_goes(bench: Bench) -> None:
-    """Whatever is in it, and though somebody else's controller must take its finalizer off first."""
+def test_namespace_with_protected_objects_can_be_deleted(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)
     name = namespace["metadata"]["name"]
@@ -104,8 +97,7 @@ def test_a_namespace_with_held_objects_goes(bench: Bench) -> None:
     eventually(lambda: bench.admin.get(namespace).status == 404, timeout=20)
 
 
-def test_a_namespace_with_a_permit_that_nobody_may_delete_goes(bench: Bench) -> None:
-    """The namespace controller deletes it, and nobody else does."""
+def test_namespace_with_an_active_permit_can_be_deleted(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)
     permit = ref(OURS, "ResourcePermit", "permit", namespace["metadata"]["name"])
@@ -122,8 +114,8 @@ def test_a_namespace_with_a_permit_that_nobody_may_delete_goes(bench: Bench) -> 
         bench.admin.delete(manifest).expect(200)
 
 
-def test_what_a_replica_needs_to_start_again_is_written(bench: Bench) -> None:
-    """Its Leases, Secrets and Deployment bear no marks, so no webhook is asked about them, whoever writes them."""
+def test_leases_secrets_and_deployment_of_the_controller_can_be_written(bench: Bench) -> None:
+    """A replica needs these objects to start again."""
     for who in (bench.admin.as_user(f"system:serviceaccount:{NAMESPACE}:{ACCOUNT}", groups=["system:masters"]), bench.user):
         lease = ref("coordination.k8s.io/v1", "Lease", fresh("lease"), NAMESPACE) | {"spec": {"holderIdentity": "a"}}
         who.create(lease).expect(201)
@@ -137,8 +129,8 @@ def test_what_a_replica_needs_to_start_again_is_written(bench: Bench) -> None:
         who.merge_patch(deployment, {"metadata": {"labels": {"restarted": fresh("at")}}}).expect(200)
 
 
-def test_who_may_not_is_kept_out_of_tenants_and_of_our_memory(bench: Bench) -> None:
-    """By the API server's own authorizer, for which nobody is asked; only unsaid Tenants keep a namespace waiting."""
+def test_unauthorized_user_cannot_assign_a_tenant_or_write_the_inventory(bench: Bench) -> None:
+    """The match conditions use the API server's authorizer, so an authorized user needs no webhook call."""
     alice = Person(bench.admin)
     alice.may(*BASIC)
     try:
@@ -160,8 +152,7 @@ def test_who_may_not_is_kept_out_of_tenants_and_of_our_memory(bench: Bench) -> N
             bench.admin.delete(manifest).expect(200, 202, 404)
 
 
-def test_no_object_without_the_label_is_asked_about(bench: Bench) -> None:
-    """Neither made, changed nor deleted."""
+def test_webhook_is_not_called_for_an_object_without_the_protected_label(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     assert PROTECTED not in thing["metadata"].get("labels", {})
     bench.user.create(thing).expect(201)
