@@ -1,4 +1,4 @@
-"""Admission in one process: whoever relies on it hears in time that an API server does not ask."""
+"""Waiting until the API server calls a webhook that runs in the local process."""
 
 import pytest
 
@@ -12,10 +12,10 @@ from tests.support.controller import endpoint
 
 
 @pytest.mark.usefixtures("crds", "policies")
-async def test_a_server_that_does_not_ask_is_told_with_the_remedy(
+async def test_error_names_the_flag_if_the_api_server_does_not_call_the_webhook(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Nothing is registered for this namespace: a permit in it would be made, and nobody could prove who asked for it."""
+    """No webhook is registered for this namespace, so a permit would be stored without a verified requester."""
     monkeypatch.setattr(local_webhook, "REGISTRATION_TIMEOUT", 0.2)
     client = Client(endpoint(server))
     try:

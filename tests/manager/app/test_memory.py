@@ -33,12 +33,11 @@ def host(root: Path, groups: str, files: dict[str, object], mounts: str = "") ->
     ],
 )
 def test_the_limit_is_read_from_the_cgroup(tmp_path: Path, groups: str, files: dict[str, object], limit: int | None) -> None:
-    """The lowest limit counts."""
     assert container_limit(host(tmp_path, groups, files)) == limit
 
 
 def test_without_cgroups_nothing_is_reduced(tmp_path: Path) -> None:
-    """As on macOS."""
+    """For example, macOS has no cgroups."""
     chosen = budget(3, charts=True, root=tmp_path)
     assert (chosen.render, chosen.helm) == (Share(3, 512 * MIB), Share(2, 512 * MIB))
 

@@ -1,4 +1,4 @@
-"""The look at the manager's own rights before it begins."""
+"""The check of the controller's own permissions at startup."""
 
 from dataclasses import dataclass, field
 from typing import Any, cast
@@ -12,14 +12,13 @@ from manager.kube.interfaces import Cluster, Resource
 
 
 @dataclass
-class Answering:
-    """A cluster that answers one question, or refuses to."""
+class FakeCluster:
+    """A fake cluster that answers or refuses a SelfSubjectAccessReview."""
 
     answer: Manifest | Forbidden
     asked: list[Manifest] = field(default_factory=list)
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
-        """Answer the review."""
         assert (resource.plural, namespace) == ("selfsubjectaccessreviews", "")
         self.asked.append(manifest["spec"])
         if isinstance(self.answer, Forbidden):
@@ -27,28 +26,25 @@ class Answering:
         return manifest | {"status": self.answer}
 
 
-async def looked(answer: Any) -> Answering:
-    """The cluster after the look."""
-    cluster = Answering(answer)
+async def run_check(answer: Any) -> FakeCluster:
+    """Run the check against a fake cluster with this answer, and return the cluster."""
+    cluster = FakeCluster(answer)
     await check(cast(Cluster, cluster))
     return cluster
 
 
-async def test_who_may_act_for_parents_begins() -> None:
-    """The question is about the extra, in no namespace."""
-    [asked] = (await looked({"allowed": True})).asked
+async def test_check_asks_for_cluster_wide_permission_to_impersonate_the_user_extra() -> None:
+    [asked] = (await run_check({"allowed": True})).asked
     attributes = asked["resourceAttributes"]
     assert "namespace" not in attributes
     assert (attributes["verb"], attributes["resource"], attributes["subresource"]) == ("impersonate", "userextras", PARENT_EXTRA)
 
 
 @pytest.mark.parametrize("status", [{"allowed": False}, {"allowed": False, "denied": True}, {}, None])
-async def test_who_may_not_is_told_which_right_to_give_and_how(status: Any) -> None:
-    """What is not allowed is refused, with the right, the way to give it, and what brings it."""
+async def test_error_names_the_missing_permission_and_how_to_grant_it(status: Any) -> None:
     with pytest.raises(Forbidden, match=r"needs the verb impersonate on userextras/.* by a ClusterRoleBinding .*apply -k"):
-        await looked(status)
+        await run_check(status)
 
 
-async def test_a_server_that_does_not_say_keeps_nobody_from_beginning() -> None:
-    """Not to be allowed to ask is no answer."""
-    assert len((await looked(Forbidden("no"))).asked) == 1
+async def test_forbidden_access_review_does_not_block_the_start() -> None:
+    assert len((await run_check(Forbidden("no"))).asked) == 1

@@ -1,4 +1,4 @@
-"""Whether a replica serves permits: where admission is served, and where it was before."""
+"""When a replica enables the permit controller."""
 
 from typing import Any, cast
 
@@ -11,18 +11,17 @@ from manager.permits.signing.keys import Keyring
 
 
 class Keys:
-    """A keyring that says whether there are keys, and notes what it is asked."""
+    """A fake keyring that counts its refreshes."""
 
     def __init__(self, there: bool) -> None:
         self.made = there
         self.refreshed = 0
 
     async def there(self) -> bool:
-        """As told."""
+        """Whether the keys exist."""
         return self.made
 
     async def refresh(self) -> None:
-        """Read the keys, or make them."""
         self.refreshed += 1
 
 
@@ -38,8 +37,8 @@ async def _template_of(_kind: str, _namespace: str, _name: str) -> Any:
         pytest.param("", False, False, id="there never was any"),
     ],
 )
-async def test_permits_are_served_where_they_are_or_were_asked_for(admission_url: str, there: bool, served: bool) -> None:
-    """A manager that is started without admission still takes back what it gave; where nothing was given it makes no keys."""
+async def test_permits_are_enabled_if_admission_is_served_or_keys_exist(admission_url: str, there: bool, served: bool) -> None:
+    """A controller that restarts without admission must still revoke the access that it granted."""
     keys = Keys(there)
     permits = Permits(cast(Keyring, keys), "copyhold-system", _template_of)
     found = await _enable_permits(permits, Settings(admission_url=admission_url))

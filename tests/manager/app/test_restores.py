@@ -1,4 +1,4 @@
-"""Which writes are sent while a restore of etcd cannot be ruled out, and the start after one."""
+"""Which writes are sent while a restore of etcd is possible, and how the controller starts after a restore."""
 
 import pytest
 
@@ -8,16 +8,15 @@ from manager.app.startup import WARM_UP, Startup
 from manager.transport.client import URGENT
 
 
-async def test_a_write_waits_for_the_confirmation() -> None:
-    """It is sent then."""
+async def test_write_waits_until_the_watches_are_confirmed() -> None:
     guard, answers = RestoreGuard(), [[], ["namespaces"]]
     guard.unconfirmed = answers.pop
     await guard.admit("DELETE /a")
     assert answers == []
 
 
-async def test_only_a_revocation_is_sent_without_it_and_nothing_after_a_restore() -> None:
-    """The stopping replica may still withdraw its webhooks."""
+async def test_only_a_revocation_is_sent_without_confirmation_and_nothing_after_a_restore() -> None:
+    """A replica that is stopping may still remove its webhooks."""
     guard = RestoreGuard(patience=0.0)
     guard.unconfirmed = lambda: ["namespaces"]
     with pytest.raises(Unavailable, match="the watch of namespaces is down"):
@@ -33,7 +32,7 @@ async def test_only_a_revocation_is_sent_without_it_and_nothing_after_a_restore(
 
 
 async def test_the_start_after_a_restore_retries_refusals_for_a_while() -> None:
-    """An API server that has just started refuses what it will soon allow."""
+    """An API server that has just started may refuse requests that it allows a moment later."""
     slept: list[float] = []
 
     async def sleep(seconds: float) -> None:

@@ -9,7 +9,7 @@ from manager.app.startup import LAST, Startup
 
 
 def caused(cause: Exception) -> Unavailable:
-    """The problem of a connection that could not be opened."""
+    """The error for a connection that could not be opened."""
     problem = Unavailable("no connection")
     problem.__cause__ = cause
     return problem
@@ -32,7 +32,6 @@ REFUSED = caused(ConnectionRefusedError())
     ],
 )
 async def test_a_step_is_repeated_unless_the_user_must_act(failures: list[Problem], starts: bool) -> None:
-    """Meanwhile `waiting` has the reason."""
     left, slept = list(failures), list[float]()
 
     async def sleep(seconds: float) -> None:

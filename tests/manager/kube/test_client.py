@@ -1,4 +1,4 @@
-"""The real Cluster: one request per method, what the server leaves out filled in, and its answers as problems."""
+"""The requests that `ApiCluster` sends, and how it turns responses into objects and errors."""
 
 import asyncio
 import contextlib
@@ -30,8 +30,8 @@ ACTOR = Actor(Identity("platform", "distributor"), "0b3c5a1e-0000-4000-8000-0000
 MANAGER = "copyhold.dev/tenantresource/0b3c5a1e-0000-4000-8000-000000000001"
 
 
-class Wire:
-    """Stands for the Client: gives scripted answers and remembers what was asked."""
+class FakeClient:
+    """A fake `Client` that returns scripted responses and records the requests."""
 
     def __init__(self, *answers: tuple[int, Any]) -> None:
         self.answers = list(answers)
@@ -40,19 +40,19 @@ class Wire:
         self.status = 200
 
     async def request(self, method: str, path: str, **given: Any) -> Response:
-        """The next answer."""
+        """Return the next response."""
         self.asked.append({"method": method, "path": path, **given})
         status, body = self.answers.pop(0)
         if isinstance(body, Exception):
             raise body
         return Response(status, [(b"Retry-After", b"3")], body if isinstance(body, bytes) else orjson.dumps(body))
 
-    def stream(self, path: str, **given: Any) -> "Wire":
-        """A stream of the lines that are set."""
+    def stream(self, path: str, **given: Any) -> "FakeClient":
+        """Return a stream of `lines`."""
         self.asked.append({"method": "WATCH", "path": path, **given})
         return self
 
-    async def __aenter__(self) -> "Wire":
+    async def __aenter__(self) -> "FakeClient":
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -63,31 +63,31 @@ class Wire:
             yield line
 
     async def read(self) -> bytes:
-        """The body of a refusal."""
+        """The body of an error response."""
         return b"\n".join(self.lines)
 
     def header(self, name: str) -> str | None:
-        """No headers."""
         return None
 
 
-def over(wire: Wire, **settings: Any) -> ApiCluster:
-    """A cluster that talks to that wire."""
+def cluster_with(wire: FakeClient, **settings: Any) -> ApiCluster:
+    """An `ApiCluster` that uses the fake client."""
     return ApiCluster(wire, **settings)  # type: ignore[arg-type]
 
 
 def failure(code: int, message: str = "", **details: Any) -> tuple[int, Manifest]:
-    """An answer that says no."""
+    """An error response."""
     return code, {"kind": "Status", "status": "Failure", "code": code, "message": message, "details": details}
 
 
-# What is sent.
+# Requests
 
 
 async def test_an_apply_is_one_patch_that_asks_for_metadata() -> None:
-    """Method, path, query and headers, with the parent's account and the proof of the manager."""
-    wire = Wire((201, {"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": {"name": "a"}}))
-    applied = await over(wire).apply(CONFIG_MAP, "team", "a", b"{}", manager=MANAGER, force=True, actor=ACTOR, dry_run=True)
+    wire = FakeClient((201, {"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": {"name": "a"}}))
+    applied = await cluster_with(wire).apply(
+        CONFIG_MAP, "team", "a", b"{}", manager=MANAGER, force=True, actor=ACTOR, dry_run=True
+    )
     asked = wire.asked[0]
     assert (asked["method"], asked["path"], asked["body"]) == ("PATCH", "/api/v1/namespaces/team/configmaps/a", b"{}")
     assert parse_qs(asked["query"]) == {
@@ -106,11 +106,10 @@ async def test_an_apply_is_one_patch_that_asks_for_metadata() -> None:
     assert applied.object == {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}
 
 
-async def test_a_delete_carries_what_it_was_decided_on() -> None:
-    """UID and resourceVersion are preconditions; those that are not known are not sent."""
-    wire = Wire((200, {"kind": "Status"}), (200, {"kind": "Status"}))
-    await over(wire).delete(CONFIG_MAP, "team", "a", uid="u", resource_version="7")
-    await over(wire).delete(CONFIG_MAP, "team", "a", uid="u", resource_version="")
+async def test_delete_sends_uid_and_resource_version_as_preconditions() -> None:
+    wire = FakeClient((200, {"kind": "Status"}), (200, {"kind": "Status"}))
+    await cluster_with(wire).delete(CONFIG_MAP, "team", "a", uid="u", resource_version="7")
+    await cluster_with(wire).delete(CONFIG_MAP, "team", "a", uid="u", resource_version="")
     bodies = [orjson.loads(asked["body"]) for asked in wire.asked]
     assert [body["preconditions"] for body in bodies] == [{"uid": "u", "resourceVersion": "7"}, {"uid": "u"}]
     assert {body["propagationPolicy"] for body in bodies} == {"Background"}
@@ -124,9 +123,8 @@ async def test_a_delete_carries_what_it_was_decided_on() -> None:
         ({"kind": "PartialObjectMetadata", "metadata": {}}, True),
     ],
 )
-async def test_a_delete_says_whether_the_object_is_gone(answer: Manifest, gone: bool) -> None:
-    """A Status, or an object without a deletionTimestamp, is gone; the rest is terminating."""
-    assert await over(Wire((200, answer))).delete(CONFIG_MAP, "team", "a", uid="", resource_version="") is gone
+async def test_delete_returns_whether_the_object_is_deleted_or_terminating(answer: Manifest, gone: bool) -> None:
+    assert await cluster_with(FakeClient((200, answer))).delete(CONFIG_MAP, "team", "a", uid="", resource_version="") is gone
 
 
 @pytest.mark.parametrize(
@@ -145,10 +143,10 @@ async def test_a_delete_says_whether_the_object_is_gone(answer: Manifest, gone: 
         ("team", "a\x00"),
     ],
 )
-async def test_a_name_cannot_reach_beyond_its_place(namespace: str, name: str) -> None:
-    """Names come from templates: an empty one would mean the whole collection, a path another object or subresource."""
-    wire = Wire()
-    cluster = over(wire)
+async def test_name_that_would_change_the_request_path_is_invalid(namespace: str, name: str) -> None:
+    """Names come from templates. An empty name would address the whole collection, and a slash another object."""
+    wire = FakeClient()
+    cluster = cluster_with(wire)
     for request in (
         cluster.get(CONFIG_MAP, namespace, name),
         cluster.apply(CONFIG_MAP, namespace, name, b"{}", manager=MANAGER),
@@ -163,35 +161,33 @@ async def test_a_name_cannot_reach_beyond_its_place(namespace: str, name: str) -
 
 
 @pytest.mark.parametrize(("name", "written"), [("system:node", "system:node"), ("a b?c#d", "a%20b%3Fc%23d"), ("ä", "%C3%A4")])
-async def test_unusual_names_are_written_as_a_path_wants_them(name: str, written: str) -> None:
-    """RBAC names may hold nearly anything."""
-    wire = Wire((200, {"metadata": {}}))
-    await over(wire).get(CONFIG_MAP, "team", name)
+async def test_unusual_names_are_percent_encoded(name: str, written: str) -> None:
+    """The names of RBAC objects can contain almost any character."""
+    wire = FakeClient((200, {"metadata": {}}))
+    await cluster_with(wire).get(CONFIG_MAP, "team", name)
     assert wire.asked[0]["path"] == f"/api/v1/namespaces/team/configmaps/{written}"
 
 
-async def test_an_account_cannot_smuggle_a_header() -> None:
-    """Its name comes from a spec."""
+async def test_service_account_name_cannot_inject_a_header() -> None:
+    """The name comes from a spec."""
     actor = Actor(Identity("team", "x\r\nImpersonate-Group: system:masters"), "uid")
     with pytest.raises(Invalid):
-        await over(Wire()).get(CONFIG_MAP, "team", "a", actor=actor)
+        await cluster_with(FakeClient()).get(CONFIG_MAP, "team", "a", actor=actor)
 
 
 async def test_cluster_scoped_objects_have_no_namespace_in_their_path() -> None:
-    """A namespace that is given all the same is left out."""
-    wire = Wire((200, {"metadata": {}}))
-    await over(wire).get(NAMESPACE, "team", "a")
+    wire = FakeClient((200, {"metadata": {}}))
+    await cluster_with(wire).get(NAMESPACE, "team", "a")
     assert wire.asked[0]["path"] == "/api/v1/namespaces/a"
 
 
-# What comes back.
+# Responses
 
 
-async def test_what_is_absent_is_none_and_what_is_refused_is_not() -> None:
-    """Only a 404 of the object itself means absent."""
+async def test_get_returns_none_only_for_a_404_of_the_object() -> None:
     empty = 200, {"kind": "APIGroupDiscoveryList", "items": []}
     absent = failure(404, 'configmaps "a" not found', kind="configmaps")
-    cluster = over(Wire(absent, failure(403, "cannot get"), (404, b"404 page not found"), empty, empty))
+    cluster = cluster_with(FakeClient(absent, failure(403, "cannot get"), (404, b"404 page not found"), empty, empty))
     assert await cluster.get(CONFIG_MAP, "team", "a") is None
     with pytest.raises(Forbidden):
         await cluster.get(CONFIG_MAP, "team", "a")
@@ -200,15 +196,15 @@ async def test_what_is_absent_is_none_and_what_is_refused_is_not() -> None:
     assert caught.value.what == "kind"
 
 
-async def test_a_list_is_read_over_all_pages_and_each_object_knows_what_it_is() -> None:
-    """Items of lists have neither apiVersion nor kind; those of metadata lists have the wrong ones."""
+async def test_list_reads_all_pages_and_sets_api_version_and_kind() -> None:
+    """The items of a list have no apiVersion and kind, and the items of a metadata list have the wrong ones."""
     pages = [
         {"metadata": {"resourceVersion": "9", "continue": "c1"}, "items": [{"metadata": {"name": "a"}}]},
         {"metadata": {"resourceVersion": "9", "continue": "c2"}, "items": None},
         {"metadata": {"resourceVersion": "9"}, "items": [{"kind": "PartialObjectMetadata", "metadata": {"name": "b"}}]},
     ]
-    wire = Wire(*((200, page) for page in pages))
-    found = await over(wire).list(CONFIG_MAP, "team", labels="a in (b,c)", fields="metadata.name=x")
+    wire = FakeClient(*((200, page) for page in pages))
+    found = await cluster_with(wire).list(CONFIG_MAP, "team", labels="a in (b,c)", fields="metadata.name=x")
     named = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}} for name in "ab"]
     assert found == Listing(named, "9")
     queries = [parse_qs(asked["query"]) for asked in wire.asked]
@@ -216,30 +212,27 @@ async def test_a_list_is_read_over_all_pages_and_each_object_knows_what_it_is() 
     assert all(query["labelSelector"] == ["a in (b,c)"] and query["fieldSelector"] == ["metadata.name=x"] for query in queries)
 
 
-async def test_case_074_a_list_whose_pages_expire_begins_anew() -> None:
-    """Nothing of the old list is kept: an object that vanished between the two is not in the new one."""
+async def test_case_074_list_restarts_when_the_continue_token_expires() -> None:
     first = {"metadata": {"resourceVersion": "5", "continue": "c"}, "items": [{"metadata": {"name": "vanished"}}]}
     again = {"metadata": {"resourceVersion": "8"}, "items": [{"metadata": {"name": "stays"}}]}
-    wire = Wire((200, first), failure(410, "The provided continue parameter is too old"), (200, again))
-    found = await over(wire).list(CONFIG_MAP, "team")
+    wire = FakeClient((200, first), failure(410, "The provided continue parameter is too old"), (200, again))
+    found = await cluster_with(wire).list(CONFIG_MAP, "team")
     assert [item["metadata"]["name"] for item in found.items] == ["stays"]
     assert found.resource_version == "8"
     assert "continue" not in wire.asked[2]["query"]
 
 
-async def test_case_074_a_list_that_never_comes_to_its_end_is_unavailable() -> None:
-    """A part of a list is never a list."""
+async def test_case_074_list_that_keeps_expiring_is_unavailable() -> None:
     first = {"metadata": {"resourceVersion": "5", "continue": "c"}, "items": []}
-    wire = Wire(*[(200, first), failure(410, "too old")] * RESTARTS)
+    wire = FakeClient(*[(200, first), failure(410, "too old")] * RESTARTS)
     with pytest.raises(Unavailable):
-        await over(wire).list(CONFIG_MAP, "team")
+        await cluster_with(wire).list(CONFIG_MAP, "team")
 
 
 async def test_a_list_that_fails_on_a_later_page_fails() -> None:
-    """Whatever the failure is."""
     first = {"metadata": {"resourceVersion": "5", "continue": "c"}, "items": []}
     with pytest.raises(Forbidden):
-        await over(Wire((200, first), failure(403, "cannot list"))).list(CONFIG_MAP, "team")
+        await cluster_with(FakeClient((200, first), failure(403, "cannot list"))).list(CONFIG_MAP, "team")
 
 
 async def collect(cluster: ApiCluster) -> list[Event]:
@@ -247,15 +240,14 @@ async def collect(cluster: ApiCluster) -> list[Event]:
     return [event async for event in cluster.watch(CONFIG_MAP, "team", since="5", labels="a=b", metadata=True)]
 
 
-async def test_a_watch_gives_its_events_with_bookmarks() -> None:
-    """Each line is one event whose object knows what it is."""
-    wire = Wire()
+async def test_watch_yields_events_and_bookmarks() -> None:
+    wire = FakeClient()
     wire.lines = [
         b'{"type":"ADDED","object":{"kind":"PartialObjectMetadata","metadata":{"name":"a"}}}',
         b"",
         b'{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"9"}}}',
     ]
-    events = await collect(over(wire))
+    events = await collect(cluster_with(wire))
     assert [event.type for event in events] == ["ADDED", "BOOKMARK"]
     assert events[0].object == {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}
     query = parse_qs(wire.asked[0]["query"])
@@ -263,67 +255,62 @@ async def test_a_watch_gives_its_events_with_bookmarks() -> None:
     assert 300 <= int(query["timeoutSeconds"][0]) <= 400
 
 
-async def test_case_073_an_expired_version_is_told_in_both_forms() -> None:
-    """As the status of the answer, and as an ERROR event in the stream."""
+async def test_case_073_expired_is_raised_for_a_410_status_and_for_an_error_event() -> None:
     status = {"kind": "Status", "code": 410, "message": "too old resource version: 5 (9)"}
-    wire = Wire()
+    wire = FakeClient()
     wire.lines = [orjson.dumps({"type": "ERROR", "object": status})]
     with pytest.raises(Expired):
-        await collect(over(wire))
+        await collect(cluster_with(wire))
     wire.status, wire.lines = 410, [orjson.dumps(status)]
     with pytest.raises(Expired):
-        await collect(over(wire))
+        await collect(cluster_with(wire))
 
 
 @pytest.mark.parametrize("line", [b"nonsense", b"[]", b"{}", b'{"type":"ADDED"}', b"7"])
-async def test_a_line_that_is_no_event_ends_the_watch(line: bytes) -> None:
-    """It is a problem, not a silent gap."""
-    wire = Wire()
+async def test_invalid_line_ends_the_watch_with_an_error(line: bytes) -> None:
+    wire = FakeClient()
     wire.lines = [line]
     with pytest.raises(Unavailable):
-        await collect(over(wire))
+        await collect(cluster_with(wire))
 
 
-async def test_an_answer_that_is_no_object_is_unavailable() -> None:
-    """A proxy's page with status 200; after a write nobody knows what happened."""
+async def test_response_that_is_not_a_json_object_is_unavailable() -> None:
+    """A proxy can send its own page with status 200. The result of a write is then unknown."""
     with pytest.raises(Unavailable) as caught:
-        await over(Wire((200, b"<html>"))).apply(CONFIG_MAP, "team", "a", b"{}", manager=MANAGER)
+        await cluster_with(FakeClient((200, b"<html>"))).apply(CONFIG_MAP, "team", "a", b"{}", manager=MANAGER)
     assert caught.value.maybe_done
     with pytest.raises(Unavailable) as caught:
-        await over(Wire((200, b"[]"))).get(CONFIG_MAP, "team", "a")
+        await cluster_with(FakeClient((200, b"[]"))).get(CONFIG_MAP, "team", "a")
     assert not caught.value.maybe_done
 
 
-async def test_case_103_a_refused_secret_is_not_echoed() -> None:
-    """The Cluster knows which kind it asked about."""
-    wire = Wire(failure(422, 'Secret "a" is invalid: data[x]: Invalid value: "hunter2"'))
+async def test_case_103_error_for_a_secret_does_not_contain_its_values() -> None:
+    wire = FakeClient(failure(422, 'Secret "a" is invalid: data[x]: Invalid value: "hunter2"'))
     with pytest.raises(Invalid) as caught:
-        await over(wire).apply(SECRET, "team", "a", b"{}", manager=MANAGER)
+        await cluster_with(wire).apply(SECRET, "team", "a", b"{}", manager=MANAGER)
     assert "hunter2" not in str(caught.value)
 
 
-async def test_a_refused_object_is_not_echoed_where_its_content_is_sensitive() -> None:
-    """Another kind may be rendered with what a Secret holds: then field and cause have to do."""
+async def test_error_for_a_sensitive_object_does_not_contain_its_values() -> None:
+    """A template can render the values of a Secret into any kind."""
     refused = failure(422, 'ConfigMap "a" is invalid: data[x]: Invalid value: "hunter2"')
     for sensitive in (True, False):
         with pytest.raises(Invalid) as caught:
-            await over(Wire(refused)).apply(CONFIG_MAP, "team", "a", b"{}", manager=MANAGER, sensitive=sensitive)
+            await cluster_with(FakeClient(refused)).apply(CONFIG_MAP, "team", "a", b"{}", manager=MANAGER, sensitive=sensitive)
         assert ("hunter2" in str(caught.value)) is not sensitive
 
 
-async def test_a_throttled_request_says_when_to_come_back() -> None:
-    """The header reaches the problem."""
+async def test_error_for_a_throttled_request_has_retry_after() -> None:
     with pytest.raises(Unavailable) as caught:
-        await over(Wire(failure(429, "slow down")), patience=0).get(CONFIG_MAP, "team", "a")
+        await cluster_with(FakeClient(failure(429, "slow down")), patience=0).get(CONFIG_MAP, "team", "a")
     assert caught.value.retry_after == 3.0
 
 
-async def test_every_request_is_observed() -> None:
-    """Method, path, status and time; a request without an answer has status 0."""
+async def test_observer_receives_method_path_status_and_duration_of_every_request() -> None:
     seen: list[tuple[Any, ...]] = []
     times = iter(range(100))
-    wire = Wire((200, {"metadata": {}}), failure(409), (0, Unavailable("down")))
-    cluster = over(wire, observer=lambda *what: seen.append(what), clock=lambda: float(next(times)))
+    wire = FakeClient((200, {"metadata": {}}), failure(409), (0, Unavailable("down")))
+    cluster = cluster_with(wire, observer=lambda *what: seen.append(what), clock=lambda: float(next(times)))
     await cluster.get(CONFIG_MAP, "team", "a")
     with pytest.raises(Stale):
         await cluster.create(CONFIG_MAP, "team", {"metadata": {"name": "a"}})
@@ -338,11 +325,11 @@ async def test_every_request_is_observed() -> None:
     ]
 
 
-# On a real server.
+# Against an API server
 
 
 def endpoint(server: Access, *, port: int | None = None) -> Endpoint:
-    """The real server, perhaps through a port of ours."""
+    """The endpoint of the API server, optionally with another port."""
     url = urlsplit(server.url)
     assert url.hostname is not None
     assert url.port is not None
@@ -353,7 +340,7 @@ def endpoint(server: Access, *, port: int | None = None) -> Endpoint:
 
 @contextlib.asynccontextmanager
 async def connected(server: Access, **settings: Any) -> AsyncIterator[ApiCluster]:
-    """A cluster on the real server, closed at the end."""
+    """An `ApiCluster` for the API server."""
     client = Client(endpoint(server, port=settings.pop("port", None)))
     try:
         yield ApiCluster(client, **settings)
@@ -362,12 +349,10 @@ async def connected(server: Access, **settings: Any) -> AsyncIterator[ApiCluster
 
 
 def config_map(namespace: str, name: str, **data: str) -> Manifest:
-    """A ConfigMap."""
     return ref("v1", "ConfigMap", name, namespace) | {"data": data}
 
 
-async def test_the_real_server_creates_updates_and_refuses_by_apply(server: Access, namespace: str) -> None:
-    """201 and 200 are told apart; a create-only apply loses, and another manager's field is a conflict that names it."""
+async def test_server_side_apply_creates_updates_and_reports_conflicts(server: Access, namespace: str) -> None:
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
 
@@ -396,8 +381,7 @@ async def test_the_real_server_creates_updates_and_refuses_by_apply(server: Acce
             await apply(wanted | {"data": {"x": 1}})
 
 
-async def test_the_real_server_says_what_is_gone(server: Access, namespace: str) -> None:
-    """The object, the namespace and the kind."""
+async def test_missing_object_namespace_and_kind_are_distinguished(server: Access, namespace: str) -> None:
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
         with pytest.raises(Gone) as caught:
@@ -418,8 +402,7 @@ async def test_the_real_server_says_what_is_gone(server: Access, namespace: str)
         assert unknown.value.reason == Reason.KIND_UNKNOWN
 
 
-async def test_the_real_server_keeps_preconditions_and_patches(server: Access, namespace: str) -> None:
-    """Wrong preconditions and a failed `test` are Stale; a finalizer makes a delete take its time."""
+async def test_api_server_enforces_preconditions_and_applies_patches(server: Access, namespace: str) -> None:
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
         made = await cluster.create(resource, namespace, config_map(namespace, "a", x="1"))
@@ -442,8 +425,7 @@ async def test_the_real_server_keeps_preconditions_and_patches(server: Access, n
         assert await cluster.delete(resource, namespace, "b", uid="", resource_version="")
 
 
-async def test_the_real_server_refuses_an_account_without_rights(server: Access, namespace: str) -> None:
-    """The request is the account's, not ours."""
+async def test_request_as_a_service_account_without_permissions_is_forbidden(server: Access, namespace: str) -> None:
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
         actor = Actor(Identity(namespace, "nobody"), "0b3c5a1e-0000-4000-8000-000000000001")
@@ -458,10 +440,9 @@ async def test_the_real_server_refuses_an_account_without_rights(server: Access,
             assert not caught.value.namespace_terminating
 
 
-async def test_the_real_server_lists_over_pages_and_as_metadata(
+async def test_metadata_list_is_read_in_pages_from_an_api_server(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Small pages give the same list as large ones; an empty list of metadata is empty."""
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
         names = [f"a{number}" for number in range(7)]
@@ -475,8 +456,7 @@ async def test_the_real_server_lists_over_pages_and_as_metadata(
         assert (await cluster.list(resource, namespace, labels="none=here", metadata=True)).items == []
 
 
-async def test_the_real_server_is_followed(server: Access, namespace: str) -> None:
-    """The list, then what happens; a label that goes is a DELETED."""
+async def test_follow_delivers_the_list_and_then_the_events_of_an_api_server(server: Access, namespace: str) -> None:
     got: asyncio.Queue[Any] = asyncio.Queue()
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
@@ -512,11 +492,10 @@ EXPIRED = {"kind": "Status", "status": "Failure", "reason": "Expired", "code": 4
 
 
 @pytest.mark.parametrize("form", ["status", "event"])
-async def test_case_073_following_a_real_server_survives_an_expired_version(
+async def test_case_073_follow_delivers_missed_changes_after_an_expired_version(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch, form: str
 ) -> None:
-    """410 in either form: the new list tells what happened in between."""
-    expired = Wire()
+    expired = FakeClient()
     if form == "status":
         expired.status, expired.lines = 410, [orjson.dumps(EXPIRED)]
     else:
@@ -530,7 +509,7 @@ async def test_case_073_following_a_real_server_survives_an_expired_version(
         monkeypatch.setattr(cluster.client, "stream", lambda *args, **given: next(streams, None) or stream(*args, **given))
 
         async def gap(*args: Any, **given: Any) -> Listing:
-            """Between the list and the watch one object goes and another comes."""
+            """Delete one object and create another between the list and the watch."""
             found = await list_(*args, **given)
             monkeypatch.setattr(cluster, "list", list_)
             await cluster.delete(resource, namespace, "goes", uid="", resource_version="")
@@ -552,10 +531,9 @@ async def test_case_073_following_a_real_server_survives_an_expired_version(
             await following
 
 
-async def test_case_074_a_list_of_a_real_server_survives_an_expired_token(
+async def test_case_074_list_from_an_api_server_is_complete_after_an_expired_token(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """410 on page two makes the list begin anew, and the answer is whole."""
     async with connected(server) as cluster:
         resource = await cluster.resource("v1", "ConfigMap")
         names = [f"a{number}" for number in range(5)]
@@ -566,7 +544,7 @@ async def test_case_074_a_list_of_a_real_server_survives_an_expired_token(
         queries: list[str] = []
 
         async def spoiled(method: str, path: str, **given: Any) -> Response:
-            """The second request is answered as an API server does after a compaction."""
+            """Answer the second request with 410, as an API server does after a compaction."""
             queries.append(given["query"])
             if len(queries) == 2:
                 return Response(410, [], orjson.dumps(EXPIRED))
@@ -579,7 +557,7 @@ async def test_case_074_a_list_of_a_real_server_survives_an_expired_token(
 
 
 class Proxy:
-    """A TCP proxy that can stop forwarding without closing anything, as a firewall does that forgets a connection."""
+    """A TCP proxy that can stop forwarding without closing its connections, like a firewall that drops idle ones."""
 
     def __init__(self, host: str, port: int) -> None:
         self._target = host, port
@@ -600,7 +578,7 @@ class Proxy:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
     def swallow(self) -> None:
-        """From now on nothing more is forwarded on the connections that are open; new ones work."""
+        """Stop forwarding on the open connections. New connections still work."""
         self._open, old = asyncio.Event(), self._open
         self._open.set()
         old.clear()
@@ -628,8 +606,7 @@ class Proxy:
         sink.close()
 
 
-async def test_case_071_a_watch_that_went_silent_is_replaced(server: Access, namespace: str) -> None:
-    """A proxy forgets the connection: what happens meanwhile arrives all the same, once, over a new one."""
+async def test_case_071_silent_watch_is_replaced_without_losing_events(server: Access, namespace: str) -> None:
     direct = endpoint(server)
     got: asyncio.Queue[Any] = asyncio.Queue()
     states: list[WatchState] = []
@@ -665,10 +642,9 @@ async def test_case_071_a_watch_that_went_silent_is_replaced(server: Access, nam
             await following
 
 
-async def test_case_025_the_real_server_gets_a_kind_while_we_run(
+async def test_case_025_crd_that_is_created_later_is_found_without_a_restart(
     server: Access, api: Api, temporary: Callable[[Manifest], Manifest], unique: Callable[[str], str]
 ) -> None:
-    """First unknown, then created, then found, without a restart."""
     plural = unique("carts").replace("-", "")
     group = "shop.example.org"
     schema = {"openAPIV3Schema": {"type": "object"}}
@@ -692,5 +668,5 @@ async def test_case_025_the_real_server_gets_a_kind_while_we_run(
                     found = await cluster.resource(f"{group}/v1", plural.capitalize())
                     break
                 except (Blocked, Unavailable):
-                    await asyncio.sleep(0.1)  # bounded polling: the server takes its time to serve a new kind
+                    await asyncio.sleep(0.1)  # the API server needs some time to serve a new kind
         assert found.plural == plural

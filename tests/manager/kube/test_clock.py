@@ -1,4 +1,4 @@
-"""The time of the API server: what its headers allow, and never more certain than they are."""
+"""Estimating the API server's time from the `Date` headers of its responses."""
 
 import ssl
 import time
@@ -18,12 +18,12 @@ from tests.realserver.access import Access
 from tests.support.controller import endpoint
 
 NAMESPACES = Resource("", "v1", "Namespace", "namespaces", namespaced=False)
-EPOCH = 1_800_000_000.0  # the server's clock when the monotonic one stands at zero
-MICROSECOND = timedelta(microseconds=1)  # what a datetime cannot say
+EPOCH = 1_800_000_000.0  # the server's time when the monotonic clock is zero
+MICROSECOND = timedelta(microseconds=1)  # the resolution of a datetime
 
 
 class Host:
-    """A host: a clock that is some seconds ahead of the server's, and a monotonic one."""
+    """A host with a monotonic clock, and a wall clock that is some seconds ahead of the server's."""
 
     def __init__(self, ahead: float = 0.0) -> None:
         self.ahead = ahead
@@ -31,11 +31,10 @@ class Host:
         self.time = ServerTime(self.now, lambda: self.elapsed)
 
     def now(self) -> datetime:
-        """Tell the host's time."""
         return at(EPOCH + self.elapsed + self.ahead)
 
     def ask(self, to: float, work: float, back: float, *, server: float | None = None) -> None:
-        """Send a request that takes its time there, at work and back; `server` is the server's clock at its start."""
+        """Simulate a request. `to`, `work` and `back` are its durations, and `server` is the server's time at its start."""
         sent = self.elapsed
         told = (EPOCH + sent if server is None else server) + to
         self.elapsed += to + work + back
@@ -43,19 +42,18 @@ class Host:
 
 
 def at(seconds: float) -> datetime:
-    """Make a time of seconds since 1970."""
+    """The datetime of a Unix timestamp."""
     return datetime.fromtimestamp(seconds, UTC)
 
 
-def test_the_hosts_clock_serves_until_the_server_is_heard():
-    """There is no other; and nothing is said about its skew."""
+def test_host_clock_is_used_until_the_first_response():
     host = Host(ahead=90)
     assert host.time() == at(EPOCH + 90)
     assert (host.time.skew, host.time.uncertainty) == (None, None)
 
 
-def test_one_answer_is_enough_to_see_a_clock_that_is_minutes_off():
-    """The skew is how far the host is ahead, known to half a second and half of what the request took."""
+def test_one_response_detects_a_skew_of_minutes():
+    """The uncertainty is half a second plus half of the request's duration."""
     host = Host(ahead=300)
     host.ask(0.1, 0.0, 0.1)
     assert host.time.uncertainty == timedelta(seconds=0.6)
@@ -63,8 +61,7 @@ def test_one_answer_is_enough_to_see_a_clock_that_is_minutes_off():
     assert abs(host.time.skew - timedelta(seconds=300)) <= timedelta(seconds=0.6)
 
 
-def test_many_answers_leave_less_doubt_than_one():
-    """Two answers around the change of a second bound the clock to what lies between them."""
+def test_many_responses_reduce_the_uncertainty():
     host = Host()
     for _ in range(50):
         host.ask(0.005, 0.0, 0.005)
@@ -83,8 +80,7 @@ def test_the_first_response_of_a_second_counts_even_in_a_burst():
     assert host.time.uncertainty < timedelta(milliseconds=10)
 
 
-def test_a_clock_that_was_set_is_believed_at_once():
-    """Bounds that do not meet the ones before replace them: what the server says now is its time."""
+def test_jump_of_the_server_clock_is_accepted_at_once():
     host = Host()
     host.ask(0.01, 0.0, 0.01)
     for changed in (3600.0, -3600.0):
@@ -97,15 +93,13 @@ def test_a_clock_that_was_set_is_believed_at_once():
 @pytest.mark.parametrize(
     "date", ["", "now", "2026-01-01T00:00:00Z", "Thu, 32 Jan 2026 00:00:00 GMT", "Thu, 01 Jan 2026 00:00:00"]
 )
-def test_what_is_no_http_date_says_nothing(date: str):
-    """A proxy may send anything."""
+def test_invalid_date_header_is_ignored(date: str):
     host = Host()
     host.time.heard(date, 0.0, 0.1)
     assert host.time.uncertainty is None
 
 
-def test_doubt_grows_while_nothing_is_heard():
-    """Two clocks go apart, and an estimate that is an hour old says so."""
+def test_uncertainty_grows_without_responses():
     host = Host()
     host.ask(0.0, 0.0, 0.0)
     before = host.time.uncertainty
@@ -115,15 +109,14 @@ def test_doubt_grows_while_nothing_is_heard():
 
 
 Piece = tuple[float, float, float, float]
-"""Seconds that a request is on its way, is worked on, is on its way back, and until the next one."""
+"""The seconds for sending a request, processing it, returning the response, and the pause until the next request."""
 
 pieces = st.floats(0, 5)
 requests = st.lists(st.tuples(pieces, pieces, pieces, st.floats(0, 600)), min_size=1, max_size=40)
 
 
 @given(requests=requests, start=st.floats(0, 1), rate=st.floats(-DRIFT, DRIFT))
-def test_the_estimate_is_never_further_off_than_it_says(requests: list[Piece], start: float, rate: float):
-    """Whatever the network does, and with clocks that go apart as fast as they may."""
+def test_error_of_the_estimate_never_exceeds_its_uncertainty(requests: list[Piece], start: float, rate: float):
     elapsed = 0.0
     estimate = ServerTime(lambda: at(0), lambda: elapsed)
 
@@ -144,8 +137,7 @@ def test_the_estimate_is_never_further_off_than_it_says(requests: list[Piece], s
         assert error() <= (estimate.uncertainty or timedelta()) + 2 * MICROSECOND
 
 
-def test_every_answer_of_a_server_tells_its_time(server: Access):
-    """Refusals and watches included."""
+def test_errors_and_watches_also_have_a_date_header(server: Access):
     with httpx.Client(verify=ssl.create_default_context(cafile=str(server.ca)), base_url=server.url, trust_env=False) as http:
         token = {"Authorization": f"Bearer {server.token}"}
         answers = [http.get("/version"), http.get("/api/v1/none", headers=token)]
@@ -158,8 +150,8 @@ def test_every_answer_of_a_server_tells_its_time(server: Access):
         assert estimate.uncertainty == timedelta(seconds=0.5), answer.url
 
 
-async def test_the_time_of_a_server_is_learned_on_the_way(server: Access):
-    """A cluster tells its clock about every answer; server and test run on one host, so that there is no skew to speak of."""
+async def test_api_cluster_updates_the_estimate_from_its_responses(server: Access):
+    """The server and the test run on the same host, so there is no skew."""
     estimate = ServerTime(lambda: datetime.now(UTC), time.monotonic)
     client = Client(endpoint(server))
     try:

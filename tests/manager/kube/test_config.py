@@ -1,4 +1,4 @@
-"""Who we are at a server: kubeconfigs in all their forms, Pods, renewal; and errors that say what to do."""
+"""Loading and renewing credentials from a kubeconfig or a Pod's ServiceAccount."""
 
 import asyncio
 import base64
@@ -27,7 +27,7 @@ Files = Callable[..., str]
 
 @pytest.fixture(scope="module")
 def pems(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A self-signed certificate (`cert.pem`) with its key, an encrypted key, and a key that belongs to nothing."""
+    """A self-signed certificate (`cert.pem`) with its key, an encrypted key, and an unrelated key."""
     folder = tmp_path_factory.mktemp("pems")
 
     def openssl(*arguments: str) -> None:
@@ -42,7 +42,7 @@ def pems(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def kubeconfig(tmp_path: Path) -> Files:
-    """Write a kubeconfig with one context `c`; parts may be given."""
+    """A function that writes a kubeconfig with the context `c`."""
 
     def write(name: str = "config", *, user: Any = None, cluster: Any = None, **parts: Any) -> str:
         config = {
@@ -61,7 +61,7 @@ def kubeconfig(tmp_path: Path) -> Files:
 
 
 def plugin(tmp_path: Path, status: dict[str, Any], *, code: int = 0, say: str = "") -> dict[str, Any]:
-    """An exec plugin that answers this status."""
+    """A user whose exec plugin prints this status."""
     answer = {"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": status}
     script = tmp_path / "plugin.py"
     script.write_text(f"import sys\nprint({json.dumps(answer)!r})\nprint({say!r}, file=sys.stderr)\nsys.exit({code})\n")
@@ -69,15 +69,14 @@ def plugin(tmp_path: Path, status: dict[str, Any], *, code: int = 0, say: str = 
 
 
 def coded(path: Path) -> str:
-    """A file as a kubeconfig embeds it."""
+    """The content of a file in base64."""
     return base64.b64encode(path.read_bytes()).decode()
 
 
-# What a kubeconfig says.
+# Reading a kubeconfig
 
 
-def test_a_token_becomes_an_authorization(kubeconfig: Files) -> None:
-    """Server, token, and nothing that was not said."""
+def test_token_becomes_a_bearer_authorization_header(kubeconfig: Files) -> None:
     found = read(kubeconfig(), None)
     assert found == {
         "server": "https://k.example.org:6443",
@@ -93,20 +92,17 @@ def test_a_token_becomes_an_authorization(kubeconfig: Files) -> None:
 
 
 def test_a_token_file_is_read_without_its_line_end(kubeconfig: Files, tmp_path: Path) -> None:
-    """Its path is relative to the kubeconfig."""
     (tmp_path / "token").write_text("from-file\n")
     assert read(kubeconfig(user={"tokenFile": "token"}), None)["authorization"] == "Bearer from-file"
 
 
 def test_a_password_becomes_basic_authorization(kubeconfig: Files) -> None:
-    """As old clusters have it."""
     found = read(kubeconfig(user={"username": "a", "password": "b"}), None)
     assert found["authorization"] == "Basic " + base64.b64encode(b"a:b").decode()
 
 
 @pytest.mark.parametrize("embedded", [True, False])
-def test_certificates_come_as_data_or_as_files(kubeconfig: Files, tmp_path: Path, pems: Path, embedded: bool) -> None:
-    """Either way their content is what counts."""
+def test_certificates_are_read_from_data_or_from_files(kubeconfig: Files, tmp_path: Path, pems: Path, embedded: bool) -> None:
     cert, key = pems / "cert.pem", pems / "key.pem"
     if embedded:
         user = {"client-certificate-data": coded(cert), "client-key-data": coded(key)}
@@ -119,28 +115,24 @@ def test_certificates_come_as_data_or_as_files(kubeconfig: Files, tmp_path: Path
     assert found["authorization"] is None
 
 
-def test_how_to_check_the_server_is_taken_over(kubeconfig: Files) -> None:
-    """Another name in the certificate, or no check at all."""
+def test_tls_server_name_and_insecure_skip_tls_verify_are_read(kubeconfig: Files) -> None:
     found = read(kubeconfig(cluster={"tls-server-name": "inner", "insecure-skip-tls-verify": True}), None)
     assert (found["server_name"], found["insecure"]) == ("inner", True)
 
 
-def test_an_exec_plugin_gives_a_token_with_an_end(kubeconfig: Files, tmp_path: Path) -> None:
-    """The end comes as seconds since the epoch."""
+def test_exec_plugin_returns_a_token_with_an_expiry(kubeconfig: Files, tmp_path: Path) -> None:
     user = plugin(tmp_path, {"token": "made", "expirationTimestamp": "2030-01-01T00:00:00Z"})
     found = read(kubeconfig(user=user), None)
     assert (found["authorization"], found["expires"]) == ("Bearer made", 1893456000.0)
 
 
-def test_an_exec_plugin_may_give_a_certificate(kubeconfig: Files, tmp_path: Path, pems: Path) -> None:
-    """Instead of a token."""
+def test_exec_plugin_can_return_a_certificate(kubeconfig: Files, tmp_path: Path, pems: Path) -> None:
     cert, key = (pems / "cert.pem").read_text(), (pems / "key.pem").read_text()
     found = read(kubeconfig(user=plugin(tmp_path, {"clientCertificateData": cert, "clientKeyData": key})), None)
     assert (found["certificate"], found["key"], found["authorization"]) == (cert, key, None)
 
 
 def test_another_context_can_be_chosen(kubeconfig: Files) -> None:
-    """By its name."""
     contexts = [{"name": name, "context": {"cluster": "k", "user": name}} for name in ("c", "d")]
     users = [{"name": name, "user": {"token": name}} for name in ("c", "d")]
     path = kubeconfig(contexts=contexts, users=users)
@@ -148,8 +140,7 @@ def test_another_context_can_be_chosen(kubeconfig: Files) -> None:
     assert read(path, None)["authorization"] == "Bearer c"
 
 
-def test_of_several_files_the_first_decides_as_with_kubectl(kubeconfig: Files, tmp_path: Path) -> None:
-    """Files that are not there are passed over; the current context is that of the first that names one."""
+def test_first_of_several_files_takes_precedence_as_in_kubectl(kubeconfig: Files, tmp_path: Path) -> None:
     one = kubeconfig("one", user={"token": "one"})
     other = [{"name": "d", "context": {"cluster": "k", "user": "d"}}]
     two = kubeconfig("two", contexts=other, users=[{"name": "d", "user": {"token": "two"}}], **{"current-context": "d"})
@@ -178,45 +169,41 @@ def test_of_several_files_the_first_decides_as_with_kubectl(kubeconfig: Files, t
         pytest.param({"users": "text"}, None, Invalid, "kubeconfig", id="users that are a text"),
     ],
 )
-def test_a_kubeconfig_that_cannot_be_used_says_why(
+def test_error_for_an_unusable_kubeconfig_names_the_cause_but_not_the_token(
     kubeconfig: Files, parts: dict[str, Any], context: str | None, kind: type[Problem], words: str
 ) -> None:
-    """Each with a remedy or a place, none with a traceback or a secret."""
     with pytest.raises(kind, match=words) as caught:
         read(kubeconfig(**parts), context)
     assert "t0ken" not in str(caught.value)
 
 
 @pytest.mark.parametrize("text", ["just text", "a: [", "[]", "\x00"])
-def test_a_file_that_is_no_kubeconfig_is_invalid(tmp_path: Path, text: str) -> None:
-    """Whatever it is."""
+def test_file_that_is_not_a_kubeconfig_is_invalid(tmp_path: Path, text: str) -> None:
     (tmp_path / "config").write_text(text)
     with pytest.raises(Invalid, match="config"):
         read(str(tmp_path / "config"), None)
 
 
-def test_a_missing_kubeconfig_names_the_ways_out(tmp_path: Path) -> None:
-    """Flag, variable, cluster."""
+def test_error_for_a_missing_kubeconfig_names_the_flag_and_the_variable(tmp_path: Path) -> None:
     with pytest.raises(Invalid, match="--kubeconfig or KUBECONFIG"):
         read(str(tmp_path / "absent"), None)
 
 
 @pytest.mark.parametrize(("status", "code"), [({"token": "t"}, 1), ({}, 0)])
-def test_an_exec_plugin_that_gives_nothing_is_named(
+def test_failed_exec_plugin_is_named_and_its_stderr_is_shown(
     kubeconfig: Files, tmp_path: Path, status: dict[str, Any], code: int, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    """It may work in a minute, so it is Unavailable; what it said is passed on."""
+    """The error is `Unavailable` because the plugin may succeed later."""
     with pytest.raises(Unavailable, match="exec plugin") as caught:
         read(kubeconfig(user=plugin(tmp_path, status, code=code, say="please log in")), None)
     assert sys.executable in str(caught.value)
     assert "please log in" in capfd.readouterr().err
 
 
-# The endpoint.
+# The endpoint
 
 
 async def test_a_kubeconfig_becomes_an_endpoint(kubeconfig: Files, pems: Path) -> None:
-    """Address, prefix, TLS with our certificate, and the token."""
     cert, key = pems / "cert.pem", pems / "key.pem"
     path = kubeconfig(
         user={"token": "t0ken", "client-certificate-data": coded(cert), "client-key-data": coded(key)},
@@ -235,22 +222,19 @@ async def test_a_kubeconfig_becomes_an_endpoint(kubeconfig: Files, pems: Path) -
 
 
 @pytest.mark.parametrize("server", ["k.example.org:6443", "ftp://k", "https://", "https://k:port", ""])
-async def test_an_address_that_is_none_is_invalid(server: str, kubeconfig: Files) -> None:
-    """Before anything is tried."""
-
+async def test_malformed_server_url_is_invalid(server: str, kubeconfig: Files) -> None:
     with pytest.raises(Invalid, match="`server`"):
         await load(kubeconfig(cluster={"server": server}))
 
 
 async def test_plain_http_has_no_tls(kubeconfig: Files) -> None:
-    """`kubectl proxy` and the embedded server, say."""
+    """For example, `kubectl proxy` serves plain HTTP."""
 
     endpoint = await load(kubeconfig(cluster={"server": "http://[::1]:8001"}, users=None))
     assert (endpoint.host, endpoint.port, endpoint.tls, endpoint.credentials.header()) == ("::1", 8001, None, "")
 
 
 async def test_a_real_server_is_reached_with_a_kubeconfig(server: Access, tmp_path: Path) -> None:
-    """The whole way: file, TLS, request."""
     client = Client(await load(str(server.kubeconfig(tmp_path / "config"))))
     try:
         assert b"APIVersions" in await ApiCluster(client).get_raw("/api")
@@ -258,7 +242,7 @@ async def test_a_real_server_is_reached_with_a_kubeconfig(server: Access, tmp_pa
         await client.close()
 
 
-# TLS.
+# TLS
 
 
 @pytest.mark.parametrize(
@@ -281,19 +265,17 @@ async def test_certificates_that_do_not_work_are_invalid(
         await load(kubeconfig(user=user, cluster=cluster))
 
 
-async def test_an_unchecked_server_is_only_what_was_asked_for(kubeconfig: Files) -> None:
-    """`insecure-skip-tls-verify` switches both checks off."""
-
+async def test_insecure_skip_tls_verify_disables_certificate_and_host_name_checks(kubeconfig: Files) -> None:
     tls = (await load(kubeconfig(cluster={"insecure-skip-tls-verify": True}))).tls
     assert tls is not None
     assert (tls.check_hostname, tls.verify_mode) == (False, ssl.CERT_NONE)
 
 
-# Renewal.
+# Renewal
 
 
 class Resolver:
-    """Replaces `resolve`, and returns one answer after the other."""
+    """Replaces `resolve`, and returns scripted results."""
 
     def __init__(self, *answers: dict[str, Any] | Problem) -> None:
         self.answers = list(answers)
@@ -303,7 +285,7 @@ class Resolver:
         self.gate.set()
 
     async def ask(self, paths: str, context: str | None) -> dict[str, Any]:
-        """The next answer; the last one stays."""
+        """Return the next result. The last one is repeated."""
         self.runs += 1
         await self.gate.wait()
         answer = self.answers.pop(0) if len(self.answers) > 1 else self.answers[0]
@@ -312,7 +294,7 @@ class Resolver:
         return answer
 
     def credentials(self, found: dict[str, Any]) -> Kubeconfig:
-        """What a kubeconfig gave at first."""
+        """Credentials with these initial values."""
         return Kubeconfig("config", None, None, found, now=lambda: self.time, clock=lambda: self.time)
 
 
@@ -324,90 +306,83 @@ def resolver(monkeypatch: pytest.MonkeyPatch) -> Resolver:
     return made
 
 
-async def test_a_refused_token_is_read_again_and_many_refusals_share_one_run(resolver: Resolver) -> None:
-    """Twenty-four connections get a 401 at once."""
-    proof = resolver.credentials({"authorization": "Bearer old"})
-    refused = proof.header()
+async def test_concurrent_401_responses_share_one_renewal(resolver: Resolver) -> None:
+    credentials = resolver.credentials({"authorization": "Bearer old"})
+    refused = credentials.header()
     resolver.time += PACE
-    assert all(await asyncio.gather(*(proof.renew(refused) for _ in range(24))))
+    assert all(await asyncio.gather(*(credentials.renew(refused) for _ in range(24))))
     assert resolver.runs == 1
-    assert proof.header() == "Authorization: Bearer new\r\n"
-    assert await proof.renew(refused)
+    assert credentials.header() == "Authorization: Bearer new\r\n"
+    assert await credentials.renew(refused)
     assert resolver.runs == 1
 
 
 async def test_a_revoked_token_does_not_start_a_process_for_each_request(resolver: Resolver) -> None:
-    """At most one in ten seconds, and nobody is told to try again with the same."""
     resolver.answers = [{"authorization": "Bearer old"}]
-    proof = resolver.credentials({"authorization": "Bearer old"})
+    credentials = resolver.credentials({"authorization": "Bearer old"})
     for _ in range(50):
         resolver.time += 1
-        assert not await proof.renew(proof.header())
+        assert not await credentials.renew(credentials.header())
     assert resolver.runs == 5
 
 
-async def test_credentials_near_their_end_are_renewed_while_they_still_hold(resolver: Resolver) -> None:
-    """Nobody waits: the old ones are used until the new ones are there."""
+async def test_credentials_are_renewed_in_the_background_before_they_expire(resolver: Resolver) -> None:
     resolver.gate.clear()
-    proof = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 3600})
+    credentials = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 3600})
     resolver.time += 3600 - 61
-    proof.header()
+    credentials.header()
     assert resolver.runs == 0
     resolver.time += 2
     for _ in range(5):
-        assert proof.header() == "Authorization: Bearer old\r\n"
+        assert credentials.header() == "Authorization: Bearer old\r\n"
         await asyncio.sleep(0)
     assert resolver.runs == 1
     resolver.gate.set()
-    assert await proof.renew(None)
-    assert proof.header() == "Authorization: Bearer new\r\n"
+    assert await credentials.renew(None)
+    assert credentials.header() == "Authorization: Bearer new\r\n"
     assert resolver.runs == 1
 
 
 async def test_expired_credentials_are_not_used(resolver: Resolver) -> None:
-    """The request waits for new ones."""
-    proof = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 10})
+    credentials = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 10})
     resolver.time += 10
-    assert proof.header() is None
-    await proof.renew(None)
-    assert proof.header() == "Authorization: Bearer new\r\n"
+    assert credentials.header() is None
+    await credentials.renew(None)
+    assert credentials.header() == "Authorization: Bearer new\r\n"
 
 
-async def test_a_failed_renewal_is_told_to_those_who_wait_and_tried_again_later(resolver: Resolver) -> None:
-    """While the old token holds, a failure hurts nobody and starts no storm of processes."""
+async def test_failed_renewal_raises_for_waiting_requests_and_is_retried_later(resolver: Resolver) -> None:
     resolver.answers = [Unavailable("the plugin is ill"), {"authorization": "Bearer new"}]
-    proof = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 100})
+    credentials = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 100})
     resolver.time += 95
-    proof.header()
+    credentials.header()
     with pytest.raises(Unavailable, match="ill"):
-        await proof.renew(None)
+        await credentials.renew(None)
     await asyncio.sleep(0)
-    assert proof.header() == "Authorization: Bearer old\r\n"
+    assert credentials.header() == "Authorization: Bearer old\r\n"
     assert resolver.runs == 1
     resolver.time += PACE
-    assert proof.header() is None
-    assert await proof.renew(None)
+    assert credentials.header() is None
+    assert await credentials.renew(None)
 
 
-async def test_a_new_client_certificate_is_shown_from_then_on(resolver: Resolver, pems: Path) -> None:
-    """It counts as something new to try, although no header changed."""
+async def test_new_client_certificate_counts_as_a_renewal(resolver: Resolver, pems: Path) -> None:
     new = {"certificate": (pems / "cert.pem").read_text(), "key": (pems / "key.pem").read_text()}
     resolver.answers = [new]
     tls = ssl.create_default_context()
-    proof = Kubeconfig("config", None, tls, {"certificate": "old"}, now=lambda: resolver.time, clock=lambda: resolver.time)
+    credentials = Kubeconfig("config", None, tls, {"certificate": "old"}, now=lambda: resolver.time, clock=lambda: resolver.time)
     resolver.time += PACE
-    assert await proof.renew("")
+    assert await credentials.renew("")
     resolver.time += PACE
-    assert not await proof.renew("")
+    assert not await credentials.renew("")
 
 
-async def test_one_who_gives_up_does_not_stop_the_renewal_of_others(resolver: Resolver) -> None:
-    """A request's deadline is its own."""
+async def test_cancelled_request_does_not_cancel_the_shared_renewal(resolver: Resolver) -> None:
     resolver.gate.clear()
-    proof = resolver.credentials({"authorization": "Bearer old"})
+    credentials = resolver.credentials({"authorization": "Bearer old"})
     resolver.time += PACE
-    refused = proof.header()
-    first, second = (asyncio.ensure_future(proof.renew(refused)) for _ in range(2))
+    refused = credentials.header()
+    first, second = (asyncio.ensure_future(credentials.renew(refused)) for _ in range(2))
     await asyncio.sleep(0)
     first.cancel()
     resolver.gate.set()
@@ -416,36 +391,33 @@ async def test_one_who_gives_up_does_not_stop_the_renewal_of_others(resolver: Re
 
 
 @pytest.mark.parametrize("token", ["a\r\nX-Evil: b", "ä", "a\x00"])
-def test_a_token_that_no_header_may_have_is_invalid(resolver: Resolver, token: str) -> None:
-    """It would become a header of its own."""
+def test_token_with_characters_that_a_header_cannot_contain_is_invalid(resolver: Resolver, token: str) -> None:
     with pytest.raises(Invalid) as caught:
         resolver.credentials({"authorization": f"Bearer {token}"})
     assert token not in str(caught.value)
 
 
-# In a Pod.
+# In a Pod
 
 
 @pytest.fixture
 def account(tmp_path: Path, pems: Path) -> Path:
-    """The files that a Pod finds."""
+    """The folder of a Pod's ServiceAccount token."""
     (tmp_path / "ca.crt").write_text((pems / "cert.pem").read_text())
     (tmp_path / "token").write_text("one\n")
     return tmp_path
 
 
 def test_a_pod_finds_its_server_and_token(account: Path) -> None:
-    """No kubeconfig is needed."""
     found = in_cluster("10.0.0.1", 443, account)
     assert (found.host, found.port, found.credentials.header()) == ("10.0.0.1", 443, "Authorization: Bearer one\r\n")
     assert found.tls is not None
     assert len(found.tls.get_ca_certs()) == 1
 
 
-async def test_a_pod_is_preferred_to_the_file_at_home_but_not_to_what_was_named(
+async def test_precedence_is_flag_or_variable_then_pod_then_home_directory(
     account: Path, kubeconfig: Files, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Flag and KUBECONFIG, then the Pod, then the file at home."""
     monkeypatch.delenv("KUBECONFIG", raising=False)
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "6443")
@@ -469,36 +441,34 @@ async def test_a_pod_is_preferred_to_the_file_at_home_but_not_to_what_was_named(
     assert asked == ["named", "~/.kube/config", "variable", "~/.kube/config"]
 
 
-async def test_a_rotated_token_is_seen_within_a_minute_or_at_a_refusal(account: Path) -> None:
-    """The kubelet writes a new one long before the old one ends."""
+async def test_rotated_token_is_read_within_a_minute_or_after_a_401(account: Path) -> None:
+    """The kubelet writes a new token long before the old one expires."""
     time = 0.0
-    proof = TokenFile(account / "token", lambda: time)
-    proof.header()
+    credentials = TokenFile(account / "token", lambda: time)
+    credentials.header()
     (account / "token").write_text("two")
     time = REREAD - 1
-    assert proof.header() == "Authorization: Bearer one\r\n"
+    assert credentials.header() == "Authorization: Bearer one\r\n"
     time = REREAD
-    assert proof.header() == "Authorization: Bearer two\r\n"
+    assert credentials.header() == "Authorization: Bearer two\r\n"
     (account / "token").write_text("three")
-    assert await proof.renew("Authorization: Bearer two\r\n")
-    assert proof.header() == "Authorization: Bearer three\r\n"
-    assert not await proof.renew("Authorization: Bearer three\r\n")
+    assert await credentials.renew("Authorization: Bearer two\r\n")
+    assert credentials.header() == "Authorization: Bearer three\r\n"
+    assert not await credentials.renew("Authorization: Bearer three\r\n")
 
 
-def test_trouble_with_the_token_file_does_not_take_a_token_that_works(account: Path) -> None:
-    """Only without any token it is a problem."""
+def test_deleted_token_file_keeps_the_previous_token(account: Path) -> None:
     time = 0.0
-    proof = TokenFile(account / "token", lambda: time)
-    proof.header()
+    credentials = TokenFile(account / "token", lambda: time)
+    credentials.header()
     (account / "token").unlink()
     time = REREAD
-    assert proof.header() == "Authorization: Bearer one\r\n"
+    assert credentials.header() == "Authorization: Bearer one\r\n"
     with pytest.raises(Unavailable, match="token"):
         TokenFile(account / "token").header()
 
 
-def test_a_pod_without_an_account_is_told_what_to_do(tmp_path: Path) -> None:
-    """The message names the remedy."""
+def test_error_in_a_pod_without_a_token_says_to_mount_one(tmp_path: Path) -> None:
     with pytest.raises(Invalid, match="mount a ServiceAccount token"):
         in_cluster("10.0.0.1", 443, tmp_path)
 

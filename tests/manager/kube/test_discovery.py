@@ -1,4 +1,4 @@
-"""Which kinds there are: found when they come late, unavailable rather than unknown, gone only with proof."""
+"""API discovery: finding kinds, and deciding whether a kind is unknown, unavailable or removed."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -22,7 +22,7 @@ def entry(plural: str, kind: str, *, scope: str = "Namespaced") -> dict[str, Any
 
 
 def group(name: str, **versions: list[dict[str, Any]] | None) -> dict[str, Any]:
-    """One group with its versions in order; None is a version whose server does not answer."""
+    """An API group with its versions in order. None is a version whose server is down."""
     served = [
         {"version": version, "resources": resources or [], "freshness": "Stale" if resources is None else "Current"}
         for version, resources in versions.items()
@@ -40,7 +40,7 @@ SHOP = group("shop.example.org", v1=[entry("carts", "Cart")], v1beta1=[entry("ca
 
 
 class Server:
-    """Answers by path; counts what was asked; an answer that is a problem is raised."""
+    """A fake discovery server that records the requested paths. It raises an answer that is a `Problem`."""
 
     def __init__(self, *groups: dict[str, Any], services: Any = ()) -> None:
         self.asked: list[str] = []
@@ -55,7 +55,6 @@ class Server:
         self.answers = {"/api": CORE, "/apis": document(*groups), SERVICES: orjson.dumps({"items": services or None})}
 
     async def fetch(self, path: str, accept: str) -> bytes:
-        """One GET."""
         self.asked.append(path)
         if self.before is not None:
             await self.before()
@@ -70,8 +69,7 @@ class Server:
         return self.asked.count("/apis")
 
 
-async def test_a_kind_has_its_place_and_verbs() -> None:
-    """Everything that a request needs comes out of one reading."""
+async def test_resource_has_its_plural_scope_and_verbs() -> None:
     server = Server(SHOP)
     cart = await server.discovery.resource("shop.example.org/v1beta1", "Cart")
     verbs = frozenset({"get", "list", "watch", "patch", "delete"})
@@ -81,8 +79,7 @@ async def test_a_kind_has_its_place_and_verbs() -> None:
     assert server.readings == 1
 
 
-async def test_the_servers_order_of_versions_is_its_preference() -> None:
-    """Any version of a recorded kind will do, and the first is the best; a hint for another is taken when that is served."""
+async def test_first_served_version_is_preferred() -> None:
     discovery = Server(SHOP).discovery
     assert (await discovery.any_version("shop.example.org", "Cart")).version == "v1"
     assert (await discovery.any_version("shop.example.org", "Wish")).version == "v1beta1"
@@ -93,7 +90,6 @@ async def test_the_servers_order_of_versions_is_its_preference() -> None:
 
 
 async def test_every_kind_is_served_once_in_its_preferred_version() -> None:
-    """A sweep over all kinds reads none twice."""
     served = await Server(SHOP).discovery.served()
     assert {(kind.kind, kind.version) for kind in served} == {
         ("ConfigMap", "v1"),
@@ -103,21 +99,20 @@ async def test_every_kind_is_served_once_in_its_preferred_version() -> None:
     }
 
 
-async def test_kinds_with_equal_verbs_share_them() -> None:
-    """A cluster with a thousand kinds keeps a handful of verb sets."""
+async def test_kinds_with_equal_verbs_share_one_set() -> None:
+    """This saves memory in a cluster with a thousand kinds."""
     served = await Server(SHOP).discovery.served()
     assert len({id(kind.verbs) for kind in served if kind.group}) == 1
 
 
 async def test_an_unknown_kind_blocks_and_names_the_remedy() -> None:
-    """Somebody has to install it, or to correct the name."""
     with pytest.raises(Blocked, match="CustomResourceDefinition") as caught:
         await Server().discovery.resource("shop.example.org/v1", "Cart")
     assert caught.value.reason == Reason.KIND_UNKNOWN
 
 
 async def test_case_025_a_kind_that_is_created_later_is_found() -> None:
-    """Misses read again, but at most every few seconds."""
+    """An unknown kind causes a new read of discovery, but at most every few seconds."""
     server = Server()
     for _ in range(5):
         with pytest.raises(Blocked):
@@ -132,8 +127,7 @@ async def test_case_025_a_kind_that_is_created_later_is_found() -> None:
     assert server.readings == 2
 
 
-async def test_what_is_known_is_not_read_again() -> None:
-    """Hours later the answer still costs no request."""
+async def test_known_kind_causes_no_new_request() -> None:
     server = Server(SHOP)
     for _ in range(10):
         server.time += 3600
@@ -141,8 +135,7 @@ async def test_what_is_known_is_not_read_again() -> None:
     assert server.readings == 1
 
 
-async def test_many_who_miss_at_once_share_one_reading() -> None:
-    """A hundred parents of one missing kind cost one reading, also when the first of them gives up."""
+async def test_concurrent_lookups_share_one_request_even_if_the_first_is_cancelled() -> None:
     server = Server()
     release = asyncio.Event()
 
@@ -161,7 +154,6 @@ async def test_many_who_miss_at_once_share_one_reading() -> None:
 
 
 async def test_a_group_whose_server_is_down_is_unavailable_not_unknown() -> None:
-    """Its kinds may well exist."""
     server = Server(group("metrics.k8s.io", v1beta1=None))
     with pytest.raises(Unavailable, match=r"metrics\.k8s\.io"):
         await server.discovery.resource("metrics.k8s.io/v1beta1", "PodMetrics")
@@ -170,14 +162,12 @@ async def test_a_group_whose_server_is_down_is_unavailable_not_unknown() -> None
 
 
 async def test_a_kind_that_a_stale_group_still_lists_is_known() -> None:
-    """The server remembers what the group served, and so do we."""
     down = group("metrics.k8s.io", v1beta1=[entry("pods", "PodMetrics")])
     down["versions"][0]["freshness"] = "Stale"
     assert (await Server(down).discovery.resource("metrics.k8s.io/v1beta1", "PodMetrics")).plural == "pods"
 
 
-async def test_discovery_that_fails_is_unavailable_and_what_was_known_stays() -> None:
-    """A failed reading decides nothing."""
+async def test_failed_discovery_is_unavailable_and_keeps_the_known_kinds() -> None:
     server = Server(SHOP)
     await server.discovery.resource("v1", "ConfigMap")
     server.answers["/apis"] = Unavailable("down")
@@ -189,14 +179,14 @@ async def test_discovery_that_fails_is_unavailable_and_what_was_known_stays() ->
 
 
 @pytest.mark.parametrize("body", [b"", b"not json", b"[]", b"null", b'{"kind":"APIGroupList","groups":[]}'])
-def test_another_form_of_discovery_is_refused(body: bytes) -> None:
-    """An old server, or no API server at all, must not look like one without kinds."""
+def test_response_that_is_not_aggregated_discovery_is_refused(body: bytes) -> None:
+    """An old API server or another kind of server must not look like a cluster without kinds."""
     with pytest.raises(Unavailable):
         catalogue([body])
 
 
-async def test_a_path_that_was_not_served_is_looked_up_again() -> None:
-    """A version was removed from a CRD: after the 404 the next question reads, but not each one of a hundred."""
+async def test_discovery_is_read_again_once_after_a_404() -> None:
+    """For example, a version was removed from a CRD."""
     server = Server(SHOP)
     await server.discovery.resource("shop.example.org/v1", "Cart")
     server.serve(group("shop.example.org", v1beta1=[entry("carts", "Cart")]))
@@ -207,7 +197,7 @@ async def test_a_path_that_was_not_served_is_looked_up_again() -> None:
     assert server.readings == 2
 
 
-# Gone (promise 5).
+# Removed kinds
 
 AVAILABLE = {"conditions": [{"type": "Available", "status": "True"}]}
 DOWN = {"conditions": [{"type": "Available", "status": "False"}]}
@@ -227,22 +217,22 @@ DOWN = {"conditions": [{"type": "Available", "status": "False"}]}
         pytest.param([], [("other.example.org", DOWN)], True, id="a service of another group is down"),
     ],
 )
-async def test_a_kind_is_gone_only_with_proof(groups: list[dict[str, Any]], services: list[tuple[str, Any]], gone: bool) -> None:
-    """Discovery of the group succeeded, no version serves the kind, and no APIService of the group is unavailable."""
+async def test_kind_counts_as_removed_only_if_its_whole_group_is_available(
+    groups: list[dict[str, Any]], services: list[tuple[str, Any]], gone: bool
+) -> None:
     items = [{"spec": {"group": name}, "status": state} for name, state in services]
     assert await Server(*groups, services=items).discovery.gone("shop.example.org", "Cart") is gone
 
 
 @pytest.mark.parametrize("refusal", [Forbidden("no rights"), Gone("no such kind", what="kind")])
-async def test_without_rights_on_services_the_freshness_decides(refusal: Problem) -> None:
-    """Reading APIServices is a second opinion that a small role does not have."""
+async def test_discovery_alone_decides_if_api_services_are_forbidden_or_not_served(refusal: Problem) -> None:
+    """A minimal role cannot read APIServices."""
     server = Server()
     server.answers[SERVICES] = refusal
     assert await server.discovery.gone("shop.example.org", "Cart")
 
 
-async def test_gone_is_never_concluded_from_old_knowledge() -> None:
-    """The kind may have been installed since the last reading."""
+async def test_discovery_is_read_again_before_a_kind_counts_as_removed() -> None:
     server = Server()
     await server.discovery.resource("v1", "ConfigMap")
     server.serve(SHOP)
@@ -250,8 +240,7 @@ async def test_gone_is_never_concluded_from_old_knowledge() -> None:
     assert not await server.discovery.gone("shop.example.org", "Cart")
 
 
-async def test_services_that_cannot_be_read_prove_nothing() -> None:
-    """Unavailable is passed on."""
+async def test_kind_does_not_count_as_removed_while_api_services_are_unavailable() -> None:
     server = Server()
     server.answers[SERVICES] = Unavailable("down")
     with pytest.raises(Unavailable):

@@ -1,4 +1,4 @@
-"""Answers of the API server become problems that say who must act, and never carry what an object holds."""
+"""How error responses of the API server are classified, and that the messages contain no values of a Secret."""
 
 from typing import Any
 
@@ -90,8 +90,9 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
         pytest.param(418, b"null", Unavailable, Reason.UNAVAILABLE, id="a code that nobody knows"),
     ],
 )
-def test_an_answer_says_who_must_act(code: int, body: bytes, kind: type[Problem], reason: Reason) -> None:
-    """Each status code and message has one class of problem, and exactly that class."""
+def test_status_code_and_message_determine_the_error_class_and_reason(
+    code: int, body: bytes, kind: type[Problem], reason: Reason
+) -> None:
     found = problem(APPLY, code, body)
     assert (type(found), found.reason) == (kind, reason)
 
@@ -112,8 +113,7 @@ def test_an_answer_says_who_must_act(code: int, body: bytes, kind: type[Problem]
         ("words that no server has said yet", "an unnamed manager"),
     ],
 )
-def test_a_conflict_names_the_manager_in_each_form_of_the_message(message: str, manager: str) -> None:
-    """Apply managers are only quoted; Update managers come with a version, a time and perhaps a subresource."""
+def test_conflict_names_the_field_manager_in_each_form_of_the_message(message: str, manager: str) -> None:
     found = problem(APPLY, 409, status("Apply failed", causes=[cause("FieldManagerConflict", message, ".spec.replicas")]))
     assert isinstance(found, Conflict)
     assert found.fields == {".spec.replicas": manager}
@@ -121,8 +121,7 @@ def test_a_conflict_names_the_manager_in_each_form_of_the_message(message: str, 
     assert manager in found.message
 
 
-def test_a_conflict_names_every_field_and_every_manager() -> None:
-    """One cause for each pair; two managers of one field are both named."""
+def test_conflict_names_every_field_and_every_field_manager() -> None:
     causes = [
         cause("FieldManagerConflict", 'conflict with "one"', ".data.a"),
         cause("FieldManagerConflict", 'conflict with "two"', ".data.a"),
@@ -147,8 +146,8 @@ def test_a_conflict_names_every_field_and_every_manager() -> None:
         ("something new", "does not fit the schema"),
     ],
 )
-def test_a_manifest_that_does_not_fit_its_schema_names_the_field(message: str, words: str) -> None:
-    """These come as 500 although they are the author's mistake; what stands in the field is not repeated."""
+def test_schema_error_names_the_field_but_not_its_value(message: str, words: str) -> None:
+    """The API server returns 500 for these errors, although the manifest is at fault."""
     found = problem(APPLY, 500, status(TYPED + message))
     assert isinstance(found, Invalid)
     assert words in found.message
@@ -174,15 +173,14 @@ def test_a_manifest_that_does_not_fit_its_schema_names_the_field(message: str, w
         (READ, status("the server could not find the requested resource"), "kind"),
     ],
 )
-def test_gone_says_what_is_gone(request_: RequestInfo, body: bytes, what: str) -> None:
-    """The object, its namespace and its kind are three different things to lose."""
+def test_404_distinguishes_a_missing_object_namespace_and_kind(request_: RequestInfo, body: bytes, what: str) -> None:
     found = problem(request_, 404, body)
     assert isinstance(found, Gone)
     assert found.what == what
 
 
 def test_a_404_about_another_object_does_not_mean_that_the_object_is_deleted() -> None:
-    """A gateway to several clusters answers so while it does not know the cluster."""
+    """A multi-cluster gateway sends this response while it does not know the cluster."""
     body = status('clusters.example.org "c-1" not found', name="c-1", kind="clusters")
     assert type(problem(READ, 404, body)) is Unavailable
 
@@ -198,13 +196,13 @@ def test_a_404_about_another_object_does_not_mean_that_the_object_is_deleted() -
         ("clear \x1b[2J", False),
     ],
 )
-def test_a_page_is_quoted_only_if_it_is_a_plain_sentence(page: str, quoted: bool) -> None:
+def test_error_page_is_quoted_only_if_it_is_a_plain_sentence(page: str, quoted: bool) -> None:
     """A proxy may echo the request's headers."""
     assert (page in str(problem(READ, 400, page.encode()))) is quoted
 
 
-def test_a_page_cannot_delay_a_parent_for_hours() -> None:
-    """The parent would wait long after the maintenance has ended."""
+def test_retry_after_of_an_error_page_is_capped() -> None:
+    """Otherwise the parent would wait long after the maintenance has ended."""
     assert unexpected(READ, 503, b"<html>", retry_after="7200").retry_after == PAGE_DELAY
 
 
@@ -213,8 +211,7 @@ def test_a_version_that_the_server_has_not_reached_needs_a_new_list() -> None:
     assert type(problem(READ, 504, status("Timeout", causes=[cause("ResourceVersionTooLarge")]))) is Expired
 
 
-def test_a_terminating_namespace_is_told_from_missing_rights() -> None:
-    """Both are 403; the cause tells them apart."""
+def test_terminating_namespace_is_distinguished_from_missing_permissions() -> None:
     body = status(
         "forbidden: unable to create new content", causes=[cause("NamespaceTerminating", "namespace team is being terminated")]
     )
@@ -224,8 +221,8 @@ def test_a_terminating_namespace_is_told_from_missing_rights() -> None:
     assert not problem(APPLY, 403, status("cannot")).namespace_terminating  # type: ignore[attr-defined]
 
 
-def test_a_kind_that_goes_is_no_missing_right() -> None:
-    """403 as well; who waits for a kind is woken by its definition, and who waits for a right is not."""
+def test_terminating_crd_is_distinguished_from_missing_permissions() -> None:
+    """Both are 403, but only a parent that waits for a kind is reconciled when the CRD changes."""
     why = "create not allowed while custom resource definition is terminating"
     found = problem(APPLY, 403, status(f'widgets.example.com "w" is forbidden: {why}'))
     assert isinstance(found, Blocked)
@@ -247,8 +244,9 @@ def test_a_kind_that_goes_is_no_missing_right() -> None:
         ("1e9", {}, None),
     ],
 )
-def test_a_throttle_says_how_long_to_wait(header: str | None, details: dict[str, Any], seconds: float | None) -> None:
-    """The header decides, then the details; nonsense counts as nothing."""
+def test_retry_after_is_read_from_the_header_and_then_from_the_details(
+    header: str | None, details: dict[str, Any], seconds: float | None
+) -> None:
     found = problem(READ, 429, status("slow down", **details), retry_after=header)
     assert isinstance(found, Unavailable)
     assert found.retry_after == seconds
@@ -264,35 +262,33 @@ def test_a_throttle_says_how_long_to_wait(header: str | None, details: dict[str,
         (APPLY, 500, 'Internal error occurred: failed calling webhook "a": connection refused', False),
     ],
 )
-def test_a_write_that_may_have_been_carried_out_says_so(request_: RequestInfo, code: int, message: str, maybe: bool) -> None:
-    """After a 5xx the storage may have the write; a throttle and a webhook that was not reached stand before the storage."""
+def test_error_reports_whether_the_write_may_have_been_executed(
+    request_: RequestInfo, code: int, message: str, maybe: bool
+) -> None:
+    """After a 5xx, the write may be stored. Throttling and failed webhook calls happen before the storage."""
     found = problem(request_, code, status(message))
     assert isinstance(found, Unavailable)
     assert found.maybe_done is maybe
 
 
-def test_messages_are_bounded() -> None:
-    """A server's message of any length leaves a bounded one that still names the object."""
+def test_long_message_is_truncated() -> None:
     found = problem(APPLY, 422, status("x" * 100_000))
     assert len(found.message) == LIMIT
     assert found.message.startswith("ConfigMap team/limits: xxx")
 
 
 @pytest.mark.parametrize(("code", "kind"), [(410, Expired), (429, Unavailable), (500, Unavailable), (403, Forbidden)])
-def test_an_error_event_means_what_its_status_means(code: int, kind: type[Problem]) -> None:
-    """A watch reports with an ERROR event what a request reports with a status code."""
+def test_error_event_of_a_watch_is_classified_by_its_code(code: int, kind: type[Problem]) -> None:
     assert type(event_problem(READ, {"kind": "Status", "code": code, "message": "m"})) is kind
 
 
 @pytest.mark.parametrize("item", [None, "text", {}, {"code": "410"}])
 def test_an_error_event_without_a_code_is_unavailable(item: Any) -> None:
-    """What cannot be read is tried again."""
     assert type(event_problem(READ, item)) is Unavailable
 
 
 @given(st.integers(300, 599), st.binary(max_size=300))
-def test_no_answer_is_too_strange(code: int, body: bytes) -> None:
-    """Whatever a proxy or a broken server sends, there is a problem for it."""
+def test_any_response_body_becomes_a_problem(code: int, body: bytes) -> None:
     assert isinstance(problem(APPLY, code, body), Problem)
     assert isinstance(problem(SECRET, code, body), Problem)
 
@@ -307,12 +303,11 @@ json_like = st.recursive(
 
 
 @given(st.sampled_from([400, 403, 404, 409, 422, 429, 500]), json_like, json_like)
-def test_no_status_is_too_strange(code: int, message: Any, details: Any) -> None:
-    """Fields of a Status may have any type without breaking us."""
+def test_status_with_fields_of_any_type_becomes_a_problem(code: int, message: Any, details: Any) -> None:
     assert isinstance(problem(APPLY, code, orjson.dumps({"kind": "Status", "message": message, "details": details})), Problem)
 
 
-# Secrets (case 103).
+# Secrets
 
 VALUE = "hunter2"
 SECRET_TYPED = "failed to create typed patch object (team/login; /v1, Kind=Secret): "
@@ -344,8 +339,7 @@ ECHOES = [
 
 
 @pytest.mark.parametrize(("code", "message"), ECHOES)
-def test_case_103_no_echo_of_a_secret_gets_through(code: int, message: str) -> None:
-    """Whatever shape the echo has - quoted, in braces, bare, on a second line - the value is not in our message."""
+def test_case_103_message_never_contains_an_echoed_secret_value(code: int, message: str) -> None:
     causes = [cause("FieldValueInvalid", f'Invalid value: "{VALUE}"', "data[key]"), cause(VALUE, VALUE, VALUE)]
     for body in (status(message), status(message, causes=causes), message.encode()):
         found = problem(SECRET, code, body)
@@ -355,8 +349,7 @@ def test_case_103_no_echo_of_a_secret_gets_through(code: int, message: str) -> N
 
 
 @given(st.sampled_from([400, 403, 404, 409, 410, 413, 415, 422, 429, 500, 503]), st.text(max_size=60), st.text(max_size=60))
-def test_case_103_no_text_around_a_secret_lets_it_through(code: int, before: str, after: str) -> None:
-    """Any text of the server around a value that no rule can know of still hides it."""
+def test_case_103_secret_value_is_hidden_in_any_surrounding_text(code: int, before: str, after: str) -> None:
     assert "hunter2!" not in str(problem(SECRET, code, status(f"{before}hunter2!{after}")))
 
 
@@ -394,8 +387,7 @@ def test_case_103_no_text_around_a_secret_lets_it_through(code: int, before: str
         ),
     ],
 )
-def test_what_users_need_to_know_about_a_secret_is_kept(code: int, body: bytes, words: str) -> None:
-    """Names, fields, managers and the kind of fault are no content."""
+def test_message_for_a_secret_keeps_names_fields_and_causes(code: int, body: bytes, words: str) -> None:
     assert words in str(problem(SECRET, code, body))
 
 
@@ -407,8 +399,8 @@ def test_what_users_need_to_know_about_a_secret_is_kept(code: int, body: bytes, 
         pytest.param("Invalid value: 1: must be even", False, id="a field that may be changed"),
     ],
 )
-def test_an_immutable_field_comes_with_what_to_do(message: str, remedy: bool) -> None:
-    """Nothing is deleted and made anew to get around it: that is the user's decision."""
+def test_error_for_an_immutable_field_says_to_recreate_the_object(message: str, remedy: bool) -> None:
+    """Copyhold does not delete and recreate the object itself, because that is the user's decision."""
     found = problem(APPLY, 422, status("it is invalid", causes=[cause("FieldValueInvalid", message, "spec.x")]))
     assert isinstance(found, Invalid)
     assert str(found).endswith(ANEW) is remedy

@@ -1,4 +1,4 @@
-"""The API client behind a proxy that fails: pages are no facts, requests are retried, and warnings are shown once."""
+"""The API client behind a failing proxy: error pages, retries and warnings."""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
@@ -29,7 +29,7 @@ MANIFEST = ref("v1", "ConfigMap", "a", "default")
 
 @dataclass
 class Proxied:
-    """A client behind the proxy. Its pauses take no time."""
+    """A client behind the proxy. It records its pauses instead of sleeping."""
 
     proxy: FaultProxy
     client: Client
@@ -89,8 +89,7 @@ WRITES: dict[str, Callable[[ApiCluster], Awaitable[object]]] = {
 
 
 @pytest.mark.parametrize("request_", [*READS, *WRITES])
-async def test_a_page_of_a_proxy_is_never_a_fact(proxied: Proxied, request_: str) -> None:
-    """With every status and body, the request is Unavailable, and a write may have been executed. Discovery works meanwhile."""
+async def test_any_page_of_a_proxy_makes_the_request_unavailable(proxied: Proxied, request_: str) -> None:
     cluster = proxied.cluster(patience=0)
     for fault in (Fault(status, body) for status in STATUSES for body in BODIES):
         proxied.proxy.rule = lambda sent, fault=fault: None if sent.path in ("/api", "/apis") else fault  # type: ignore[misc]
@@ -101,8 +100,7 @@ async def test_a_page_of_a_proxy_is_never_a_fact(proxied: Proxied, request_: str
         assert caught.value.maybe_done is (request_ in WRITES), fault
 
 
-async def test_a_page_is_not_an_empty_discovery(proxied: Proxied) -> None:
-    """A kind is unknown only if the API server says so."""
+async def test_page_of_a_proxy_is_not_read_as_empty_discovery(proxied: Proxied) -> None:
     for fault in (Fault(status, body) for status in STATUSES for body in BODIES):
         proxied.proxy.rule = lambda _, fault=fault: fault  # type: ignore[misc]
         cluster = proxied.cluster(patience=0)
@@ -131,7 +129,6 @@ async def test_a_kind_is_missing_only_if_discovery_confirms_it(proxied: Proxied)
 async def test_a_request_is_repeated_when_the_server_asks_for_it(
     proxied: Proxied, namespace: str, fault: Fault, pauses: list[float]
 ) -> None:
-    """This applies to discovery and to writes."""
     cluster = proxied.cluster()
     proxied.proxy.rule = first(2, fault, lambda sent: sent.path == "/apis")
     resource = await cluster.resource("v1", "ConfigMap")
@@ -159,7 +156,6 @@ async def test_retries_are_limited(proxied: Proxied, fault: Fault, attempts: int
 
 
 async def test_a_read_is_repeated_after_a_reset(proxied: Proxied) -> None:
-    """A read is safe to repeat."""
     proxied.proxy.rule = first(3, Fault(cut=True))
     assert await proxied.cluster().get(CONFIG_MAP, "default", "absent") is None
     assert proxied.proxy.faults == 3
@@ -174,9 +170,7 @@ async def test_a_read_is_repeated_twice_after_an_error_page(proxied: Proxied) ->
         await proxied.cluster().get(CONFIG_MAP, "default", "absent")
 
 
-async def test_the_failure_of_a_retry_tells_that_the_first_attempt_may_have_been_executed(
-    proxied: Proxied, namespace: str
-) -> None:
+async def test_failed_retry_reports_that_the_first_attempt_may_have_been_executed(proxied: Proxied, namespace: str) -> None:
     """The inventory must keep the record of the object that the first attempt created."""
     proxied.proxy.rule = first(1, Fault(503, headers="Retry-After: 1\r\n", executed=True))
     with pytest.raises(AlreadyExists) as caught:
@@ -185,7 +179,6 @@ async def test_the_failure_of_a_retry_tells_that_the_first_attempt_may_have_been
 
 
 async def test_a_retry_is_not_sent_after_the_lease_has_expired(proxy: FaultProxy, server: Access) -> None:
-    """Each attempt passes the gate."""
     remaining = iter([30.0, 0.0])
     proxy.rule = first(1, Fault(503, headers="Retry-After: 0\r\n"))
     client = Client(_endpoint(proxy, server), gate=lambda: next(remaining))
@@ -198,7 +191,6 @@ async def test_a_retry_is_not_sent_after_the_lease_has_expired(proxy: FaultProxy
 
 
 async def test_each_warning_is_reported_once(proxied: Proxied) -> None:
-    """A response may have several, and an error has them too."""
     proxied.proxy.rule = lambda _: Fault(headers='Warning: 299 - "one"\r\nWarning: 299 - "two"\r\n')
     cluster = proxied.cluster()
     await cluster.get(CONFIG_MAP, "default", "absent")

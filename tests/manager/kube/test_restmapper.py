@@ -1,4 +1,4 @@
-"""Kinds as people call them: in all ways that kubectl takes, and an answer that helps where none of them fits."""
+"""Resolving a kind from any of the names that kubectl accepts."""
 
 import pytest
 
@@ -29,7 +29,6 @@ SERVED = (
     ],
 )
 def test_a_kind_is_found_as_kubectl_finds_it(word: str, found: str) -> None:
-    """By any of its names, in the preferred version."""
     known = [one for one in SERVED if word != "Service.v1" or not one.group]
     assert f"{the_one(word, known).api_version} {the_one(word, known).kind}" == found
 
@@ -47,7 +46,6 @@ def test_a_kind_is_found_as_kubectl_finds_it(word: str, found: str) -> None:
         ),
     ],
 )
-def test_a_kind_that_is_not_clear_is_refused(word: str, says: str) -> None:
-    """With the forms that are."""
+def test_error_for_an_ambiguous_or_unknown_kind_suggests_valid_names(word: str, says: str) -> None:
     with pytest.raises(Invalid, match=says):
         the_one(word, SERVED if word[0] in "sgd" else well_known())

@@ -1,4 +1,4 @@
-"""Following a collection: whole at first, then every change, whatever happens to the watch."""
+"""`follow` delivers a list and then every change, even if the watch fails."""
 
 import asyncio
 import contextlib
@@ -21,7 +21,6 @@ CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 
 
 def item(name: str, version: int, *, uid: str = "", namespace: str = "team") -> Manifest:
-    """An object with a name, a resourceVersion and a uid."""
     metadata = {"name": name, "namespace": namespace, "uid": uid or f"uid-{name}", "resourceVersion": str(version)}
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}
 
@@ -32,7 +31,7 @@ def listing(version: int, *items: Manifest) -> Listing:
 
 
 Step = Event | Exception | float | None
-"""What a scripted watch does next: send an event, fail, stay open for some seconds, or (None) end as servers do."""
+"""One step of a scripted watch: send an event, fail, stay open for some seconds, or end normally (None)."""
 
 
 Deliveries = list[tuple[str, str]]
@@ -40,7 +39,7 @@ Deliveries = list[tuple[str, str]]
 
 @dataclass
 class Script:
-    """A cluster that lists and watches by a script, and a clock that only its own sleeps move."""
+    """A fake cluster with scripted lists and watches, and a fake clock."""
 
     lists: list[Listing | Problem]
     watches: list[list[Step]]
@@ -85,14 +84,14 @@ class Script:
         return await asyncio.get_running_loop().create_future()
 
     async def sleep(self, seconds: float) -> None:
-        """Time passes at once."""
+        """Advance the fake clock."""
         self.slept.append(seconds)
         self.time += seconds
 
     async def run(
         self, *, jitter: Callable[[], float] = lambda: 1.0, again: asyncio.Event | None = None, **selection: Any
     ) -> None:
-        """Follow until the script is at its end."""
+        """Run `follow` until the script ends."""
         following = asyncio.ensure_future(
             follow(
                 self,  # type: ignore[arg-type]
@@ -120,8 +119,7 @@ class Script:
         return [(event.type, event.object["metadata"]["name"]) for event in self.got if isinstance(event, Event)]
 
 
-async def test_everything_comes_first_and_then_each_change() -> None:
-    """One Replace, then the events in order; the watch continues the list without a gap."""
+async def test_list_is_delivered_first_and_then_each_event() -> None:
     first = listing(5, item("a", 1), item("b", 2))
     script = Script([first], [[Event("ADDED", item("c", 6)), Event("MODIFIED", item("a", 7)), Event("DELETED", item("b", 8))]])
     await script.run()
@@ -131,15 +129,13 @@ async def test_everything_comes_first_and_then_each_change() -> None:
     assert [state for state, _ in script.states] == [WatchState.SYNCED]
 
 
-async def test_the_selection_is_passed_on() -> None:
-    """Lists and watches are for the same namespace, labels, fields and form."""
+async def test_namespace_and_selectors_are_passed_to_the_list() -> None:
     script = Script([listing(5)], [])
     await script.run(namespace="team", labels="a=b", fields="metadata.name=x", metadata=True)
     assert script.asked == [{"namespace": "team", "labels": "a=b", "fields": "metadata.name=x", "metadata": True}]
 
 
-async def test_a_watch_that_ends_is_continued_where_it_was() -> None:
-    """The server ends every watch after some minutes: the next starts at the last version seen, at once and without a list."""
+async def test_watch_that_ends_resumes_at_the_last_resource_version() -> None:
     bookmark = Event("BOOKMARK", {"metadata": {"resourceVersion": "9"}})
     script = Script([listing(5)], [[Event("ADDED", item("a", 6)), None], [bookmark, None], [None]])
     await script.run()
@@ -148,8 +144,7 @@ async def test_a_watch_that_ends_is_continued_where_it_was() -> None:
     assert script.events == [("ADDED", "a")]
 
 
-async def test_a_server_that_ends_watches_at_once_is_not_hammered() -> None:
-    """Watches that last less than a second count as failures."""
+async def test_watches_that_end_within_a_second_are_retried_with_backoff() -> None:
     script = Script([listing(5)], [[None]] * 4, lasting=0.1)
     await script.run()
     assert script.slept == [0.5, 1.0, 2.0, 4.0]
@@ -158,7 +153,6 @@ async def test_a_server_that_ends_watches_at_once_is_not_hammered() -> None:
 
 @pytest.mark.parametrize("gap", [Expired("too old"), None], ids=["410 in the watch", "410 in the next watch"])
 async def test_case_073_after_an_expired_version_the_differences_are_delivered(gap: Problem | None) -> None:
-    """What changed, came and vanished while we could not look comes as events; what stayed comes not at all."""
     before = listing(5, item("same", 1), item("changed", 2), item("vanished", 3), item("replaced", 4, uid="old"))
     after = listing(50, item("same", 1), item("changed", 40), item("new", 41), item("replaced", 42, uid="young"))
     expired = Expired("too old")
@@ -176,23 +170,20 @@ async def test_case_073_after_an_expired_version_the_differences_are_delivered(g
     assert [state for state, _ in script.states] == [WatchState.SYNCED]
 
 
-async def test_what_vanished_in_a_gap_is_named_with_its_last_identity() -> None:
-    """Whoever keeps records by uid finds the record."""
+async def test_object_deleted_during_a_gap_is_reported_with_its_last_uid() -> None:
     script = Script([listing(5, item("a", 3)), listing(9)], [[Expired("too old")]])
     await script.run()
     assert script.got[-1] == Event("DELETED", item("a", 3))
 
 
-async def test_cluster_scoped_objects_keep_their_place() -> None:
-    """No namespace is invented for them."""
+async def test_deleted_event_of_a_cluster_scoped_object_has_no_namespace() -> None:
     node = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "n", "uid": "u", "resourceVersion": "3"}}
     script = Script([listing(5, node), listing(9)], [[Expired("too old")]])
     await script.run()
     assert script.got[-1] == Event("DELETED", node)
 
 
-async def test_events_count_for_the_differences() -> None:
-    """What was deleted by an event does not vanish a second time, and what was added by one is not new."""
+async def test_new_list_does_not_repeat_delivered_events() -> None:
     script = Script(
         [listing(5, item("a", 1)), listing(9, item("b", 7))],
         [[Event("DELETED", item("a", 6)), Event("ADDED", item("b", 7)), Expired("too old")]],
@@ -201,15 +192,13 @@ async def test_events_count_for_the_differences() -> None:
     assert script.events == [("DELETED", "a"), ("ADDED", "b")]
 
 
-async def test_versions_that_expire_again_and_again_are_waited_for() -> None:
-    """Only the first new list comes at once."""
+async def test_repeatedly_expired_versions_are_retried_with_backoff() -> None:
     script = Script([listing(5)] * 5, [[Expired("too old")]] * 4)
     await script.run()
     assert script.slept == [0.5, 1.0, 2.0]
 
 
-async def test_a_cut_watch_goes_on_after_a_pause_without_a_list() -> None:
-    """Nothing was missed: the version says where to go on."""
+async def test_interrupted_watch_resumes_after_a_pause_without_a_list() -> None:
     cut = Unavailable("cut")
     script = Script([listing(5)], [[Event("ADDED", item("a", 6)), cut], [cut], [None]])
     await script.run()
@@ -223,31 +212,28 @@ async def test_a_cut_watch_goes_on_after_a_pause_without_a_list() -> None:
 
 
 @pytest.mark.parametrize("jitter", [0.0, 1.0])
-async def test_pauses_grow_to_a_bound_and_are_spread(jitter: float) -> None:
-    """Doubled from half a second to ten seconds, each taken by half to whole."""
+async def test_backoff_doubles_up_to_a_limit_with_jitter(jitter: float) -> None:
     script = Script([Unavailable("down")] * 9, [])
     await script.run(jitter=lambda: jitter)
     share = 1.0 if jitter else 0.5
     assert script.slept == [share * min(LAST, FIRST * 2**number) for number in range(9)]
 
 
-async def test_success_makes_pauses_short_again() -> None:
-    """Last night's trouble is not held against the server."""
+async def test_success_resets_the_backoff() -> None:
     down = Unavailable("down")
     script = Script([down, down, down, listing(5)], [[Event("ADDED", item("a", 6)), down]])
     await script.run()
     assert script.slept == [0.5, 1.0, 2.0, 0.5]
 
 
-async def test_the_server_says_when_to_come_back() -> None:
-    """A 429 names the seconds, and is obeyed."""
+async def test_retry_after_sets_the_pause() -> None:
     script = Script([Unavailable("slow down", retry_after=7.0)], [])
     await script.run(jitter=lambda: 0.0)
     assert script.slept == [7.0]
 
 
-async def test_missing_rights_are_reported_and_tried_again_more_and_more_slowly() -> None:
-    """There is no event for a new right; and a server that has just started refuses everybody for a moment."""
+async def test_missing_permissions_are_reported_and_retried_with_backoff() -> None:
+    """No event announces a new permission, and an API server that has just started refuses all users for a moment."""
     refused = Forbidden("cannot list")
     script = Script([*[refused] * 7, listing(5)], [[None]])
     await script.run(jitter=lambda: 0.0)
@@ -273,14 +259,14 @@ async def test_a_quiet_watch_is_opened_again_at_once_and_without_a_report() -> N
     assert (script.since, script.slept, script.states) == (["5"] * 5, [], [(WatchState.SYNCED, None)])
 
 
-async def test_a_watch_that_is_cut_at_once_has_failed() -> None:
+async def test_watch_that_is_interrupted_at_once_is_retried_with_backoff() -> None:
     """Reconnecting without a pause would overload the proxy."""
     script = Script([listing(5)], [[0.1, Interrupted("cut")]] * 3)
     await script.run()
     assert script.slept == [0.5, 1.0, 2.0]
 
 
-async def test_a_list_that_works_does_not_end_the_failure_of_the_watch() -> None:
+async def test_successful_list_does_not_clear_the_failure_of_the_watch() -> None:
     """A proxy may pass lists and refuse watches."""
     down = Unavailable("down")
     script = Script([down, listing(5)], [[down], [down]])
@@ -301,7 +287,7 @@ async def test_a_list_that_works_does_not_end_the_failure_of_the_watch() -> None
     ],
 )
 def test_an_outage_lasts_until_a_watch_stays_open(states: dict[float, str], seconds: float) -> None:
-    """The states are noted at the given times, and the outage is read at second 100."""
+    """The states are recorded at the given times, and the outage is read at second 100."""
     outage = Outage()
     for at, state in states.items():
         outage.note(WatchState(state), at)
@@ -309,7 +295,6 @@ def test_an_outage_lasts_until_a_watch_stays_open(states: dict[float, str], seco
 
 
 async def test_an_unexpected_exception_is_reported_and_retried() -> None:
-    """The new list contains the changes that the failed watch missed."""
     errors: list[Exception] = []
     error = KeyError("name")
     script = Script([listing(5), listing(9, item("a", 7))], [[error], [None]])
@@ -319,8 +304,7 @@ async def test_an_unexpected_exception_is_reported_and_retried() -> None:
     assert [state for state, _ in script.states] == [WatchState.SYNCED, WatchState.UNAVAILABLE, WatchState.SYNCED]
 
 
-async def test_being_told_cuts_any_pause_short() -> None:
-    """New rights can be announced, too."""
+async def test_again_event_ends_the_pause() -> None:
     again = asyncio.Event()
     script = Script([Forbidden("cannot list"), listing(5)], [[None]])
 
@@ -336,16 +320,16 @@ async def test_being_told_cuts_any_pause_short() -> None:
     assert script.states[-1] == (WatchState.SYNCED, None)
 
 
-async def test_any_other_problem_is_tried_again() -> None:
-    """A selector that the server does not like must not end the process."""
+async def test_any_other_problem_is_retried() -> None:
+    """For example, a selector that the API server rejects must not end the process."""
     blocked = Blocked(Reason.KIND_UNKNOWN, "no such kind")
     script = Script([blocked, listing(5)], [[None]])
     await script.run()
     assert script.states == [(WatchState.UNAVAILABLE, blocked), (WatchState.SYNCED, None)]
 
 
-async def test_a_handler_that_fails_ends_the_following() -> None:
-    """That is a fault of ours and must be seen."""
+async def test_exception_in_the_handler_is_raised() -> None:
+    """It is a bug in Copyhold, and must not be hidden."""
 
     def handler(message: object) -> None:
         raise ZeroDivisionError
@@ -355,8 +339,8 @@ async def test_a_handler_that_fails_ends_the_following() -> None:
         await follow(script, CONFIG_MAP, handler, lambda state, problem: None)  # type: ignore[arg-type]
 
 
-async def test_a_watch_is_closed_when_following_ends() -> None:
-    """Its connection must not wait for the collector."""
+async def test_watch_is_closed_when_follow_is_cancelled() -> None:
+    """The connection must not stay open until garbage collection."""
     closed = asyncio.Event()
     started = asyncio.Event()
 
@@ -378,8 +362,7 @@ async def test_a_watch_is_closed_when_following_ends() -> None:
     assert closed.is_set()
 
 
-async def test_little_is_kept_for_each_object() -> None:
-    """Per object two short strings; its content is let go at once."""
+async def test_follow_keeps_less_than_400_bytes_per_object() -> None:
     import tracemalloc
 
     def many() -> Listing:
@@ -388,7 +371,7 @@ async def test_little_is_kept_for_each_object() -> None:
         )
 
     script = Script([], [])
-    script.got = _Forgetful()
+    script.got = _DiscardingList()
     tracemalloc.start()
     try:
         script.lists = [many()]
@@ -408,11 +391,10 @@ async def test_little_is_kept_for_each_object() -> None:
     assert 100 < kept / 5000 < 400
 
 
-class _Forgetful(list[Any]):
-    """A handler's store that keeps nothing."""
+class _DiscardingList(list[Any]):
+    """A list that discards its items."""
 
-    def append(self, message: Any) -> None:
-        """Forget it."""
+    def append(self, message: Any) -> None: ...
 
 
 async def test_a_paged_list_reports_deletions_only_when_it_is_complete() -> None:
@@ -432,7 +414,7 @@ async def test_a_paged_list_reports_deletions_only_when_it_is_complete() -> None
 
 
 async def test_other_tasks_run_during_a_burst_of_events() -> None:
-    """Buffered events never wait for the network, so a thousand new parents would delay the end of a permit."""
+    """Reading buffered events never yields to the event loop. A thousand new parents would delay the expiry of a permit."""
     script = Script(
         [listing(5)], [[Event("ADDED", item("a", 6)), 1.0, Event("ADDED", item("b", 7)), Event("ADDED", item("c", 8))]]
     )

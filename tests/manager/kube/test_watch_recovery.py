@@ -1,4 +1,4 @@
-"""A watch after repeated errors, after a restore of etcd, and behind a proxy that swallows its events."""
+"""A watch after repeated errors, after a restore of etcd, and behind a proxy that drops its events."""
 
 import pytest
 
@@ -13,14 +13,13 @@ BOOKMARK = Event("BOOKMARK", {"metadata": {"resourceVersion": "50"}})
 
 @pytest.mark.parametrize("first", [0.0, 5.0, BOOKMARK], ids=["at once", "after a while", "after a bookmark"])
 async def test_a_watch_that_keeps_receiving_an_error_lists_again(first: Step) -> None:
-    """The list delivers the change."""
     script = Script([BEFORE, listing(60, item("a", 55))], [[first, Unavailable("500", retry_after=1.0)]] * RESUMES)
     await script.run()
     assert (script.events, script.since[-1]) == ([("MODIFIED", "a")], "60")
 
 
 async def test_a_throttled_watch_does_not_list_again() -> None:
-    """That would add to the load."""
+    """A list would add to the load."""
     script = Script([BEFORE], [[Unavailable("429", retry_after=1.0)]] * RESUMES * 2)
     await script.run()
     assert len(script.asked) == 1
@@ -39,21 +38,20 @@ async def test_a_throttled_watch_does_not_list_again() -> None:
     ],
 )
 async def test_a_restore_is_reported_before_the_cache_is_confirmed(after: Listing, restored: bool) -> None:
-    """No request has failed."""
     calls: list[object] = []
     script = Script([BEFORE, after, after], [[None], [BOOKMARK]])
     await script.run(on_confirmed=calls.append, on_rewound=lambda: calls.append("restored"))
     assert calls[:3] == [True, False, "restored" if restored else True]
 
 
-async def test_an_older_object_replaces_the_known_one() -> None:
-    """The target index would ignore it as a modification."""
+async def test_older_object_is_delivered_as_deleted_and_added() -> None:
+    """The target index would ignore a MODIFIED event with an older resourceVersion."""
     script = Script([BEFORE, listing(90, item("a", 30))], [[Unavailable("503")]] * RESUMES)
     await script.run()
     assert script.events == [("DELETED", "a"), ("ADDED", "a")]
 
 
-async def test_a_watch_that_omits_a_change_is_down_until_it_delivers_it() -> None:
+async def test_watch_that_omits_a_change_is_unavailable_until_it_delivers_the_change() -> None:
     """The lists keep the handler up to date in the meantime."""
     after = listing(60, item("a", 55))
     script = Script([BEFORE, *[after] * 3], [[None], [], [Event("MODIFIED", item("a", 55))], [None]])

@@ -36,7 +36,7 @@ async def proxied(server: Access, monkeypatch: pytest.MonkeyPatch) -> AsyncItera
 
 
 async def test_the_watch_is_accepted_before_its_first_event(proxied: Proxied, api: Api, namespace: str) -> None:
-    """A replica needs that to become ready after an outage."""
+    """A replica needs this to become ready after an outage."""
     cluster, accepted = ApiCluster(proxied[1]), asyncio.Event()
     since = (await cluster.list(SECRET, namespace)).resource_version
     async with (
@@ -50,7 +50,6 @@ async def test_the_watch_is_accepted_before_its_first_event(proxied: Proxied, ap
 
 
 async def test_a_quiet_watch_does_not_fail(proxied: Proxied, namespace: str) -> None:
-    """It is opened again like any silent watch."""
     (proxy, client), states = proxied, []
     cluster = ApiCluster(client, silence=1.1)
     task = asyncio.create_task(
@@ -63,7 +62,7 @@ async def test_a_quiet_watch_does_not_fail(proxied: Proxied, namespace: str) -> 
 
 
 async def test_a_watch_that_hangs_is_not_accepted(proxied: Proxied) -> None:
-    """The proxy passes no request on."""
+    """The proxy forwards no request."""
     proxy, client = proxied
     proxy.delay = lambda _: 3600
     with pytest.raises(Unavailable, match="no answer in time"):

@@ -13,17 +13,15 @@ HEAD = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 
 
 class Loop:
-    """An event loop, a transport and a timer. Its time passes only in `wait`."""
+    """A fake event loop, transport and timer in one object. Its time advances only in `wait`."""
 
     def __init__(self):
         self.now, self.reading, self.due, self.callback = 0.0, True, None, None
 
     def time(self):
-        """The time."""
         return self.now
 
     def create_future(self):
-        """A future of this loop."""
         future = Future()
         future.get_loop = lambda: self
         return future
@@ -38,24 +36,22 @@ class Loop:
         self.due = None
 
     def wait(self, seconds):
-        """Let time pass."""
+        """Advance the time, and run the timer if it is due."""
         self.now += seconds
         if self.due is not None and self.due <= self.now:
             self.due = None
             self.callback()
 
     def pause_reading(self):
-        """As a transport."""
         self.reading = False
 
     def resume_reading(self):
-        """As a transport."""
         self.reading = True
 
 
 @pytest.mark.parametrize(("concurrent", "burst"), [(1, 1), (2, 1), (3, 2), (24, 12)])
 def test_a_burst_has_half_of_the_concurrent_requests(concurrent, burst):
-    """The others keep the server busy."""
+    """The other half keeps the server busy."""
     loop, bursts = Loop(), Bursts()
     futures = [loop.create_future() for _ in range(burst)]
     for number, future in enumerate(futures, 1):
@@ -66,7 +62,6 @@ def test_a_burst_has_half_of_the_concurrent_requests(concurrent, burst):
 
 @pytest.mark.parametrize(("took", "waits"), [(0.002, 0.002), (30.0, LONGEST)])
 def test_a_response_waits_only_briefly_for_slow_requests(took, waits):
-    """A request that was cancelled meanwhile does not affect the others."""
     loop, bursts = Loop(), Bursts()
     cancelled, other = loop.create_future(), loop.create_future()
     bursts.add(cancelled, RESPONSE, took, 20)
@@ -91,7 +86,6 @@ def receive(wire, data):
 
 
 def test_a_stream_with_few_events_is_never_paused():
-    """Their latency stays as it is."""
     wire = stream(loop := Loop())
     for _ in range(100):
         receive(wire, b"event\n")
@@ -99,8 +93,7 @@ def test_a_stream_with_few_events_is_never_paused():
         loop.wait(0.05)
 
 
-def test_a_busy_stream_rests_until_it_is_quiet_again():
-    """The lines that have arrived are delivered meanwhile."""
+def test_reading_of_a_busy_stream_is_paused_until_it_is_quiet_again():
     wire = stream(loop := Loop())
     receive(wire, b"event\n" * (BUSY_LINES + 1))
     assert (wire.take(), loop.reading) == (b"event", False)
@@ -112,13 +105,13 @@ def test_a_busy_stream_rests_until_it_is_quiet_again():
 
 
 @pytest.mark.parametrize("data", [b"event\n" * (REST_BYTES // 5), b"event\n" * 50 + b"half"], ids=["backlog", "half a line"])
-def test_a_stream_that_is_behind_does_not_rest(data):
-    """Resting would limit its rate."""
+def test_stream_with_a_backlog_is_not_paused(data):
+    """A pause would limit its throughput."""
     receive(stream(loop := Loop()), data)
     assert loop.reading
 
 
-def test_a_rest_does_not_end_before_a_slow_reader_has_caught_up():
+def test_pause_lasts_until_a_slow_reader_has_caught_up():
     """Unread lines must not fill the memory."""
     wire = stream(loop := Loop())
     receive(wire, b"x" * (HELD_BYTES - 1) + b"\n")

@@ -1,4 +1,4 @@
-"""The HTTP client against servers that fail in every way that was seen, on both event loops."""
+"""The HTTP client against failing servers, on asyncio and uvloop."""
 
 import asyncio
 import contextlib
@@ -27,7 +27,7 @@ OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 
 
 def on_both_loops(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
-    """Run a test on asyncio's own loop and on uvloop, whose transports differ in small things."""
+    """Run a test on asyncio's loop and on uvloop, because their transports differ slightly."""
 
     @pytest.mark.parametrize("loop", [asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
     @functools.wraps(test)
@@ -47,7 +47,7 @@ def on_both_loops(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
 
 
 async def read_request(reader: asyncio.StreamReader) -> bytes:
-    """One whole request: head and body."""
+    """Read the headers and the body of one request."""
     head = await reader.readuntil(b"\r\n\r\n")
     for line in head.lower().split(b"\r\n"):
         if line.startswith(b"content-length:"):
@@ -56,7 +56,7 @@ async def read_request(reader: asyncio.StreamReader) -> bytes:
 
 
 class Server:
-    """A server whose connections are handled, in order, by a script: the last entry goes on for all further ones."""
+    """A server with one scripted handler for each connection. The last handler also serves all further connections."""
 
     def __init__(self, *script: Handler, tls: ssl.SSLContext | None = None) -> None:
         self.script = list(script)
@@ -95,12 +95,12 @@ class Server:
                     await writer.wait_closed()
 
     def hear(self, request: bytes) -> None:
-        """Remember a request."""
+        """Record a request."""
         self.requests.append(request)
         self.heard.set()
 
     def answering(self, *answers: bytes, then: bytes | None = None) -> Handler:
-        """Answer the requests of a connection one by one, then close it (or go on with `then`)."""
+        """Send these responses in order. Then close the connection, or keep responding with `then`."""
 
         async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             for answer in answers:
@@ -115,7 +115,7 @@ class Server:
         return handler
 
     def silent(self, *answers: bytes) -> Handler:
-        """Answer some requests, read the next one and never answer it."""
+        """Send these responses, then read one more request and never respond."""
 
         async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             for answer in answers:
@@ -128,7 +128,7 @@ class Server:
         return handler
 
     def dropping(self, *answers: bytes) -> Handler:
-        """Answer some requests, read the next one and close without a byte."""
+        """Send these responses, then read one more request and close the connection."""
 
         async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             for answer in answers:
@@ -142,7 +142,7 @@ class Server:
 
 @contextlib.asynccontextmanager
 async def client(server: Server, **settings: object) -> AsyncIterator[Client]:
-    """A client of that server, closed at the end."""
+    """A client for the server."""
     connecting = {key: settings.pop(key) for key in ("tls", "server_name", "credentials", "prefix") if key in settings}
     made = Client(Endpoint("127.0.0.1", server.port, **connecting), **settings)  # type: ignore[arg-type]
     try:
@@ -152,8 +152,7 @@ async def client(server: Server, **settings: object) -> AsyncIterator[Client]:
 
 
 @on_both_loops
-async def test_a_request_is_sent_whole_and_its_answer_read() -> None:
-    """Method, path below the prefix, query, our headers, the proof and the body arrive; status, headers and body come back."""
+async def test_request_is_sent_and_its_response_is_read() -> None:
     server = Server()
     server.script = [server.answering(b"HTTP/1.1 201 Created\r\nX-One: a\r\nContent-Length: 5\r\n\r\nhello")]
     async with server, client(server, credentials=Bearer("t0ken"), prefix="/base") as http:
@@ -168,8 +167,7 @@ async def test_a_request_is_sent_whole_and_its_answer_read() -> None:
 
 
 @on_both_loops
-async def test_a_connection_is_used_again() -> None:
-    """Ten requests one after another need one connection."""
+async def test_connection_is_reused() -> None:
     server = Server()
     server.script = [server.answering(then=OK)]
     async with server, client(server) as http:
@@ -180,7 +178,6 @@ async def test_a_connection_is_used_again() -> None:
 
 @on_both_loops
 async def test_no_more_connections_are_opened_than_allowed() -> None:
-    """Fifty requests at once share three connections, and all are answered."""
     server = Server()
     server.script = [server.answering(then=OK)]
     async with server, client(server, connections=3) as http:
@@ -197,8 +194,7 @@ async def test_no_more_connections_are_opened_than_allowed() -> None:
     ],
 )
 @on_both_loops
-async def test_every_framing_is_understood(answer: bytes) -> None:
-    """Chunks are joined, and what is only informational is no answer; the connection stays usable."""
+async def test_chunked_and_informational_responses_are_parsed(answer: bytes) -> None:
     server = Server()
     server.script = [server.answering(then=answer)]
     async with server, client(server) as http:
@@ -208,8 +204,7 @@ async def test_every_framing_is_understood(answer: bytes) -> None:
 
 
 @on_both_loops
-async def test_an_answer_without_a_body_is_complete() -> None:
-    """204 and 304 end with their headers."""
+async def test_304_response_ends_with_its_headers() -> None:
     server = Server()
     server.script = [server.answering(then=b"HTTP/1.1 304 Not Modified\r\nETag: x\r\n\r\n")]
     async with server, client(server) as http:
@@ -217,8 +212,7 @@ async def test_an_answer_without_a_body_is_complete() -> None:
 
 
 @on_both_loops
-async def test_a_server_that_closes_after_each_answer_costs_only_connections() -> None:
-    """`Connection: close` is obeyed: the next request opens a new connection, writes too."""
+async def test_connection_close_header_makes_the_next_request_reconnect() -> None:
     server = Server()
     server.script = [server.answering(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")]
     async with server, client(server) as http:
@@ -228,8 +222,7 @@ async def test_a_server_that_closes_after_each_answer_costs_only_connections() -
 
 
 @on_both_loops
-async def test_a_read_on_a_connection_that_was_dropped_is_repeated_once() -> None:
-    """The server closed a kept-alive connection just as the next GET went out: nobody notices."""
+async def test_read_on_a_dropped_connection_is_retried_once() -> None:
     server = Server()
     server.script = [server.dropping(OK), server.answering(then=OK)]
     async with server, client(server) as http:
@@ -241,7 +234,6 @@ async def test_a_read_on_a_connection_that_was_dropped_is_repeated_once() -> Non
 
 @on_both_loops
 async def test_a_read_that_is_dropped_again_is_unavailable() -> None:
-    """One repetition, not a loop."""
     server = Server()
     server.script = [server.dropping(OK), server.dropping()]
     async with server, client(server) as http:
@@ -253,8 +245,8 @@ async def test_a_read_that_is_dropped_again_is_unavailable() -> None:
 
 
 @on_both_loops
-async def test_a_write_that_was_dropped_is_never_repeated() -> None:
-    """It may have been carried out, and says so."""
+async def test_write_on_a_dropped_connection_is_never_retried() -> None:
+    """The server may have executed it."""
     server = Server()
     server.script = [server.dropping(OK), server.answering(then=OK)]
     async with server, client(server) as http:
@@ -277,8 +269,7 @@ async def test_a_write_that_was_dropped_is_never_repeated() -> None:
     ],
 )
 @on_both_loops
-async def test_half_an_answer_is_no_answer(part: bytes, method: str, maybe: bool) -> None:
-    """A cut in the middle is Unavailable, for a write with the remark that it may have been carried out."""
+async def test_incomplete_response_is_unavailable(part: bytes, method: str, maybe: bool) -> None:
     server = Server()
     server.script = [server.answering(part)]
     async with server, client(server) as http:
@@ -290,8 +281,7 @@ async def test_half_an_answer_is_no_answer(part: bytes, method: str, maybe: bool
 
 @pytest.mark.parametrize(("method", "maybe"), [("GET", False), ("PATCH", True)])
 @on_both_loops
-async def test_a_silent_server_is_given_up(method: str, maybe: bool) -> None:
-    """The timeout covers the answer, and connections of the same age are not trusted any more."""
+async def test_request_to_a_silent_server_times_out(method: str, maybe: bool) -> None:
     server = Server()
     server.script = [server.silent(), server.answering(then=OK)]
     async with server, client(server) as http:
@@ -303,7 +293,6 @@ async def test_a_silent_server_is_given_up(method: str, maybe: bool) -> None:
 
 @on_both_loops
 async def test_the_timeout_covers_the_wait_for_a_connection() -> None:
-    """A write that never got a connection was certainly not carried out."""
     server = Server()
     server.script = [server.silent()]
     async with server, client(server, connections=1) as http:
@@ -317,8 +306,8 @@ async def test_the_timeout_covers_the_wait_for_a_connection() -> None:
 
 
 @on_both_loops
-async def test_a_request_that_waits_behind_slow_ones_gets_a_spare_connection(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Writes behind a slow admission webhook do not block other requests, and the spare connections are limited too."""
+async def test_request_that_waits_behind_slow_ones_gets_a_spare_connection(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Writes behind a slow admission webhook must not block other requests."""
     monkeypatch.setattr(client_module, "SPARE_AFTER", 0.0)
     server = Server()
     server.script = [server.silent(), server.answering(then=OK)]
@@ -333,8 +322,7 @@ async def test_a_request_that_waits_behind_slow_ones_gets_a_spare_connection(mon
 
 
 @on_both_loops
-async def test_a_server_that_is_not_there_is_unavailable() -> None:
-    """Nothing was sent, so nothing was done."""
+async def test_refused_connection_is_unavailable() -> None:
     server = Server()
     server.script = [server.silent()]
     async with server:
@@ -346,8 +334,7 @@ async def test_a_server_that_is_not_there_is_unavailable() -> None:
 
 
 @on_both_loops
-async def test_whoever_waits_gets_the_place_of_a_connection_that_broke() -> None:
-    """Broken connections do not use up the pool."""
+async def test_broken_connection_frees_its_slot_for_a_waiting_request() -> None:
     server = Server()
     server.script = [server.dropping(), server.dropping(), server.answering(then=OK)]
     async with server, client(server, connections=1) as http:
@@ -356,8 +343,8 @@ async def test_whoever_waits_gets_the_place_of_a_connection_that_broke() -> None
 
 
 @on_both_loops
-async def test_a_request_that_was_given_up_takes_its_connection_along() -> None:
-    """The late answer must not be taken for the answer to the next request."""
+async def test_cancelled_request_closes_its_connection() -> None:
+    """Otherwise its late response would be read as the response to the next request."""
     server = Server()
     server.script = [server.silent(), server.answering(then=OK)]
     async with server, client(server, connections=1) as http:
@@ -371,8 +358,7 @@ async def test_a_request_that_was_given_up_takes_its_connection_along() -> None:
 
 
 @on_both_loops
-async def test_those_who_give_up_waiting_pass_on_what_they_got() -> None:
-    """Cancelling any waiter at any moment loses no connection."""
+async def test_cancelling_waiting_requests_leaks_no_connection() -> None:
     server = Server()
     server.script = [server.answering(then=OK)]
     async with server, client(server, connections=1) as http:
@@ -387,8 +373,8 @@ async def test_those_who_give_up_waiting_pass_on_what_they_got() -> None:
 
 
 @on_both_loops
-async def test_an_answer_that_nobody_asked_for_ends_the_connection() -> None:
-    """Some servers send 408 on idle connections: it is no answer to what comes next."""
+async def test_unsolicited_response_closes_the_connection() -> None:
+    """Some servers send 408 on idle connections."""
     server = Server()
     server.script = [
         server.answering(OK + b"HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n", then=OK),
@@ -400,12 +386,11 @@ async def test_an_answer_that_nobody_asked_for_ends_the_connection() -> None:
     assert server.connections == 2
 
 
-# The gate.
+# The gate, which returns the remaining time of the replica's Lease
 
 
 @on_both_loops
-async def test_the_gate_is_asked_for_writes_only() -> None:
-    """A reader needs no Lease."""
+async def test_gate_is_checked_only_for_writes() -> None:
     asked: list[str] = []
     server = Server()
     server.script = [server.answering(then=OK)]
@@ -423,8 +408,7 @@ async def test_the_gate_is_asked_for_writes_only() -> None:
 
 @pytest.mark.parametrize("remaining", [0.0, -3.0])
 @on_both_loops
-async def test_a_write_after_the_time_is_not_sent(remaining: float) -> None:
-    """Whoever lost the Lease sends nothing, and the connection stays good."""
+async def test_write_is_not_sent_after_the_lease_has_expired(remaining: float) -> None:
     server = Server()
     server.script = [server.answering(then=OK)]
     async with server, client(server, gate=lambda: remaining) as http:
@@ -438,9 +422,7 @@ async def test_a_write_after_the_time_is_not_sent(remaining: float) -> None:
 
 
 @on_both_loops
-async def test_a_gate_that_raises_lets_nothing_through() -> None:
-    """Its problem is the request's problem."""
-
+async def test_write_is_not_sent_if_the_gate_raises() -> None:
     def gate() -> float | None:
         raise Unavailable("the Lease is not ours")
 
@@ -453,8 +435,8 @@ async def test_a_gate_that_raises_lets_nothing_through() -> None:
 
 
 @on_both_loops
-async def test_a_write_lasts_until_the_gate_closes(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each renewal of the Lease extends it, however little time remained when it was sent."""
+async def test_running_write_is_aborted_only_when_the_lease_expires(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each renewal of the Lease extends the deadline of the write."""
     monkeypatch.setattr(client_module, "GATE_PERIOD", 0.01)
     server, remaining = Server(), [0.001] * 5 + [0.0]
     server.script = [server.silent()]
@@ -508,22 +490,21 @@ async def test_an_urgent_request_does_not_wait_behind_slow_writes() -> None:
         await asyncio.gather(slow, return_exceptions=True)
 
 
-# Credentials.
+# Credentials
 
 
-class Changing:
-    """Credentials that are renewed to the next of a list of tokens; an empty one means that there is none yet."""
+class RotatingCredentials:
+    """Credentials that change to the next token at each renewal. An empty token means that there is none yet."""
 
     def __init__(self, *tokens: str) -> None:
         self.tokens = list(tokens)
         self.refused: list[str | None] = []
 
     def header(self) -> str | None:
-        """The Authorization line."""
         return f"Authorization: {self.tokens[0]}\r\n" if self.tokens[0] else None
 
     async def renew(self, refused: str | None) -> bool:
-        """The next one, if there is one."""
+        """Change to the next token, if there is one."""
         self.refused.append(refused)
         if len(self.tokens) == 1:
             return False
@@ -535,58 +516,54 @@ UNAUTHORIZED = b"HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n"
 
 
 @on_both_loops
-async def test_refused_credentials_are_renewed_once_also_for_a_write() -> None:
-    """A 401 is given before anything is done, so even a write may be sent again, over a new connection."""
+async def test_write_is_retried_once_with_renewed_credentials_after_a_401() -> None:
+    """The server sends 401 before it executes a request, so a write is safe to repeat."""
     server = Server()
     server.script = [server.answering(UNAUTHORIZED, then=UNAUTHORIZED), server.answering(then=OK)]
-    proof = Changing("old", "new")
-    async with server, client(server, credentials=proof) as http:
+    credentials = RotatingCredentials("old", "new")
+    async with server, client(server, credentials=credentials) as http:
         assert (await http.request("PATCH", "/", body=b"x")).status == 200
-    assert proof.refused == ["Authorization: old\r\n"]
+    assert credentials.refused == ["Authorization: old\r\n"]
     assert [b"Authorization: old" in request for request in server.requests] == [True, False]
     assert server.connections == 2
 
 
 @pytest.mark.parametrize("tokens", [("old",), ("old", "bad", "worse")])
 @on_both_loops
-async def test_credentials_that_stay_refused_are_an_answer(tokens: tuple[str, ...]) -> None:
-    """No second renewal: the caller sees the 401."""
+async def test_second_401_is_returned_to_the_caller(tokens: tuple[str, ...]) -> None:
     server = Server()
     server.script = [server.answering(then=UNAUTHORIZED)]
-    async with server, client(server, credentials=Changing(*tokens)) as http:
+    async with server, client(server, credentials=RotatingCredentials(*tokens)) as http:
         assert (await http.request("GET", "/")).status == 401
     assert len(server.requests) == min(len(tokens), 2)
 
 
 @on_both_loops
 async def test_credentials_that_expired_are_renewed_before_anything_is_sent() -> None:
-    """`header` has none, so `renew` is asked first."""
     server = Server()
     server.script = [server.answering(then=OK)]
-    proof = Changing("", "new")
-    async with server, client(server, credentials=proof) as http:
+    credentials = RotatingCredentials("", "new")
+    async with server, client(server, credentials=credentials) as http:
         await http.request("GET", "/")
-    assert proof.refused == [None]
+    assert credentials.refused == [None]
     assert b"Authorization: new" in server.requests[0]
 
 
 @on_both_loops
 async def test_without_any_credentials_nothing_is_sent() -> None:
-    """Renewing gave none either."""
     server = Server()
     server.script = [server.answering(then=OK)]
-    async with server, client(server, credentials=Changing("")) as http:
+    async with server, client(server, credentials=RotatingCredentials("")) as http:
         with pytest.raises(Unavailable, match="no valid credentials"):
             await http.request("GET", "/")
     assert server.requests == []
 
 
-def test_a_token_is_not_shown() -> None:
-    """Whoever prints an endpoint does not print its token."""
+def test_repr_of_an_endpoint_does_not_contain_the_token() -> None:
     assert "t0ken" not in repr(Endpoint("host", 443, credentials=Bearer("t0ken")))
 
 
-# What cannot be written as HTTP.
+# Invalid requests
 
 
 @pytest.mark.parametrize(
@@ -603,8 +580,7 @@ def test_a_token_is_not_shown() -> None:
     ],
 )
 @on_both_loops
-async def test_nothing_can_be_smuggled_into_a_request(path: str, query: str, headers: str) -> None:
-    """Line breaks, blanks and foreign letters in paths and headers are refused before a byte is sent."""
+async def test_invalid_characters_in_path_query_or_headers_are_refused(path: str, query: str, headers: str) -> None:
     http = Client(Endpoint("127.0.0.1", 1))
     with pytest.raises(Invalid):
         await http.request("GET", path, query=query, headers=headers)
@@ -613,12 +589,11 @@ async def test_nothing_can_be_smuggled_into_a_request(path: str, query: str, hea
 
 
 @pytest.mark.parametrize(("host", "authority"), [("10.0.0.1", "10.0.0.1:6443"), ("fd00::1", "[fd00::1]:6443"), ("k", "k:6443")])
-def test_an_address_is_written_as_a_url_wants_it(host: str, authority: str) -> None:
-    """IPv6 goes into brackets."""
+def test_authority_has_brackets_only_for_ipv6(host: str, authority: str) -> None:
     assert Endpoint(host, 6443).authority == authority
 
 
-# Streams.
+# Streams
 
 HEAD = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 END = b"0\r\n\r\n"
@@ -630,14 +605,13 @@ def chunk(data: bytes) -> bytes:
 
 
 async def gather(stream: Stream, into: list[bytes]) -> None:
-    """Take line after line, so that what came before a problem is kept."""
+    """Append the lines one by one, to keep those that arrive before an error."""
     async for line in stream:
-        into.append(line)  # noqa: PERF401 - a comprehension would lose it
+        into.append(line)  # noqa: PERF401 - a comprehension would lose the lines
 
 
 @on_both_loops
-async def test_a_stream_gives_line_after_line() -> None:
-    """Lines are what stands between line ends, however the chunks cut them; the last needs no line end."""
+async def test_stream_yields_lines_regardless_of_chunk_boundaries() -> None:
     server = Server()
     server.script = [server.answering(HEAD + chunk(b"one\ntw") + chunk(b"o\n\nthree\nfo") + chunk(b"ur") + END)]
     async with server, client(server) as http, http.stream("/watch", query="watch=1") as stream:
@@ -648,7 +622,6 @@ async def test_a_stream_gives_line_after_line() -> None:
 
 @on_both_loops
 async def test_a_line_may_have_many_megabytes() -> None:
-    """Nothing limits a line, and reading stops while nobody takes the lines."""
     big = b"x" * 5_000_000
     server = Server()
     body = b"".join(chunk(big[start : start + 60_000]) for start in range(0, len(big), 60_000))
@@ -659,8 +632,7 @@ async def test_a_line_may_have_many_megabytes() -> None:
 
 
 @on_both_loops
-async def test_many_small_lines_pass_a_slow_reader_whole() -> None:
-    """Backpressure loses and reorders nothing."""
+async def test_backpressure_loses_and_reorders_no_line() -> None:
     lines = [f"{number}".encode() * 20 for number in range(40_000)]
     text = b"\n".join(lines) + b"\n"
     server = Server()
@@ -675,8 +647,7 @@ async def test_many_small_lines_pass_a_slow_reader_whole() -> None:
 
 
 @on_both_loops
-async def test_a_stream_that_is_cut_gives_no_half_line() -> None:
-    """What came whole is given out, then the cut is a problem."""
+async def test_interrupted_stream_yields_no_partial_line() -> None:
     server = Server()
     server.script = [server.answering(HEAD + chunk(b"one\nhal"))]
     got: list[bytes] = []
@@ -687,8 +658,7 @@ async def test_a_stream_that_is_cut_gives_no_half_line() -> None:
 
 
 @on_both_loops
-async def test_a_silent_stream_is_given_up() -> None:
-    """No byte for `read_timeout` seconds means that the wire is dead, although nobody closed it."""
+async def test_silent_stream_times_out() -> None:
     server = Server()
 
     async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -705,8 +675,7 @@ async def test_a_silent_stream_is_given_up() -> None:
 
 
 @on_both_loops
-async def test_a_stream_needs_its_headers_in_time() -> None:
-    """The first timeout is that of any request."""
+async def test_stream_times_out_without_response_headers() -> None:
     server = Server()
     server.script = [server.silent()]
     async with server, client(server) as http:
@@ -717,8 +686,7 @@ async def test_a_stream_needs_its_headers_in_time() -> None:
 
 @pytest.mark.parametrize("part", [b"", b"HTTP/1.1 200", b"hello\r\n\r\n"])
 @on_both_loops
-async def test_a_stream_that_does_not_begin_is_unavailable(part: bytes) -> None:
-    """Closed before the headers were there, or no HTTP at all."""
+async def test_stream_with_incomplete_or_invalid_headers_is_unavailable(part: bytes) -> None:
     server = Server()
     server.script = [server.answering(part)]
     async with server, client(server) as http:
@@ -728,8 +696,7 @@ async def test_a_stream_that_does_not_begin_is_unavailable(part: bytes) -> None:
 
 
 @on_both_loops
-async def test_a_refused_stream_can_be_read_for_its_reason() -> None:
-    """An answer with an error has a body like any other."""
+async def test_error_body_of_a_refused_stream_can_be_read() -> None:
     server = Server()
     server.script = [server.answering(b"HTTP/1.1 410 Gone\r\nRetry-After: 1\r\nContent-Length: 9\r\n\r\ntoo\nold\n\n")]
     async with server, client(server) as http, http.stream("/") as stream:
@@ -739,16 +706,14 @@ async def test_a_refused_stream_can_be_read_for_its_reason() -> None:
 
 @on_both_loops
 async def test_a_stream_renews_refused_credentials_once() -> None:
-    """As requests do."""
     server = Server()
     server.script = [server.answering(UNAUTHORIZED), server.answering(HEAD + chunk(b"one\n") + END)]
-    async with server, client(server, credentials=Changing("old", "new")) as http, http.stream("/") as stream:
+    async with server, client(server, credentials=RotatingCredentials("old", "new")) as http, http.stream("/") as stream:
         assert [line async for line in stream] == [b"one"]
 
 
 @on_both_loops
-async def test_streams_do_not_take_the_places_of_requests() -> None:
-    """With one connection for requests and two streams open, a request still goes through."""
+async def test_streams_do_not_count_towards_the_connection_limit() -> None:
     server = Server()
 
     async def endless(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -763,7 +728,6 @@ async def test_streams_do_not_take_the_places_of_requests() -> None:
 
 @on_both_loops
 async def test_leaving_a_stream_closes_its_connection() -> None:
-    """The server sees the end at once; it would go on sending otherwise."""
     server = Server()
     closed = asyncio.Event()
 
@@ -783,12 +747,11 @@ async def test_leaving_a_stream_closes_its_connection() -> None:
         await asyncio.wait_for(closed.wait(), scaled(2))
 
 
-# The end.
+# Closing the client
 
 
 @on_both_loops
 async def test_closing_lets_requests_finish_and_refuses_new_ones() -> None:
-    """What is under way gets its answer, what comes later is told."""
     server = Server()
     release = asyncio.Event()
 
@@ -816,8 +779,7 @@ async def test_closing_lets_requests_finish_and_refuses_new_ones() -> None:
 
 
 @on_both_loops
-async def test_closing_ends_streams_and_what_takes_too_long() -> None:
-    """Readers of streams get a problem instead of waiting for ever."""
+async def test_closing_aborts_streams_and_requests_that_exceed_the_grace_period() -> None:
     server = Server()
 
     async def endless(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -847,12 +809,12 @@ async def test_closing_ends_streams_and_what_takes_too_long() -> None:
         assert caught.value.maybe_done
 
 
-# TLS.
+# TLS
 
 
 @pytest.fixture(scope="module")
 def certificates(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A CA of the tests' own (`ca.pem`), with a certificate for `server.test` and one for a client."""
+    """A test CA (`ca.pem`), with certificates for `server.test` and for a client."""
     folder = tmp_path_factory.mktemp("certificates")
 
     def openssl(*arguments: str) -> None:
@@ -869,7 +831,7 @@ def certificates(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def serving(certificates: Path, *, ask: bool = False) -> ssl.SSLContext:
-    """The server's side of TLS; `ask` for a client certificate."""
+    """The server's TLS context. With `ask`, it requires a client certificate."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificates / "server.test.pem", certificates / "server.test.key")
     if ask:
@@ -879,15 +841,14 @@ def serving(certificates: Path, *, ask: bool = False) -> ssl.SSLContext:
 
 
 def trusting(certificates: Path) -> ssl.SSLContext:
-    """The client's side of TLS."""
+    """The client's TLS context."""
     context = ssl.create_default_context(cafile=str(certificates / "ca.pem"))
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context
 
 
 @on_both_loops
-async def test_requests_and_streams_go_over_tls(certificates: Path) -> None:
-    """The certificate's name may differ from the address, as `tls-server-name` says."""
+async def test_requests_and_streams_work_over_tls(certificates: Path) -> None:
     server = Server(tls=serving(certificates))
     server.script = [server.answering(then=OK), server.answering(HEAD + chunk(b"one\n") + END)]
     async with server, client(server, tls=trusting(certificates), server_name="server.test") as http:
@@ -901,7 +862,6 @@ async def test_requests_and_streams_go_over_tls(certificates: Path) -> None:
 @pytest.mark.filterwarnings("ignore::ResourceWarning")  # asyncio's own server leaves a transport after a failed handshake
 @on_both_loops
 async def test_a_server_with_another_name_is_not_trusted(certificates: Path) -> None:
-    """The message says what is wrong with the certificate; nothing was sent."""
     server = Server(tls=serving(certificates))
     server.script = [server.answering(then=OK)]
     async with server, client(server, tls=trusting(certificates), server_name="other.test") as http:
@@ -912,8 +872,7 @@ async def test_a_server_with_another_name_is_not_trusted(certificates: Path) -> 
 
 
 @on_both_loops
-async def test_a_client_certificate_is_shown(certificates: Path) -> None:
-    """A server that asks for one gets it."""
+async def test_client_certificate_is_presented(certificates: Path) -> None:
     server = Server(tls=serving(certificates, ask=True))
     server.script = [server.answering(then=OK)]
     context = trusting(certificates)
@@ -923,8 +882,7 @@ async def test_a_client_certificate_is_shown(certificates: Path) -> None:
 
 
 @on_both_loops
-async def test_a_tls_connection_that_is_dropped_is_like_any_other(certificates: Path) -> None:
-    """The rules about repeating do not depend on the wire."""
+async def test_dropped_tls_connection_follows_the_same_retry_rules(certificates: Path) -> None:
     server = Server(tls=serving(certificates))
     server.script = [
         server.dropping(OK),
@@ -940,7 +898,7 @@ async def test_a_tls_connection_that_is_dropped_is_like_any_other(certificates: 
 
 
 def cancel_on_connecting(monkeypatch: pytest.MonkeyPatch, wire: type[asyncio.Protocol], task: "asyncio.Task[Any]") -> None:
-    """Cancel a task when its connection is open and it has not been told so yet."""
+    """Cancel a task after its connection opens, but before the task resumes."""
     made = wire.connection_made
 
     def cancelling(protocol: asyncio.Protocol, transport: asyncio.BaseTransport) -> None:
@@ -951,8 +909,8 @@ def cancel_on_connecting(monkeypatch: pytest.MonkeyPatch, wire: type[asyncio.Pro
 
 
 @on_both_loops
-async def test_a_request_that_is_cancelled_as_it_connects_gives_its_place_back(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Without TLS, uvloop closes such a connection and does not say so."""
+async def test_request_cancelled_while_connecting_frees_its_slot(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without TLS, uvloop closes such a connection without calling `connection_lost`."""
     server = Server()
     server.script = [server.answering(then=OK)]
     async with server, client(server, connections=1) as http:
@@ -964,10 +922,10 @@ async def test_a_request_that_is_cancelled_as_it_connects_gives_its_place_back(m
 
 
 @on_both_loops
-async def test_a_stream_that_is_cancelled_as_it_connects_waits_for_no_server(
+async def test_stream_cancelled_while_connecting_does_not_wait_for_the_tls_shutdown(
     certificates: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A loop alone would keep the socket until the server has answered the end of TLS, and could not be closed before."""
+    """By default, the event loop keeps the socket open until the server confirms the shutdown."""
     ended = asyncio.Event()
     monkeypatch.setattr(Lines, "connection_lost", lambda *_: ended.set())
     context = serving(certificates)
@@ -978,7 +936,7 @@ async def test_a_stream_that_is_cancelled_as_it_connects_waits_for_no_server(
         cancel_on_connecting(monkeypatch, Lines, opening)
         accepted, _ = await asyncio.to_thread(listener.accept)
         with context.wrap_socket(accepted, server_side=True, do_handshake_on_connect=False) as silent:
-            with contextlib.suppress(ssl.SSLEOFError, ConnectionError):  # the client may hang up before its last word is sent
+            with contextlib.suppress(ssl.SSLEOFError, ConnectionError):  # the client may disconnect before the handshake ends
                 await asyncio.to_thread(silent.do_handshake)
             with pytest.raises(asyncio.CancelledError):
                 await opening
@@ -987,7 +945,6 @@ async def test_a_stream_that_is_cancelled_as_it_connects_waits_for_no_server(
 
 @on_both_loops
 async def test_no_spare_connection_is_opened_behind_a_request_that_is_not_slow(monkeypatch: pytest.MonkeyPatch) -> None:
-    """All parents share the connections, however many of their requests wait."""
     monkeypatch.setattr(client_module, "SPARE_AFTER", 3600.0)
     server = Server()
     server.script = [server.silent()]

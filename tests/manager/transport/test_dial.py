@@ -14,10 +14,9 @@ IDLE = getattr(socket, "TCP_KEEPIDLE", None) or socket.TCP_KEEPALIVE
 
 
 class Probe(asyncio.Protocol):
-    """Remembers its transport."""
+    """A protocol that stores its transport."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Remember it."""
         self.transport = transport
 
 

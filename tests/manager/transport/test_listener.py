@@ -1,4 +1,4 @@
-"""IPv4 and IPv6. Sockets for all addresses are only bound, and nothing connects to them."""
+"""Listening and connecting with IPv4 and IPv6."""
 
 import errno
 import socket
@@ -25,7 +25,7 @@ def test_one_socket_serves_both_ip_families() -> None:
 
 @pytest.mark.parametrize("supported", [False, True], ids=["no IPv6 in the kernel", "IPv6 is disabled"])
 def test_a_host_without_ipv6_listens_on_ipv4(monkeypatch: pytest.MonkeyPatch, *, supported: bool) -> None:
-    """A disabled IPv6 may show only when the socket is bound."""
+    """If IPv6 is disabled, the error may occur only when the socket is bound."""
     create = socket.create_server
 
     def only_ipv4(address: tuple[str, int], **options: Any) -> socket.socket:

@@ -1,4 +1,4 @@
-"""The rules that choose a proxy. No test here opens a connection."""
+"""The rules that select a proxy from the environment."""
 
 import pytest
 
@@ -49,7 +49,7 @@ def test_no_proxy_follows_the_rules_of_go(rules: str, direct: str, proxied: str)
     ],
 )
 def test_the_variable_depends_on_the_scheme(scheme: str, environment: dict[str, str], host: str | None) -> None:
-    """The upper-case name wins."""
+    """The upper-case variable takes precedence."""
     proxy = chosen(f"{scheme}://a.test", **environment)
     assert (proxy and proxy.url.host) == host
 
@@ -62,14 +62,12 @@ def test_the_variable_depends_on_the_scheme(scheme: str, environment: dict[str, 
         ("socks5h://a%40b:c@d@[fd00::1]", Url("socks5h", "fd00::1", 1080, username=b"a@b", password=b"c@d")),
     ],
 )
-def test_a_proxy_url_has_defaults(text: str, url: Url) -> None:
-    """The scheme and the port are optional."""
+def test_scheme_and_port_of_a_proxy_url_are_optional(text: str, url: Url) -> None:
     assert parse_proxy(text, "HTTPS_PROXY").url == url
 
 
 @pytest.mark.parametrize("text", ["ftp://u:{}@p", "http://u:{}", "http://{}:1/x@p", "u:{}#@p", "http://u:{}@[p", "u:{}@a b"])
 def test_an_invalid_proxy_url_is_not_quoted(text: str) -> None:
-    """The message names the variable."""
     with pytest.raises(Invalid, match="HTTPS_PROXY is not a valid proxy URL") as caught:
         chosen("https://a.test", HTTPS_PROXY=text.format("s3cr3t"))
     assert "s3cr3t" not in caught.value.message

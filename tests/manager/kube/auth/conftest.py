@@ -28,7 +28,7 @@ def tls() -> ssl.SSLContext:
 
 @pytest.fixture(scope="module")
 def echo_host(tls: ssl.SSLContext) -> Iterator[Host]:
-    """The server that stands for the API server."""
+    """The server that replaces the API server."""
     with served(echo, tls) as host:
         yield host
 

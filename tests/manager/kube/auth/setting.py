@@ -117,7 +117,7 @@ def shown(error: BaseException | None) -> str:
 
 
 async def ask_kubectl(kubectl: Path, paths: str) -> dict[str, Any]:
-    """The `Ask` of kubectl."""
+    """Send the request with kubectl."""
     command = ("env", f"KUBECONFIG={paths}", str(kubectl), "get", "--raw", "/echo")
     process = await asyncio.create_subprocess_exec(*command, stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE)
     output, _ = await process.communicate()

@@ -95,7 +95,7 @@ async def test_a_syntax_error_is_not_quoted(setting: Setting, line: str) -> None
 
 @pytest.mark.parametrize("content", [f"users:\n- token: {CANARY}", json.dumps({"token": CANARY}), CANARY * 50])
 async def test_a_kubeconfig_in_place_of_its_path_is_not_quoted(content: str) -> None:
-    """The last one looks like base64."""
+    """The last value looks like base64."""
     with pytest.raises(Invalid, match="instead of a path") as caught:
         await load(content)
     assert CANARY not in shown(caught.value)
@@ -116,10 +116,9 @@ async def test_a_kubeconfig_in_place_of_its_path_is_not_quoted(content: str) -> 
         ({}, "", {"command": f"./missing --token={CANARY}"}, "No such file"),
     ],
 )
-async def test_a_failed_plugin_is_not_quoted(
+async def test_error_of_a_failed_plugin_shows_no_output_arguments_or_variables(
     setting: Setting, status: dict[str, Any], script: str, fields: dict[str, Any], words: str
 ) -> None:
-    """Neither its output nor its arguments and variables are shown."""
     user = setting.plugin(status, script, args=[CANARY], env=[{"name": "A", "value": CANARY}], **fields)
     with pytest.raises(Problem, match=f"user 'u': .*{words}") as caught:
         await load(setting.config(user))

@@ -32,14 +32,13 @@ BUNDLES = {
 
 @pytest.mark.parametrize("name", BUNDLES)
 async def test_a_ca_bundle_is_trusted(setting: Setting, ask: Ask, name: str) -> None:
-    """The file's path is relative to the kubeconfig."""
     setting.file("ca.crt", BUNDLES[name])
     assert await ask(setting.config(cluster={"certificate-authority-data": None, "certificate-authority": "ca.crt"})) == TOKEN
 
 
 @pytest.mark.parametrize("cluster", [{"certificate-authority-data": encoded(OTHER.certificate)}, {"tls-server-name": "x.test"}])
 async def test_another_ca_or_name_is_not_trusted(setting: Setting, copyhold: Ask, cluster: dict[str, str]) -> None:
-    """The system's roots do not count if the cluster has a CA."""
+    """The system's root CAs are not used if the cluster has a CA."""
     setting.file("roots", ROOT.certificate)
     with pytest.raises(Unavailable, match="not trusted"):
         await copyhold(setting.config(cluster=cluster))
@@ -72,7 +71,6 @@ FILES: dict[str, Callable[[Setting], str]] = {
 
 @pytest.mark.parametrize("name", FILES)
 async def test_files_are_read_and_merged(setting: Setting, ask: Ask, name: str) -> None:
-    """Each form selects the same token."""
     assert await ask(FILES[name](setting)) == TOKEN
 
 
@@ -112,14 +110,12 @@ USERS: dict[str, tuple[Callable[[Setting], dict[str, Any]], dict[str, str]]] = {
 
 
 @pytest.mark.parametrize("name", USERS)
-async def test_a_user_sends_these_credentials(setting: Setting, ask: Ask, name: str) -> None:
-    """The server reports what it received."""
+async def test_each_kind_of_user_sends_the_expected_credentials(setting: Setting, ask: Ask, name: str) -> None:
     user, expected = USERS[name]
     assert await ask(setting.config(user(setting))) == expected
 
 
 async def test_a_plugin_receives_the_cluster_info(setting: Setting, ask: Ask) -> None:
-    """It includes the cluster's extension for exec plugins."""
     user = setting.plugin({"token": "t"}, 'printenv KUBERNETES_EXEC_INFO > "$0.json"', provideClusterInfo=True)
     await ask(setting.config(user, {"extensions": [{"name": plugin.EXTENSION, "extension": {"audience": 1}}]}))
     cluster = setting.document()["clusters"][0]["cluster"] | {"config": {"audience": 1}}
@@ -128,20 +124,19 @@ async def test_a_plugin_receives_the_cluster_info(setting: Setting, ask: Ask) ->
 
 
 async def test_a_missing_plugin_shows_its_install_hint(setting: Setting) -> None:
-    """Control characters do not reach the terminal."""
     with pytest.raises(Invalid, match=r"user 'u': `exec.command` 'no-such-plugin' cannot be run .* Run \[1mbrew install$"):
         await load(setting.config(setting.plugin({}, command="no-such-plugin", installHint="Run\n\x1b[1mbrew install")))
 
 
-async def test_a_plugin_that_hangs_is_ended(setting: Setting, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Its child keeps stdout open for as long as this process reads it."""
+async def test_plugin_that_hangs_times_out(setting: Setting, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The plugin's child process keeps stdout open."""
     monkeypatch.setattr(plugin, "EXEC_TIMEOUT", 0.05)
     with pytest.raises(Unavailable, match="did not finish"):
         await load(setting.config(setting.plugin({}, "(while echo; do sleep 0.1; done)")))
 
 
 async def test_as_is_refused_where_requests_impersonate_a_service_account(setting: Setting) -> None:
-    """Ignoring it would use more permissions than the user intends. `--as` replaces it."""
+    """Ignoring `as` would use more permissions than the user intends."""
     path = setting.config({"token": "t", "as": "eve"})
     with pytest.raises(Invalid, match="user 'u': `as` cannot be used with this command"):
         await load(path)
@@ -154,7 +149,6 @@ async def _credentials(path: str, time: list[float]) -> Kubeconfig:
 
 
 async def test_a_token_file_is_read_again_without_a_401(setting: Setting) -> None:
-    """The old token is used until then."""
     time = [0.0]
     credentials = await _credentials(setting.config({"tokenFile": setting.file("token", "old")}), time)
     setting.file("token", "new")

@@ -40,7 +40,10 @@ def as_json(status: int = 200, **body: Any) -> Answer:
 
 @dataclass
 class Issuer:
-    """Accepts each refresh token once. `secret` is expected in the header; without one, `client_id` is expected in the form."""
+    """An issuer that accepts each refresh token once.
+
+    It expects `secret` in the header. Without a secret, it expects `client_id` in the form.
+    """
 
     port: int = 0
     secret: str = ""
@@ -49,7 +52,6 @@ class Issuer:
     refreshes: int = 0
 
     def __call__(self, request: Request) -> Answer:
-        """Respond to a request."""
         form = dict(parse_qsl(request.rfile.read(int(request.headers.get("Content-Length", 0))).decode()))
         self.forms += [form] if form else []
         if request.path in self.special:
@@ -92,7 +94,7 @@ def saved(path: str) -> dict[str, str]:
 
 @pytest.mark.parametrize("secret", ["", CANARY])
 async def test_an_expired_token_is_refreshed_once_and_saved(setting: Setting, issuer: Issuer, ask: Ask, secret: str) -> None:
-    """A public client has no secret. The kubeconfig is a link, and stays one."""
+    """A public client has no secret. The kubeconfig is a symlink, and must remain one."""
     issuer.secret = secret
     target, link = setting.config(issuer.user({"client-secret": secret})), setting.folder / "link"
     link.symlink_to(target)
@@ -172,13 +174,13 @@ async def test_a_failure_behind_a_proxy_names_its_cause(
 
 
 async def test_redirects_on_the_issuer_are_followed(setting: Setting, issuer: Issuer, ask: Ask) -> None:
-    """Both the discovery and the token request are redirected."""
     issuer.special = {DISCOVERY: Answer(302, headers={"Location": "/a"}), "/token": Answer(307, headers={"Location": "/b"})}
     assert await ask(setting.config(issuer.user())) == ACCEPTED
 
 
-async def test_the_refresh_token_goes_to_no_other_server(setting: Setting, issuer: Issuer, tls: SSLContext) -> None:
-    """Neither a token endpoint without TLS nor a redirect receives it."""
+async def test_refresh_token_is_not_sent_without_tls_or_to_another_server(
+    setting: Setting, issuer: Issuer, tls: SSLContext
+) -> None:
     with served(issuer) as plain, served(issuer, tls) as other:
         for special in (
             {DISCOVERY: as_json(token_endpoint=f"http://127.0.0.1:{plain.port}/token")},
@@ -192,7 +194,7 @@ async def test_the_refresh_token_goes_to_no_other_server(setting: Setting, issue
 
 
 async def test_a_rotated_refresh_token_is_saved_without_an_id_token(setting: Setting, issuer: Issuer) -> None:
-    """The old one is no longer valid."""
+    """The old refresh token is no longer valid."""
     issuer.special = {"/token": as_json(refresh_token="new")}
     path = setting.config(issuer.user())
     with pytest.raises(Invalid, match="scope `openid`"):
@@ -221,7 +223,6 @@ async def test_a_rotated_refresh_token_is_saved_without_an_id_token(setting: Set
 async def test_a_failed_refresh_quotes_no_token(
     setting: Setting, issuer: Issuer, changes: dict[str, Any], special: dict[str, Answer], kind: type[Problem], words: str
 ) -> None:
-    """The message names the file, the user and the cause."""
     issuer.special = special
     path = setting.config(issuer.user(changes))
     with pytest.raises(kind, match=f"{path}: user 'u': .*{words}") as caught:

@@ -36,10 +36,9 @@ async def watch(endpoint: Endpoint) -> bytes:
 
 @pytest.mark.parametrize("host", ["api.example.test", "127.0.0.1", "[::1]"])
 @pytest.mark.parametrize("scheme", METHODS)
-async def test_proxy_url_is_used(
+async def test_proxy_url_is_used_even_for_loopback_and_with_no_proxy(
     setting: Setting, ask: Ask, tls: SSLContext, scheme: str, host: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It also applies to loopback, and the environment does not override it."""
     monkeypatch.setenv("NO_PROXY", "*")
     async with forward_proxy(LOGIN, tls if scheme == "https" else None) as proxy:
         cluster = {"server": f"https://{host}:{setting.port}", "proxy-url": f"{scheme}://{IN_URL}@127.0.0.1:{proxy.port}"}
@@ -49,7 +48,6 @@ async def test_proxy_url_is_used(
 
 @pytest.mark.parametrize("name", ["HTTPS_PROXY", "https_proxy"])
 async def test_the_environment_selects_a_proxy(setting: Setting, ask: Ask, name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The proxy resolves the name."""
     async with forward_proxy() as proxy:
         monkeypatch.setenv(name, f"http://127.0.0.1:{proxy.port}")
         assert await ask(setting.config(cluster={"server": f"https://api.example.test:{setting.port}"})) == TOKEN
@@ -99,10 +97,9 @@ def test_a_pod_watches_through_a_proxy(
         ),
     ],
 )
-async def test_a_proxy_failure_names_the_proxy(
+async def test_proxy_error_names_the_proxy_but_not_its_password(
     setting: Setting, copyhold: Ask, url: str, cluster: dict[str, str], words: str
 ) -> None:
-    """Its password is not shown, even if the proxy repeats it."""
     async with forward_proxy(LOGIN) as proxy:
         with pytest.raises(Unavailable, match=words) as caught:
             await copyhold(setting.config(cluster=cluster | {"proxy-url": url.format(CANARY, proxy.port, setting.port)}))
@@ -118,8 +115,7 @@ async def test_a_socks_password_may_be_empty_or_not_ascii(setting: Setting, copy
     assert proxy.asked == ["SOCKS 127.0.0.1"]
 
 
-async def test_an_https_proxy_is_verified(setting: Setting, tls: SSLContext) -> None:
-    """An untrusted proxy receives no password."""
+async def test_untrusted_https_proxy_receives_no_request(setting: Setting, tls: SSLContext) -> None:
     async with forward_proxy(LOGIN, tls) as proxy:
         url = f"https://{IN_URL}@127.0.0.1:{proxy.port}"
         endpoint = await load(
@@ -132,7 +128,6 @@ async def test_an_https_proxy_is_verified(setting: Setting, tls: SSLContext) -> 
 
 @pytest.mark.parametrize("scheme", ["http", "socks5"])
 async def test_an_api_server_is_reached_through_a_proxy(server: Access, tmp_path: Path, scheme: str) -> None:
-    """The server accepts the kubeconfig's impersonation, and the requests share one tunnel."""
     path = server.kubeconfig(tmp_path / "config", as_user="eve", groups=["auditors"])
     document = yaml.safe_load(path.read_text())
     async with forward_proxy() as proxy:

@@ -24,7 +24,7 @@ CA_FILE = {"certificate-authority-data": None, "certificate-authority": "ca.crt"
 
 @pytest.fixture
 def expired() -> list[bytes]:
-    """The users whom the server of `strict` refuses."""
+    """The users that the server of `strict` refuses."""
     return []
 
 
@@ -51,13 +51,13 @@ async def connected(endpoint: Endpoint) -> AsyncIterator[Client]:
 
 
 async def write(client: Client, *, urgent: bool = False) -> bytes:
-    """What the server reports for a write."""
+    """Send a write, and return the credentials that the server saw."""
     URGENT.set(urgent)
     return (await client.request("POST", "/")).body
 
 
 async def watch(client: Client) -> bytes:
-    """What the server reports for a stream, which always opens a connection."""
+    """Open a stream, which always uses a new connection, and return the credentials that the server saw."""
     async with client.stream("/") as stream:
         return await stream.read()
 
@@ -84,10 +84,9 @@ async def test_no_request_fails_after_a_certificate_is_renewed(strict: Setting, 
     ids=["old key", "truncated", "empty"],
 )
 @pytest.mark.parametrize("source", ["files", "data"])
-async def test_a_half_written_pair_replaces_nothing(
+async def test_partly_written_certificate_does_not_replace_the_old_one(
     strict: Setting, expired: list[bytes], half: Pair, source: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """The old pair works until it expires. The failure is transient, and is logged once."""
     async with connected(await load(strict.certified(ALICE, source))) as client:
         strict.certified(half, source)
         with pytest.raises(Unavailable):
@@ -105,8 +104,6 @@ async def test_a_half_written_pair_replaces_nothing(
 @pytest.mark.parametrize("send", [write, watch])
 @pytest.mark.parametrize("source", ["pod", "file", "data", "http proxy", "https proxy"])
 def test_a_rotated_ca_is_read_when_the_server_is_not_trusted(setting: Setting, tls: SSLContext, source: str, send, run) -> None:
-    """The first request after the rotation succeeds."""
-
     async def rotate() -> None:
         async with forward_proxy(b"", tls if source == "https proxy" else None) as proxy:
 
@@ -130,7 +127,6 @@ def test_a_rotated_ca_is_read_when_the_server_is_not_trusted(setting: Setting, t
 async def test_only_a_valid_ca_of_the_same_server_replaces_the_ca(
     setting: Setting, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """After that, the old CA is no longer trusted."""
     monkeypatch.setattr(renewal, "REREAD", 0)
     field = "certificate-authority-data"
     other = {field: encoded(OTHER.certificate)}
@@ -145,10 +141,9 @@ async def test_only_a_valid_ca_of_the_same_server_replaces_the_ca(
 
 
 @pytest.mark.parametrize("content", ["", " \n", "\0\0", None])
-async def test_a_broken_token_file_replaces_no_token(
+async def test_broken_token_file_does_not_replace_the_old_token(
     setting: Setting, content: str | None, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """In a Pod, in a kubeconfig, and in a kubeconfig that also has an older `token`."""
     path = setting.folder / setting.file("token", "works")
     pod = TokenFile(path)
     working = pod.header()

@@ -33,15 +33,15 @@ HTTP, INSECURE = {"server": "http://127.0.0.1:1"}, {"insecure-skip-tls-verify": 
     ],
 )
 async def test_the_library_logs_a_warning(setting: Setting, user: dict, cluster: dict, words: str, caplog) -> None:
-    """Only for the settings that kubectl handles differently."""
+    """Only the settings that kubectl handles differently cause a warning."""
     async with connect(setting.config(user, cluster)):
         assert [(each.name, each.levelname) for each in caplog.records] == [("copyhold", "WARNING")] * bool(words)
     assert words in caplog.text
     assert CANARY not in caplog.text
 
 
-async def test_the_controller_logs_it_once(setting: Setting) -> None:
-    """The thread of the Leases loads the kubeconfig too."""
+async def test_controller_logs_the_warning_once(setting: Setting) -> None:
+    """The thread that renews the Leases also loads the kubeconfig."""
     configure(stream=(log := io.StringIO()))
     for _ in range(2):
         await load(setting.config(cluster=HTTP))
@@ -49,8 +49,7 @@ async def test_the_controller_logs_it_once(setting: Setting) -> None:
 
 
 @pytest.mark.usefixtures("crds")
-def test_a_command_prints_it_and_continues(server: Access, tmp_path: Path) -> None:
-    """On standard error."""
+def test_command_prints_the_warning_and_continues(server: Access, tmp_path: Path) -> None:
     path = server.kubeconfig(tmp_path / "config")
     config = json.loads(path.read_text())
     config["clusters"][0]["cluster"] |= INSECURE
