@@ -1,4 +1,4 @@
-"""What tests of the deployment share: the program helm, and the chart as it renders."""
+"""The `helm` fixture of the deployment tests."""
 
 import pytest
 
@@ -9,5 +9,5 @@ from tests.support.required_programs import found
 
 @pytest.fixture(scope="session")
 def helm(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory) -> Helm:
-    """The program, found or built; without it the test is skipped, and in CI it fails."""
+    """The helm program. If it is unavailable, the test is skipped, or fails in CI."""
     return Helm(found(pytestconfig, find), tmp_path_factory.mktemp("helm"))

@@ -1,4 +1,4 @@
-"""Downloads once what the build of the image needs, so that the test can build it without a network."""
+"""Downloads the dependencies of the image build once, so that the test can build the image offline."""
 
 import shutil
 import subprocess
@@ -14,7 +14,7 @@ from tests.support.tether import tethered
 
 
 def find() -> Path:
-    """Return the folder with the wheels of the image's lock. Helm's sources are in Go's module cache afterwards."""
+    """Download the locked wheels and Helm's Go modules, and return the folder with the wheels."""
     if not (shutil.which("buildah") and shutil.which("go")):
         raise Unavailable("building the image needs buildah, and Go 1.26 or newer")
     folder = cache() / "wheels" / f"{sys.implementation.cache_tag}-{sha256(LOCK.read_bytes()).hexdigest()[:12]}"

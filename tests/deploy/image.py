@@ -19,26 +19,26 @@ def make_dist(folder: Path, helm: Path, kubectl: Path, *settings: str) -> Path:
 
 
 def instructions(root: Path = ROOT) -> list[tuple[str, list[str]]]:
-    """The instructions of the Dockerfile and their words, in order; comments are left out."""
+    """The instructions of the Dockerfile with their arguments, in order."""
     lines = [line for line in (root / "Dockerfile").read_text().splitlines() if not line.startswith("#")]
     whole = "\n".join(lines).replace("\\\n", " ").splitlines()
     return [_instruction(*line.split(maxsplit=1)) for line in whole if line.strip()]
 
 
 def _instruction(name: str, rest: str) -> tuple[str, list[str]]:
-    """The words of one; those of a JSON list as they are."""
+    """Parse the arguments in exec form or shell form."""
     return name, json.loads(rest) if rest.startswith("[") else shlex.split(rest)
 
 
 def last_stage(root: Path = ROOT) -> list[tuple[str, list[str]]]:
-    """The instructions that make the image itself."""
+    """The instructions of the final build stage."""
     found = instructions(root)
     begins = max(number for number, (name, _) in enumerate(found) if name == "FROM")
     return found[begins:]
 
 
 def variables(*, tmp: Path) -> dict[str, str]:
-    """What the image sets in the environment, with `tmp` for its /tmp, and without where its programs are."""
+    """The image's environment variables without PATH, and with `tmp` in place of /tmp."""
     words = [word for name, given in last_stage() if name == "ENV" for word in given]
     found = dict(word.split("=", 1) for word in words)
     return {name: str(tmp) if value == "/tmp" else value for name, value in found.items() if name != "PATH"}

@@ -16,7 +16,7 @@ def test_the_charts_ca_keeps_its_key(helm: Helm) -> None:
 
 @pytest.mark.parametrize(("renew_before", "seconds"), [("720h", 604800), ("8h", 14400)])
 def test_the_alert_fires_only_after_a_renewal_was_due(helm: Helm, renew_before: str, seconds: int) -> None:
-    """A short-lived certificate must not fire it all the time."""
+    """Otherwise the alert would always fire for a short-lived certificate."""
     values = {"admission": {"certManager": {"enabled": True, "renewBefore": renew_before}}, "prometheusRule": {"enabled": True}}
     rules = named(helm.rendered(values), "PrometheusRule", "copyhold")["spec"]["groups"][0]["rules"]
     assert next(rule for rule in rules if rule["alert"] == "CopyholdCertificateExpiring")["expr"].endswith(f"< {seconds}")

@@ -1,4 +1,4 @@
-"""The Helm chart: the same manager as the kustomize base, and what each value changes in it."""
+"""The Helm chart matches the kustomize base, and each value has its effect."""
 
 import json
 import shutil
@@ -33,18 +33,18 @@ sets = pytest.mark.parametrize("values", [pytest.param(values, id=name) for name
 
 
 def key(manifest: Manifest) -> tuple[str, str, str]:
-    """What names an object."""
+    """The kind, namespace and name of an object."""
     return manifest["kind"], manifest["metadata"].get("namespace", ""), manifest["metadata"]["name"]
 
 
 def texts(folder: Path, left_out: Collection[str] = ()) -> dict[str, str]:
-    """What a folder holds, by path."""
+    """The content of each YAML file in a folder, by path."""
     found = (path for path in folder.rglob("*.yaml") if path.name not in left_out)
     return {str(path.relative_to(folder)): path.read_text() for path in found}
 
 
 def built(kubectl: Path, folder: Path, components: list[str]) -> list[Manifest]:
-    """What kustomize makes of a kustomization over the base, with these components."""
+    """The output of kustomize for the base with these components."""
     kustomization = {
         "apiVersion": "kustomize.config.k8s.io/v1beta1",
         "kind": "Kustomization",
@@ -63,24 +63,22 @@ def built(kubectl: Path, folder: Path, components: list[str]) -> list[Manifest]:
 
 
 def container(manifests: list[Manifest]) -> Manifest:
-    """The manager's container."""
+    """The controller's container."""
     found: Manifest = named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]["containers"][0]
     return found
 
 
-# The same manager, written once.
+# The chart and the kustomize base
 
 
 @pytest.mark.parametrize("folder", ["manager", "families", "crds"])
-def test_the_chart_has_what_the_other_folders_have(folder: str) -> None:
-    """`make chart` would change nothing."""
+def test_chart_files_are_up_to_date(folder: str) -> None:
     left_out = {"kustomization.yaml", "namespace.yaml"}
     assert texts(CHART / "files" / folder) == texts(DEPLOY / folder, left_out), "deploy/chart/files is stale: make chart"
 
 
 @pytest.mark.parametrize("folder", [DEPLOY / "manager", *FAMILIES], ids=lambda folder: folder.name)
 def test_a_kustomization_lists_every_file_of_its_folder(folder: Path) -> None:
-    """A file that nobody applies is a mistake."""
     listed = yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]
     assert sorted(listed) == sorted(path.name for path in folder.iterdir() if path.name != "kustomization.yaml")
 
@@ -97,10 +95,10 @@ EVERY = ["stakater-v1", "stakater-legacy", "stakater-v2"]
         pytest.param(EVERY, ["stakater-v1", "stakater-legacy", "account", "stakater-v2"], id="every family"),
     ],
 )
-def test_the_chart_and_the_kustomize_base_are_the_same_manager(
+def test_chart_and_kustomize_base_render_the_same_objects(
     helm: Helm, kubectl: Path, tmp_path: Path, families: list[str], components: list[str]
 ) -> None:
-    """Object by object, but for the namespace, the definitions, hooks and the labels that are Helm's own."""
+    """The comparison omits the namespace, the CRDs, the hooks and Helm's own labels."""
     base = {key(each): each for each in built(kubectl, tmp_path, components) if each["kind"] != "Namespace"}
     chart = {}
     tenants = {"tenants": "capsule"} if "capsule" in components else {}
@@ -110,31 +108,29 @@ def test_the_chart_and_the_kustomize_base_are_the_same_manager(
         for label in HELMS_OWN:
             del each["metadata"]["labels"][label]
         if each["kind"] == "Deployment":
-            del container([each])["imagePullPolicy"]  # the server's own default
+            del container([each])["imagePullPolicy"]  # the API server's default
         chart[key(each)] = each
-    for found in (base, chart):  # the order of options means nothing
+    for found in (base, chart):  # the order of the flags does not matter
         container(list(found.values()))["args"].sort()
     assert sorted(chart) == sorted(base)
     assert [name for name in base if chart[name] != base[name]] == []
 
 
-# What Helm makes of it.
+# Rendering
 
 
-def test_helm_is_the_one_that_is_pinned(helm: Helm) -> None:
-    """As `go.mod` says, or the linker's stamps go nowhere."""
+def test_helm_has_the_version_pinned_in_go_mod(helm: Helm) -> None:
+    """The linker flags that set the version have no effect if they name the wrong module."""
     assert helm.said("version", "--template", "{{.Version}}") == f"v{pinned(MODULE, HELM)}"
 
 
 @sets
-def test_helm_finds_nothing_to_blame(helm: Helm, values: Manifest) -> None:
-    """`helm lint --strict`."""
+def test_helm_lint_passes(helm: Helm, values: Manifest) -> None:
     assert "0 chart(s) failed" in helm.said("lint", "--strict", str(CHART), *helm.given(values))
 
 
 @sets
-def test_every_object_is_named_once_and_none_is_in_another_namespace(helm: Helm, values: Manifest) -> None:
-    """The release's namespace stands wherever the base names its own."""
+def test_objects_are_unique_and_in_the_release_namespace(helm: Helm, values: Manifest) -> None:
     rendered = helm.rendered(values, namespace="elsewhere")
     keys = [key(each) for each in rendered]
     assert len(keys) == len(set(keys))
@@ -143,15 +139,13 @@ def test_every_object_is_named_once_and_none_is_in_another_namespace(helm: Helm,
 
 
 @sets
-def test_the_arguments_are_those_of_the_command(helm: Helm, values: Manifest) -> None:
-    """`copyhold run` takes what the Deployment gives it."""
+def test_copyhold_run_accepts_the_arguments_of_the_deployment(helm: Helm, values: Manifest) -> None:
     command, *words = container(helm.rendered(values))["args"]
     assert command == "run"
     run.make_context("run", words).close()
 
 
-def test_definitions_stay_when_the_release_goes(helm: Helm) -> None:
-    """All of them bear Helm's word for that."""
+def test_crds_have_the_resource_policy_keep(helm: Helm) -> None:
     rendered = helm.rendered({"families": EVERY})
     definitions = [each for each in rendered if each["kind"] == "CustomResourceDefinition"]
     assert len(definitions) == len(texts(DEPLOY / "crds"))
@@ -173,25 +167,23 @@ def test_definitions_stay_when_the_release_goes(helm: Helm) -> None:
         ),
     ],
 )
-def test_a_value_that_means_nothing_is_refused(helm: Helm, values: Manifest, words: tuple[str, ...]) -> None:
-    """By name, before anything is written."""
+def test_invalid_value_is_refused_by_name(helm: Helm, values: Manifest, words: tuple[str, ...]) -> None:
     done = helm.run("template", "copyhold", str(CHART), *helm.given(values))
     assert done.returncode != 0
     assert all(word in done.stderr for word in words), done.stderr
 
 
-# What each value changes.
+# The effect of each value
 
-Look = Callable[[list[Manifest]], Any]
+Query = Callable[[list[Manifest]], Any]
 
 
 def kinds_of(manifests: list[Manifest]) -> set[str]:
-    """The kinds that are there."""
     return {each["kind"] for each in manifests}
 
 
-def labels_of(name: str) -> Look:
-    """Into which of Kubernetes' roles a ClusterRole goes."""
+def labels_of(name: str) -> Query:
+    """The built-in roles that a ClusterRole is aggregated to."""
 
     def look(manifests: list[Manifest]) -> list[str]:
         prefix = "rbac.authorization.k8s.io/aggregate-to-"
@@ -201,48 +193,47 @@ def labels_of(name: str) -> Look:
     return look
 
 
-def rules_of(name: str) -> Look:
-    """The rules of a ClusterRole."""
+def rules_of(name: str) -> Query:
     return lambda manifests: named(manifests, "ClusterRole", name)["rules"]
 
 
 def args(manifests: list[Manifest]) -> list[str]:
-    """The manager's arguments."""
+    """The controller's arguments."""
     found: list[str] = container(manifests)["args"]
     return found
 
 
-def names(kind: str) -> Look:
+def names(kind: str) -> Query:
     """The names of all objects of a kind."""
     return lambda manifests: {each["metadata"]["name"] for each in manifests if each["kind"] == kind}
 
 
 def egress(manifests: list[Manifest]) -> list[int]:
-    """The ports of the API server that the NetworkPolicy lets through."""
+    """The API server ports that the NetworkPolicy allows."""
     rules = named(manifests, "NetworkPolicy", "copyhold")["spec"]["egress"]
     return [port["port"] for port in rules[1]["ports"]]
 
 
-def hooked(manifests: list[Manifest]) -> list[str]:
-    """The arguments of the Job that runs before a release goes."""
+def uninstall_args(manifests: list[Manifest]) -> list[str]:
+    """The arguments of the uninstall Job."""
     found: list[str] = named(manifests, "Job", "copyhold-uninstall")["spec"]["template"]["spec"]["containers"][0]["args"]
     return found
 
 
-def told_of_families(manifests: list[Manifest]) -> list[str]:
-    """The manager's arguments about families."""
+def api_group_flags(manifests: list[Manifest]) -> list[str]:
+    """The controller's flags for API groups."""
     return [word for word in args(manifests) if word.startswith(("--family", "--template", "--take-over"))]
 
 
-def room(manifests: list[Manifest]) -> str:
-    """The size of what the manager may write to."""
+def volume_size(manifests: list[Manifest]) -> str:
+    """The size limit of the controller's emptyDir volume."""
     found: str = named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]["volumes"][0]["emptyDir"]["sizeLimit"]
     return found
 
 
 ACCOUNT = "--template-service-account=copyhold-system/copyhold-templates"
 V2_ACCOUNT = "--template-v2-service-account=copyhold-system/copyhold-templates-v2"
-NOBODY = {"serviceAccount": {"create": False}}
+NO_ACCOUNT = {"serviceAccount": {"create": False}}
 RULES = [{"apiGroups": ["example.com"], "resources": ["widgets"], "verbs": ["*"]}]
 WIDGETS = [{"apiGroup": "example.com", "resources": ["widgets"]}]
 READ = ["get", "list", "watch"]
@@ -291,12 +282,14 @@ READ = ["get", "list", "watch"]
         pytest.param({"networkPolicy": {"apiServerPorts": [16443]}}, egress, [16443], id="the port of the API server"),
         pytest.param(
             {"uninstall": {"targets": "remove"}},
-            hooked,
+            uninstall_args,
             ["uninstall", "--remove", "--yes", "--timeout=240", "--stop=copyhold"],
             id="remove",
         ),
-        pytest.param({"uninstall": {"permits": "keep"}}, lambda manifests: hooked(manifests)[-1], "--keep-permits", id="permits"),
-        pytest.param({}, hooked, ["uninstall", "--keep-parents", "--yes", "--timeout=240", "--stop=copyhold"], id="keep"),
+        pytest.param(
+            {"uninstall": {"permits": "keep"}}, lambda manifests: uninstall_args(manifests)[-1], "--keep-permits", id="permits"
+        ),
+        pytest.param({}, uninstall_args, ["uninstall", "--keep-parents", "--yes", "--timeout=240", "--stop=copyhold"], id="keep"),
         pytest.param(
             {"serviceAccountGracePeriod": 0},
             lambda manifests: args(manifests)[-1],
@@ -309,18 +302,18 @@ READ = ["get", "list", "watch"]
             ["--leader-election-lease-duration=1m30s", "--leader-election-retry-period=500ms"],
             id="lease terms",
         ),
-        pytest.param({"families": ["stakater-v1"]}, told_of_families, ["--family=stakater-v1", ACCOUNT], id="v1"),
-        pytest.param({"families": ["stakater-v2"]}, told_of_families, ["--family=stakater-v2", V2_ACCOUNT], id="v2"),
+        pytest.param({"families": ["stakater-v1"]}, api_group_flags, ["--family=stakater-v1", ACCOUNT], id="v1"),
+        pytest.param({"families": ["stakater-v2"]}, api_group_flags, ["--family=stakater-v2", V2_ACCOUNT], id="v2"),
         pytest.param(
             {"families": EVERY, "takeOver": True},
-            told_of_families,
+            api_group_flags,
             [*(f"--family={family}" for family in EVERY), ACCOUNT, V2_ACCOUNT, "--take-over"],
             id="every family",
         ),
-        pytest.param({"takeOver": True}, told_of_families, [], id="nothing to take over"),
+        pytest.param({"takeOver": True}, api_group_flags, [], id="nothing to take over"),
         pytest.param(
-            {"families": EVERY, "templates": {"serviceAccount": {"existing": "a/b"}}, "templatesV2": NOBODY},
-            told_of_families,
+            {"families": EVERY, "templates": {"serviceAccount": {"existing": "a/b"}}, "templatesV2": NO_ACCOUNT},
+            api_group_flags,
             [*(f"--family={family}" for family in EVERY), "--template-service-account=a/b"],
             id="accounts of others and of nobody",
         ),
@@ -336,8 +329,8 @@ READ = ["get", "list", "watch"]
             RULES,
             id="what Templates of the legacy group may render",
         ),
-        pytest.param({}, room, "16Mi", id="no charts"),
-        pytest.param({"families": EVERY, "charts": {"room": "1Gi"}}, room, "1Gi", id="room for charts"),
+        pytest.param({}, volume_size, "16Mi", id="no charts"),
+        pytest.param({"families": EVERY, "charts": {"room": "1Gi"}}, volume_size, "1Gi", id="room for charts"),
         pytest.param({"replicas": 1}, names("PodDisruptionBudget"), set(), id="a single replica may be evicted"),
         pytest.param({}, names("FlowSchema"), {"copyhold-leases", "copyhold-permits"}, id="flow schemas"),
         pytest.param(
@@ -348,21 +341,18 @@ READ = ["get", "list", "watch"]
         ),
     ],
 )
-def test_a_value_changes_what_it_names(helm: Helm, values: Manifest, look: Look, seen: Any) -> None:
-    """Value by value."""
+def test_value_changes_the_rendered_objects(helm: Helm, values: Manifest, look: Query, seen: Any) -> None:
     assert look(helm.rendered(values)) == seen
 
 
-def test_without_secrets_there_is_no_role_for_them(helm: Helm) -> None:
-    """Not in the watch, and in no namespace but the manager's own."""
+def test_no_cluster_role_grants_secrets_if_watch_secrets_is_false(helm: Helm) -> None:
     rendered = helm.rendered({"watch": {"secrets": False}})
     for each in rendered:
         if each["kind"] == "ClusterRole":
             assert not any("secrets" in rule.get("resources", ()) for rule in each.get("rules", ())), key(each)
 
 
-def test_the_default_account_is_the_charts_or_yours_or_nobodys(helm: Helm) -> None:
-    """What the manager is told and what is made belong together."""
+def test_default_service_account_is_created_or_existing_or_absent(helm: Helm) -> None:
     flag = "--default-service-account"
     made = helm.rendered(
         {"defaultServiceAccount": {"rules": [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]}]}}
@@ -375,16 +365,15 @@ def test_the_default_account_is_the_charts_or_yours_or_nobodys(helm: Helm) -> No
     yours = helm.rendered({"defaultServiceAccount": {"existing": "platform/runner"}})
     assert f"{flag}=platform/runner" in args(yours)
     assert "distributor" not in names("ServiceAccount")(yours)
-    nobody = helm.rendered({"defaultServiceAccount": {"create": False}})
-    assert [word for word in args(nobody) if word.startswith(flag)] == []
-    assert "distributor" not in names("ServiceAccount")(nobody)
+    without = helm.rendered({"defaultServiceAccount": {"create": False}})
+    assert [word for word in args(without) if word.startswith(flag)] == []
+    assert "distributor" not in names("ServiceAccount")(without)
 
 
 @pytest.mark.parametrize(
     ("family", "account"), [*((each, "copyhold-templates") for each in EVERY[:2]), (EVERY[2], "copyhold-templates-v2")]
 )
-def test_a_family_brings_its_kinds_its_account_and_its_roles(helm: Helm, family: str, account: str) -> None:
-    """And those of no other."""
+def test_api_group_adds_only_its_crds_service_account_and_roles(helm: Helm, family: str, account: str) -> None:
     native, served = helm.rendered(), helm.rendered({"families": [family]})
     groups = {each["spec"]["group"] for each in served if each["kind"] == "CustomResourceDefinition"}
     assert groups == {"copyhold.dev"} | {kind.group for kind in kinds(frozenset({Family(family)}))}
@@ -400,8 +389,7 @@ def test_a_family_brings_its_kinds_its_account_and_its_roles(helm: Helm, family:
 @pytest.mark.parametrize(
     "values", [{"serviceAccount": {"existing": "a/b"}}, {"serviceAccount": {"create": False}}], ids=["another", "none"]
 )
-def test_an_account_that_is_not_ours_is_not_made(helm: Helm, values: Manifest) -> None:
-    """Nor are its roles and bindings."""
+def test_existing_or_disabled_service_account_gets_no_objects(helm: Helm, values: Manifest) -> None:
     given = {
         "families": EVERY,
         "templates": values | {"additionalRules": RULES},
@@ -411,16 +399,14 @@ def test_an_account_that_is_not_ours_is_not_made(helm: Helm, values: Manifest) -
     assert [each for each in rendered if each["metadata"]["name"].startswith("copyhold-templates")] == []
 
 
-def test_what_is_switched_off_is_not_there(helm: Helm) -> None:
-    """Nothing is left of it."""
+def test_disabled_objects_are_not_rendered(helm: Helm) -> None:
     gone = {"NetworkPolicy", "PodDisruptionBudget", "PriorityClass", "FlowSchema", "Job", "CustomResourceDefinition"}
     assert gone <= kinds_of(helm.rendered())
     assert not gone & kinds_of(helm.rendered(LEAST))
     assert "priorityClassName" not in named(helm.rendered(LEAST), "Deployment", "copyhold")["spec"]["template"]["spec"]
 
 
-def test_a_certificate_of_cert_manager_is_made_for_the_service_and_mounted_where_the_manager_looks(helm: Helm) -> None:
-    """One Secret, one folder, the names of the Service."""
+def test_cert_manager_certificate_is_issued_for_the_service_and_mounted(helm: Helm) -> None:
     rendered = helm.rendered(EVERYTHING)
     certificate = named(rendered, "Certificate", "copyhold-admission")["spec"]
     assert "copyhold-admission.copyhold-system.svc" in certificate["dnsNames"]
@@ -437,7 +423,6 @@ def test_a_certificate_of_cert_manager_is_made_for_the_service_and_mounted_where
 
 @pytest.mark.parametrize(("secrets", "ports"), [([], [443, 6443]), (["slack", "archive"], [443, 6443, 3128])])
 def test_receivers_get_a_flag_and_open_ports(helm: Helm, secrets: list[str], ports: list[int]) -> None:
-    """Without a receiver, the NetworkPolicy opens no additional port."""
     rendered = helm.rendered({"notifications": {"secrets": secrets, "ports": [443, 3128]}})
     flags = [each.removeprefix("--notification-secret=") for each in args(rendered) if "notification" in each]
     egress = named(rendered, "NetworkPolicy", "copyhold")["spec"]["egress"][-1]
@@ -446,7 +431,6 @@ def test_receivers_get_a_flag_and_open_ports(helm: Helm, secrets: list[str], por
 
 @pytest.mark.parametrize(("name", "flags"), [("", []), ("prod eu-1", ["--cluster-name=prod eu-1"])])
 def test_the_name_of_the_cluster_is_a_flag(helm: Helm, name: str, flags: list[str]) -> None:
-    """Without it, the controller chooses the default."""
     assert [each for each in args(helm.rendered({"notifications": {"clusterName": name}})) if "cluster-name" in each] == flags
 
 
@@ -457,8 +441,7 @@ def test_an_upgrade_does_not_touch_the_rules_of_aggregated_roles(helm: Helm) -> 
     assert [each["metadata"]["name"] for each in aggregated if "rules" in each] == []
 
 
-def test_prometheus_finds_the_service_of_the_metrics(helm: Helm) -> None:
-    """By its labels and the name of its port."""
+def test_service_monitor_selects_the_metrics_service(helm: Helm) -> None:
     rendered = helm.rendered(EVERYTHING)
     monitor = named(rendered, "ServiceMonitor", "copyhold")["spec"]
     wanted = monitor["selector"]["matchLabels"].items()
@@ -467,12 +450,11 @@ def test_prometheus_finds_the_service_of_the_metrics(helm: Helm) -> None:
     assert monitor["endpoints"][0]["honorLabels"] is True, "the alerts need the namespace of the parent, not that of the Pod"
 
 
-# The Pod.
+# The Pod
 
 
 @sets
-def test_the_ports_of_pod_services_and_policy_belong_together(helm: Helm, values: Manifest) -> None:
-    """What listens is what is reached."""
+def test_ports_of_the_pod_services_and_network_policy_match(helm: Helm, values: Manifest) -> None:
     rendered = [each for each in helm.rendered(values) if each["metadata"]["name"] != "copyhold-console"]
     pod = named(rendered, "Deployment", "copyhold")["spec"]["template"]
     ports = {port["name"]: port["containerPort"] for port in pod["spec"]["containers"][0]["ports"]}
@@ -486,8 +468,7 @@ def test_the_ports_of_pod_services_and_policy_belong_together(helm: Helm, values
 
 
 @sets
-def test_every_container_runs_with_nothing_that_it_does_not_need(helm: Helm, values: Manifest) -> None:
-    """Not as root, on a root file system that cannot be written, without capabilities."""
+def test_every_container_has_a_restricted_security_context(helm: Helm, values: Manifest) -> None:
     rendered = helm.rendered(values)
     pods = [each["spec"]["template"]["spec"] for each in rendered if each["kind"] in ("Deployment", "Job")]
     for pod in pods:
@@ -553,8 +534,8 @@ def test_the_webhook_port_is_a_value(helm: Helm, port: int, sysctls: list[Manife
         ({"families": ["stakater-v2"], "resources": {"limits": {"memory": "3Gi"}}}, "3Gi"),
     ],
 )
-def test_the_memory_limit_fits_full_size_processes(helm: Helm, values: Manifest, limit: str) -> None:
-    """With the default values, no process gets less memory than it has without a container."""
+def test_memory_limit_is_enough_for_the_child_processes(helm: Helm, values: Manifest, limit: str) -> None:
+    """With the default values, each child process gets as much memory as it gets outside a container."""
     rendered = helm.rendered(values)
     assert container(rendered)["resources"]["limits"] == {"memory": limit}
     (volume,) = named(rendered, "Deployment", "copyhold")["spec"]["template"]["spec"]["volumes"]
@@ -565,14 +546,12 @@ def test_the_memory_limit_fits_full_size_processes(helm: Helm, values: Manifest,
 
 @pytest.mark.parametrize(("limits", "rendered"), [({"memory": "1Gi"}, {"memory": "1Gi"}), (None, None)])
 def test_the_memory_limit_of_the_user_is_kept(helm: Helm, limits: Manifest | None, rendered: Manifest | None) -> None:
-    """Also a limit that is too small for full-size processes, and no limit at all."""
     values = {"families": ["stakater-v2"], "resources": {"limits": limits}}
     assert container(helm.rendered(values))["resources"].get("limits") == rendered
 
 
 @pytest.mark.parametrize("name", ["123", "no"])
 def test_a_namespace_that_looks_like_another_type_stays_a_string(helm: Helm, name: str) -> None:
-    """The default ServiceAccount, its binding and the flag agree on the namespace."""
     rendered = helm.rendered(EVERYTHING, namespace=name)
     assert {each["metadata"].get("namespace", name) for each in rendered} == {name}
     assert named(rendered, "ClusterRoleBinding", "copyhold-distributor")["subjects"][0]["namespace"] == name

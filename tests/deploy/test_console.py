@@ -31,7 +31,7 @@ def pod_of(rendered: list[Manifest], name: str = NAME) -> Manifest:
 
 
 def mounted(rendered: list[Manifest]) -> dict[str, tuple[str, str, str]]:
-    """The kind, the name and the key behind each file of the console's container."""
+    """The kind, name and key of the source of each file that is mounted in the console's container."""
     pod = pod_of(rendered)["spec"]
     folders = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"] if "subPath" not in mount}
     return {
@@ -53,7 +53,6 @@ def flags(rendered: list[Manifest]) -> dict[str, list[str]]:
 
 
 def test_the_console_adds_its_objects_and_one_flag_of_the_controller(helm: Helm) -> None:
-    """None is a role or a binding, and `helm uninstall` deletes each of them."""
     before, after = helm.rendered(), helm.rendered({"console": CONSOLE})
     assert helm.rendered({"console": FULL_CONSOLE | {"enabled": False}}) == before
     added = [each for each in after if each["metadata"]["name"] == NAME]
@@ -64,7 +63,6 @@ def test_the_console_adds_its_objects_and_one_flag_of_the_controller(helm: Helm)
 
 
 def test_the_console_has_no_credentials_for_the_cluster(helm: Helm) -> None:
-    """Its ServiceAccount is its own, and its Pod has no token."""
     rendered = helm.rendered(EVERYTHING)
     pod = pod_of(rendered)["spec"]
     assert (pod["serviceAccountName"], pod["automountServiceAccountToken"]) == (NAME, False)
@@ -122,7 +120,7 @@ def test_the_values_become_flags_and_files(helm: Helm) -> None:
 def test_the_kubeconfig_names_the_api_server_and_its_ca(
     helm: Helm, given: Manifest, server: str, authority: tuple[str, str, str] | None
 ) -> None:
-    """Another server restarts the Pod. Without a CA, the system's CAs apply to it."""
+    """A change of the server restarts the Pod. Without a CA, the system's CAs are used."""
     rendered = helm.rendered({"console": CONSOLE | {"apiServer": given}})
     cluster = yaml.safe_load(named(rendered, "ConfigMap", NAME)["data"]["kubeconfig"])["clusters"][0]["cluster"]
     path = cluster.get("certificate-authority")
@@ -137,7 +135,6 @@ def test_the_kubeconfig_names_the_api_server_and_its_ca(
 def test_the_network_policy_allows_the_ports_of_the_urls(
     helm: Helm, console: Manifest, peers: list[Manifest] | None, ports: list[int]
 ) -> None:
-    """It allows DNS too, and ingress only to the port of the Service and the probes."""
     rendered = helm.rendered({"console": console})
     policy, (container,) = named(rendered, "NetworkPolicy", NAME)["spec"], pod_of(rendered)["spec"]["containers"]
     (ingress,), (port,) = policy["ingress"], container["ports"]
@@ -150,13 +147,11 @@ def test_the_network_policy_allows_the_ports_of_the_urls(
 
 
 def test_the_network_policy_can_be_disabled(helm: Helm) -> None:
-    """One value disables the policies of the controller and the console."""
     rendered = helm.rendered({"console": CONSOLE, "networkPolicy": {"enabled": False}})
     assert "NetworkPolicy" not in {each["kind"] for each in rendered}
 
 
 def test_the_ingress_and_the_route_have_the_host_of_the_external_url(helm: Helm) -> None:
-    """The host has no port, and the backend is the console's Service."""
     host, rendered = "permits.example.com", helm.rendered(EVERYTHING)
     (port,) = named(rendered, "Service", NAME)["spec"]["ports"]
     ingress = named(rendered, "Ingress", NAME)
@@ -191,14 +186,14 @@ def test_the_ingress_and_the_route_have_the_host_of_the_external_url(helm: Helm)
     ],
 )
 def test_a_missing_or_invalid_value_is_refused_by_name(helm: Helm, changed: Manifest, message: str) -> None:
-    """Otherwise the Pods of the console, or those of the controller, would fail at their start."""
+    """Otherwise the Pods of the console or the controller would fail at startup."""
     done = helm.run("template", "copyhold", str(CHART), *helm.given({"console": CONSOLE | changed}))
     assert done.returncode != 0
     assert message in done.stderr
 
 
 def test_the_arguments_and_files_of_the_pod_start_the_console(helm: Helm, server: Access, tmp_path: Path) -> None:
-    """It passes its probes while the issuer is down, and ends on SIGTERM. Only the address and the mount point differ."""
+    """The console passes its probes while the issuer is down, and exits on SIGTERM."""
     with socket.socket() as down:
         down.bind(("127.0.0.1", 0))
         oidc = FULL_CONSOLE["oidc"] | {"issuer": f"https://127.0.0.1:{down.getsockname()[1]}"}
@@ -225,8 +220,7 @@ def test_the_arguments_and_files_of_the_pod_start_the_console(helm: Helm, server
 
 
 @pytest.mark.soak
-def test_a_release_gets_the_console_by_an_upgrade_and_deletes_it(helm: Helm, server: Access, tmp_path: Path) -> None:
-    """The notes have the redirect URI."""
+def test_upgrade_adds_the_console_and_uninstall_deletes_it(helm: Helm, server: Access, tmp_path: Path) -> None:
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         helm = Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator"))
         release = ("copyhold", str(CHART), "--namespace", "tools")

@@ -36,7 +36,6 @@ FILES = {
     ],
 )
 def test_the_flux_expressions_follow_the_status(problem: Problem | None, working: bool, expected: list[str]) -> None:
-    """They are evaluated against the status that the controller builds."""
     parent = Parent(KIND, {"metadata": {"name": "quota", "generation": 1}})
     status = report(StatusInput(parent, {}, "2026-01-01T00:00:00Z", hold=problem, working=working))
     [check] = yaml.safe_load(FILES["flux-tenants.yaml"])["spec"]["healthCheckExprs"]
@@ -45,7 +44,7 @@ def test_the_flux_expressions_follow_the_status(problem: Problem | None, working
 
 
 def test_helm_passes_jinja_expressions_through(helm: Helm, tmp_path: Path) -> None:
-    """Both ways work: a raw string in a template, and an included file."""
+    """The guide shows two ways: a raw string in a template, and an included file."""
     chart = {
         "Chart.yaml": "{apiVersion: v2, name: tenants, version: 1.0.0}",
         "files/team-info.yaml": FILES["team-info.yaml"],
@@ -61,7 +60,6 @@ def test_helm_passes_jinja_expressions_through(helm: Helm, tmp_path: Path) -> No
 
 @pytest.mark.parametrize(("expression", "code"), [("tenant.metadata.name", 0), ("tenant.name", 1)])
 def test_the_pull_request_check_fails_only_on_an_error(kubectl: Path, tmp_path: Path, expression: str, code: int) -> None:
-    """A plan with changes passes."""
     folder = tmp_path / "tenants"
     folder.mkdir()
     (folder / "kustomization.yaml").write_text("resources: [tenant.yaml, parent.yaml]")

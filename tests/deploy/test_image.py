@@ -1,4 +1,4 @@
-"""The container image, as far as it can be judged without building it."""
+"""The checks of the Dockerfile that need no image build."""
 
 import json
 import re
@@ -14,12 +14,11 @@ DEPLOYMENT = ROOT / "deploy" / "manager" / "deployment.yaml"
 
 
 def copied() -> list[str]:
-    """What is copied from the repository."""
+    """The paths that the Dockerfile copies from the repository."""
     return [source for name, words in instructions() if name == "COPY" and not words[0].startswith("--") for source in words[:-1]]
 
 
-def test_what_is_copied_exists_and_is_let_through() -> None:
-    """And nothing else is sent to the builder."""
+def test_dockerignore_allows_exactly_the_copied_paths() -> None:
     rules = [line for line in (ROOT / ".dockerignore").read_text().splitlines() if line and not line.startswith("#")]
     let_through = {rule.removeprefix("!") for rule in rules if rule.startswith("!")}
     assert rules[0] == "*"
@@ -27,8 +26,7 @@ def test_what_is_copied_exists_and_is_let_through() -> None:
     assert [source for source in copied() if not (ROOT / source).exists()] == []
 
 
-def test_every_package_of_ours_is_copied() -> None:
-    """What the wheel is made of, and what building it reads."""
+def test_every_package_of_the_wheel_is_copied() -> None:
     text = (ROOT / "pyproject.toml").read_text()
     (packages,) = re.findall(r"^packages = (\[\"apis.*\])$", text, re.MULTILINE)[:1]
     top_level = {each for each in copied() if "/" not in each}
@@ -42,14 +40,12 @@ def test_the_user_of_the_image_is_a_number() -> None:
     assert "runAsUser" not in yaml.safe_load(DEPLOYMENT.read_text())["spec"]["template"]["spec"]["securityContext"]
 
 
-def test_the_image_runs_the_manager_and_takes_the_pods_arguments() -> None:
-    """`args` of a container are words after the image's entry point."""
+def test_entrypoint_is_copyhold_and_the_default_command_is_run() -> None:
     given = {name: words for name, words in last_stage() if name in ("ENTRYPOINT", "CMD")}
     assert given == {"ENTRYPOINT": ["copyhold"], "CMD": ["run"]}
 
 
-def test_what_is_downloaded_is_checked_against_the_lock_and_the_rest_comes_from_there() -> None:
-    """No line installs from an index without hashes."""
+def test_pip_installs_only_with_hashes_or_without_an_index() -> None:
     lines = [" ".join(words) for name, words in instructions() if name == "RUN"]
     commands = [
         command for line in lines for command in line.split(" && ") if re.search(r"\bpip\b.*\b(install|wheel)\b", command)

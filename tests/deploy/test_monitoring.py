@@ -39,7 +39,7 @@ SERIES = {name: set(labels) for name, (type_, labels) in METRICS.items() if type
 
 
 def unknown(expression: str, text: str = "") -> set[str]:
-    """The metrics and labels that a PromQL expression, or the legend or annotation for it, uses and that do not exist."""
+    """The nonexistent metrics and labels in a PromQL expression, and in its legend or annotation `text`."""
     missing: set[str] = set()
     for part in expression.replace(" or vector(0)", "").split(" or "):
         [name] = re.findall(r"copyhold_\w+", part)
@@ -65,31 +65,27 @@ def alerts(helm: Helm) -> list[Manifest]:
     ],
 )
 def test_a_wrong_name_in_a_query_is_found(expression: str, text: str, expected: set[str]) -> None:
-    """The check that the tests below rely on."""
+    """The tests below rely on this check."""
     assert unknown(expression, text) == expected
 
 
 def test_the_guide_lists_every_metric_with_its_type_and_labels() -> None:
-    """It lists no others."""
     rows = table(PAGE.replace("| |", "|  |"), "Metric")
     assert {name.strip("`"): (type_, re.findall(r"`(\w+)`", labels)) for name, type_, labels, _ in rows} == METRICS
 
 
 def test_the_dashboard_uses_only_existing_metrics_and_labels() -> None:
-    """This includes the labels in its legends."""
     targets = [target for panel in DASHBOARD["panels"] for target in panel.get("targets", ())]
     assert targets
     assert [target for target in targets if unknown(target["expr"], target.get("legendFormat", ""))] == []
 
 
 def test_the_alerts_use_only_existing_metrics_and_labels(helm: Helm) -> None:
-    """This includes the labels in their annotations, and the number of shards."""
     assert [rule for rule in alerts(helm) if unknown(rule["expr"], " ".join(rule["annotations"].values()))] == []
     assert any(f"copyhold_leases_held) < {SHARDS}" in rule["expr"] for rule in alerts(helm))
 
 
 def test_every_alert_links_to_its_runbook(helm: Helm) -> None:
-    """The guide has one section for each alert, with the same severity."""
     sections = re.findall(r"^### (Copyhold\w+)\n\n\*\*(\w+)\.", PAGE, re.MULTILINE)
     assert [(rule["alert"], rule["labels"]["severity"].title()) for rule in alerts(helm)] == sections
     for rule in alerts(helm):
@@ -98,7 +94,6 @@ def test_every_alert_links_to_its_runbook(helm: Helm) -> None:
 
 
 def test_the_dashboard_is_installed_only_on_request(helm: Helm) -> None:
-    """The ConfigMap has the unchanged file, and the label that Grafana's sidecar selects."""
     config = named(helm.rendered(EVERYTHING), "ConfigMap", "copyhold-dashboard")
     assert json.loads(config["data"]["copyhold.json"]) == DASHBOARD
     assert config["metadata"]["labels"]["grafana_dashboard"] == "1"

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from manager.admission.serve import REFUSED
-from tests.deploy.test_release import CONFIG_MAPS, NAMESPACE, QUOTA, Pod, _told_v2, running
+from tests.deploy.test_release import CONFIG_MAPS, NAMESPACE, QUOTA, Pod, running, v2_objects
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.embedded import beside
@@ -58,7 +58,7 @@ def test_the_default_service_account_can_be_named(installed: tuple[Access, Api, 
 
 
 def test_a_strict_template_reports_that_its_webhook_is_refused(installed: tuple[Access, Api, Manifest], tmp_path: Path) -> None:
-    """No webhook is called for webhook configurations, so a restricted role stands in for GKE Autopilot."""
+    """The API server calls no webhook for webhook configurations, so a restricted role simulates GKE Autopilot."""
     access, api, pod = installed
     role = api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRole", "copyhold-manager")).expect(200).body
     (rule,) = [
@@ -66,7 +66,7 @@ def test_a_strict_template_reports_that_its_webhook_is_refused(installed: tuple[
     ]
     rule["resourceNames"] = ["copyhold"]
     api.replace(role).expect(200)
-    template, instance = _told_v2()
+    template, instance = v2_objects()
     template["spec"]["sync"]["mode"] = "strict"
     with running(Pod(access, tmp_path, pod, *LOCAL)) as controller:
         assert controller.told(REFUSED)["name"] == "copyhold-stakater-v2"

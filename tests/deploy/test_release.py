@@ -1,4 +1,4 @@
-"""A release from its beginning to its end: installed, at work with its own rights, and taken out without a trace."""
+"""A Helm release is installed, works with its own permissions, and is uninstalled completely."""
 
 import json
 import os
@@ -28,17 +28,17 @@ from tests.support.timeouts import scaled
 
 NAMESPACE = "tools"
 QUOTA = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "bounds"}, "spec": {"hard": {"pods": "7"}}}
-SEALED = r"""
+READ_ONLY_ROOT = r"""
 awk '$5 !~ /^\/(dev|proc|sys)(\/|$)/ {print $5}' /proc/self/mountinfo | while read -r place; do
   mount -o remount,bind,ro "$place" || exit 1
 done || exit 1
 mount -t tmpfs none "$0" && exec "$@"
 """
-"""A shell's words: all that is mounted becomes read-only, a small memory file system at $0 apart."""
+"""A shell script that makes all mounts read-only, and mounts a tmpfs at $0."""
 
 
 class Pod:
-    """A container of the release as a process: its arguments, its account, and a file system that only /tmp can be written in."""
+    """A container of the release, run as a process with its arguments, its ServiceAccount and a read-only root file system."""
 
     def __init__(self, access: Access, folder: Path, pod: Manifest, *more: str, namespace: str = NAMESPACE) -> None:
         token = access.account_token(namespace, pod["serviceAccountName"])
@@ -50,7 +50,7 @@ class Pod:
         self._log = folder / f"{pod['serviceAccountName']}.log"
         with self._log.open("wb") as out:
             self.process = subprocess.Popen(
-                tethered(*_sealed(scratch), sys.executable, "-m", "manager.cli", *container["args"], *given),
+                tethered(*_read_only_root(scratch), sys.executable, "-m", "manager.cli", *container["args"], *given),
                 cwd=ROOT,
                 env=environment() | {"TMPDIR": str(scratch)} | variables(tmp=scratch),
                 stdin=subprocess.DEVNULL,
@@ -60,11 +60,11 @@ class Pod:
 
     @property
     def text(self) -> str:
-        """All that it has said."""
+        """The log of the process."""
         return self._log.read_text(errors="replace")
 
     def told(self, event: str) -> Manifest:
-        """Wait until it has logged this."""
+        """Wait for this log event, and return it."""
 
         def look() -> Manifest | None:
             assert self.process.poll() is None, f"it ended with code {self.process.returncode}: {self.text}"
@@ -77,24 +77,24 @@ class Pod:
         return found
 
     def end(self) -> int:
-        """SIGTERM, as the kubelet does it; answers the exit code."""
+        """Send SIGTERM, and return the exit code."""
         self.process.terminate()
         return self.process.wait(scaled(30))
 
 
-def _sealed(scratch: Path) -> Sequence[str]:
-    """The words before a command that run it as on a read-only root file system; none where that is not allowed."""
+def _read_only_root(scratch: Path) -> Sequence[str]:
+    """The command prefix for a read-only root file system. It is empty if the host does not allow that."""
     words = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--user", "--map-root-user"])]
     if shutil.which("unshare") is None:
         return ()
-    words += ["sh", "-c", SEALED, str(scratch)]
+    words += ["sh", "-c", READ_ONLY_ROOT, str(scratch)]
     done = subprocess.run([*words, "true"], capture_output=True, timeout=scaled(30), check=False)
     return words if done.returncode == 0 else ()
 
 
 @contextmanager
 def running(pod: Pod) -> Iterator[Pod]:
-    """A process that is gone at the end, whatever happens."""
+    """Kill the process after the block if it still runs."""
     try:
         yield pod
     finally:
@@ -103,8 +103,9 @@ def running(pod: Pod) -> Iterator[Pod]:
         pod.process.wait()
 
 
-def test_a_release_is_installed_works_with_its_rights_and_goes(server: Access, helm: Helm, tmp_path: Path) -> None:
-    """From `helm install` to `helm uninstall`: the manager does its work as its ServiceAccount, and parent and target stay."""
+def test_release_is_installed_upgraded_and_uninstalled_and_keeps_parents_and_targets(
+    server: Access, helm: Helm, tmp_path: Path
+) -> None:
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         helm = Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator"))
         place = ("--namespace", NAMESPACE)
@@ -114,15 +115,15 @@ def test_a_release_is_installed_works_with_its_rights_and_goes(server: Access, h
         manager = deployment["spec"]["template"]["spec"]
         outside = ("--listen", "127.0.0.1:0", "--admission-listen", "127.0.0.1:0", "--log-json")
         with running(Pod(own.access, tmp_path, manager, *outside)) as pod:
-            _probed(pod, manager["containers"][0])
-            _registered(api)
-            parent = _distributed(api)
-            _upgraded(helm, api, deployment)
-            _drained(own.access, api, helm, tmp_path, pod)
+            _check_probes(pod, manager["containers"][0])
+            _check_webhook_and_keys(api)
+            parent = _distribute_quota(api)
+            _check_upgrade_changes_nothing(helm, api, deployment)
+            _run_uninstall_hook(own.access, api, helm, tmp_path, pod)
         assert "finalizers" not in api.get(parent).expect(200).body["metadata"]
         assert hold_of(api.get(ref("v1", "ResourceQuota", "bounds", "solar")).expect(200).body, parent) == "created"
         helm.said("uninstall", "copyhold", *place, "--no-hooks")
-        _nothing_left(api)
+        _check_only_crds_remain(api)
 
 
 TEXT = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: v2}\ndata: {said: '{{ .parameters.word }}'}\n"
@@ -134,8 +135,7 @@ CONFIG_MAPS = {
 
 
 @pytest.mark.soak
-def test_families_work_with_the_rights_of_a_release(server: Access, helm: Helm, tmp_path: Path) -> None:
-    """Instances of all three, as the accounts that the chart makes for them; those of v2 render what was added for them."""
+def test_template_operator_api_groups_work_with_the_permissions_of_the_chart(server: Access, helm: Helm, tmp_path: Path) -> None:
     values = {"families": [family.value for family in EVERY - NATIVE], "templatesV2": {"additionalRules": [CONFIG_MAPS]}}
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         helm = Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator"))
@@ -148,9 +148,13 @@ def test_families_work_with_the_rights_of_a_release(server: Access, helm: Helm, 
         outside = ("--listen", "127.0.0.1:0", "--admission-url", "https://127.0.0.1:0", "--log-json")
         with running(Pod(own.access, tmp_path, pod, *outside)) as manager:
             manager.told("running")
-            told = [*_told("templates.stakater.com", "v1"), *_told("tenantoperator.stakater.com", "legacy"), *_told_v2()]
+            told = [
+                *_v1_objects("templates.stakater.com", "v1"),
+                *_v1_objects("tenantoperator.stakater.com", "legacy"),
+                *v2_objects(),
+            ]
             for manifest in told:
-                # The admission of instances begins to know a Template a moment after it is there.
+                # The webhook for instances sees a new Template only after a short delay.
                 eventually(lambda manifest=manifest: api.create(manifest).expect(201))  # type: ignore[misc]
             for name in ("v1", "legacy", "v2"):
                 found = eventually(lambda name=name: api.get(ref("v1", "ConfigMap", name, "default")).expect(200), timeout=60)  # type: ignore[misc]
@@ -162,15 +166,15 @@ def test_families_work_with_the_rights_of_a_release(server: Access, helm: Helm, 
             assert manager.end() == 0
 
 
-def _told(group: str, name: str) -> Iterator[Manifest]:
-    """A Template and an instance of v1 or of its legacy group."""
+def _v1_objects(group: str, name: str) -> Iterator[Manifest]:
+    """A Template and an instance of v1 or of the legacy API group."""
     target = ref("v1", "ConfigMap", name) | {"data": {"said": "${WORD}"}}
     yield ref(f"{group}/v1alpha1", "Template", name) | {"parameters": [{"name": "WORD"}], "resources": {"manifests": [target]}}
     spec = {"template": name, "sync": True, "parameters": [{"name": "WORD", "value": "hello"}]}
     yield ref(f"{group}/v1alpha1", "TemplateInstance", name, "default") | {"spec": spec}
 
 
-def _told_v2() -> Iterator[Manifest]:
+def v2_objects() -> Iterator[Manifest]:
     """A Template and an instance of v2."""
     version = "templates.v2.stakater.com/v2alpha1"
     template = {"gotemplate": TEXT, "parameters": [{"name": "word", "required": True}], "sync": {"mode": "revert"}}
@@ -179,8 +183,7 @@ def _told_v2() -> Iterator[Manifest]:
     yield ref(version, "TemplateInstance", "v2", "default") | {"spec": given}
 
 
-def _probed(pod: Pod, container: Manifest) -> None:
-    """The probes are answered where the Deployment asks."""
+def _check_probes(pod: Pod, container: Manifest) -> None:
     address = pod.told("listening")["address"]
     pod.told("running")
     for probe in ("livenessProbe", "readinessProbe"):
@@ -189,8 +192,8 @@ def _probed(pod: Pod, container: Manifest) -> None:
     assert container["livenessProbe"]["httpGet"]["path"] != container["readinessProbe"]["httpGet"]["path"]
 
 
-def _registered(api: Api) -> None:
-    """The API server is told to ask the release's Service, and of the keys that sign everybody may read the public ones."""
+def _check_webhook_and_keys(api: Api) -> None:
+    """The webhook uses the release's Service, and any user can read the public signing keys but not the private ones."""
     hook = api.get(ref("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration", "copyhold")).expect(200).body
     (config,) = [webhook["clientConfig"] for webhook in hook["webhooks"]]
     service = api.get(ref("v1", "Service", config["service"]["name"], NAMESPACE)).expect(200).body
@@ -202,12 +205,12 @@ def _registered(api: Api) -> None:
     anybody.get(ref("v1", "Secret", "copyhold-permit-keys", NAMESPACE)).expect(403)
 
 
-def _distributed(api: Api) -> Manifest:
-    """A quota comes to a tenant's namespace by the default account; answers the parent."""
+def _distribute_quota(api: Api) -> Manifest:
+    """Distribute a quota to a tenant's namespace with the default ServiceAccount, and return the parent."""
     api.create(ref(VERSION, "Tenant", "solar")).expect(201)
     space = ref("v1", "Namespace", "solar")
     space["metadata"]["labels"] = {f"{GROUP}/tenant": "solar"}
-    # An API server that just started refuses until it knows the kind of a policy's parameters: half a minute at most.
+    # A new API server refuses namespaces until it knows the kind of a policy's parameters. This takes up to 30 seconds.
     eventually(lambda: api.create(space).expect(201), timeout=90)
     spec = {"scope": "Namespace", "resources": [group(QUOTA)]}
     parent: Manifest = api.create(ref(VERSION, "GlobalTenantResource", "baseline") | {"spec": spec}).expect(201).body
@@ -225,15 +228,14 @@ def _distributed(api: Api) -> Manifest:
     return parent
 
 
-def _upgraded(helm: Helm, api: Api, before: Manifest) -> None:
-    """The same chart again changes nothing; what the server filled in is not fought over."""
+def _check_upgrade_changes_nothing(helm: Helm, api: Api, before: Manifest) -> None:
     helm.said("upgrade", "copyhold", str(CHART), "--namespace", NAMESPACE)
     after = api.get(before).expect(200).body
     assert after["metadata"]["generation"] == before["metadata"]["generation"]
 
 
-def _drained(access: Access, api: Api, helm: Helm, folder: Path, manager: Pod) -> None:
-    """What the hook does, by hand, since no kubelet runs its Job: the manager is scaled down, and the finalizers are removed."""
+def _run_uninstall_hook(access: Access, api: Api, helm: Helm, folder: Path, manager: Pod) -> None:
+    """Run the hook's Job as a process, because there is no kubelet. It scales the controller down and removes the finalizers."""
     hooks = [each for each in yaml.safe_load_all(helm.said("get", "hooks", "copyhold", "--namespace", NAMESPACE)) if each]
     assert all(is_hook(each) for each in hooks)
     job = named(hooks, "Job", "copyhold-uninstall")
@@ -249,8 +251,8 @@ def _drained(access: Access, api: Api, helm: Helm, folder: Path, manager: Pod) -
         api.delete(manifest).expect(200)
 
 
-def _nothing_left(api: Api) -> None:
-    """Of the cluster-wide things only the definitions; they go without hanging."""
+def _check_only_crds_remain(api: Api) -> None:
+    """Also check that the release's namespace can be deleted."""
     for kind in ("ClusterRole", "ClusterRoleBinding"):
         found = api.list("rbac.authorization.k8s.io/v1", kind).expect(200).body["items"]
         assert [each["metadata"]["name"] for each in found if "copyhold" in each["metadata"]["name"]] == []

@@ -1,4 +1,4 @@
-"""What a server makes of the deployment: it takes every object, and the rights are those that are meant and no more."""
+"""An API server accepts every object of the deployment, and the roles grant exactly the intended permissions."""
 
 import subprocess
 from collections.abc import Callable
@@ -18,26 +18,24 @@ from tests.support.timeouts import scaled
 NAMESPACE, GROUP, RBAC = "copyhold-system", "copyhold.dev", "rbac.authorization.k8s.io"
 MANAGER = f"system:serviceaccount:{NAMESPACE}:copyhold"
 DISTRIBUTOR = f"system:serviceaccount:{NAMESPACE}:distributor"
-OF_OTHERS = ("cert-manager.io", "monitoring.coreos.com")
-"""Groups that a bare server does not serve."""
+THIRD_PARTY_GROUPS = ("cert-manager.io", "monitoring.coreos.com")
+"""The API groups that a plain API server does not serve."""
 
 
-def taken(api: Api, manifest: Manifest) -> None:
-    """The server would store this object, and knows every field of it."""
+def assert_accepted(api: Api, manifest: Manifest) -> None:
+    """Apply the object in a dry run with strict field validation."""
     api.apply(manifest, manager="copyhold-tests", force=True, dryRun="All", fieldValidation="Strict").expect(200, 201)
 
 
 @pytest.mark.parametrize("values", [pytest.param(values, id=name) for name, values in SETS.items()])
 @pytest.mark.essential
-def test_every_object_of_the_chart_is_taken(helm: Helm, api: Api, namespace: str, values: Manifest) -> None:
-    """As a dry run, hooks and definitions among them."""
+def test_api_server_accepts_every_object_of_the_chart(helm: Helm, api: Api, namespace: str, values: Manifest) -> None:
     for manifest in helm.rendered(values, namespace=namespace):
-        if manifest["apiVersion"].partition("/")[0] not in OF_OTHERS:
-            eventually(lambda manifest=manifest: taken(api, manifest) is None)  # type: ignore[misc]
+        if manifest["apiVersion"].partition("/")[0] not in THIRD_PARTY_GROUPS:
+            eventually(lambda manifest=manifest: assert_accepted(api, manifest) is None)  # type: ignore[misc]
 
 
-def test_every_object_of_the_kustomize_base_is_taken(api: Api, kubectl: Path, manager_access: Access) -> None:
-    """As a dry run over what is there."""
+def test_api_server_accepts_every_object_of_the_kustomize_base(api: Api, kubectl: Path, manager_access: Access) -> None:
     built = subprocess.run(
         [str(kubectl), "kustomize", str(CHART.parent / "manager")],
         capture_output=True,
@@ -49,14 +47,14 @@ def test_every_object_of_the_kustomize_base_is_taken(api: Api, kubectl: Path, ma
     (container,) = named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]["containers"]
     assert container["image"] == f"copyhold:{version('copyhold')}"
     for manifest in manifests:
-        eventually(lambda manifest=manifest: taken(api, manifest) is None)  # type: ignore[misc]
+        eventually(lambda manifest=manifest: assert_accepted(api, manifest) is None)  # type: ignore[misc]
 
 
-# Rights.
+# Permissions
 
 
 def may(api: Api, user: str, verb: str, what: str, *, namespace: str = "", name: str = "", groups: tuple[str, ...] = ()) -> bool:
-    """Does the server allow this? `what` is `resource.group` or `resource/subresource.group`; a group may be missing."""
+    """Whether the user has a permission. `what` is `resource[/subresource][.group]`."""
     resource, _, group = what.partition(".")
     resource, _, subresource = resource.partition("/")
     asked = {"verb": verb, "group": group, "resource": resource, "subresource": subresource, "namespace": namespace, "name": name}
@@ -69,7 +67,7 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
 @pytest.mark.parametrize(
     ("user", "verb", "what", "where", "name", "allowed"),
     [
-        # What the manager does as itself.
+        # The controller's own requests.
         pytest.param(MANAGER, "patch", f"resourcepermits/status.{GROUP}", "a", "", True, id="writes the status of permits"),
         pytest.param(MANAGER, "delete", f"resourcepermits.{GROUP}", "a", "", True, id="deletes permits at their end"),
         pytest.param(MANAGER, "create", f"resourcepermits.{GROUP}", "a", "", False, id="asks for no permits"),
@@ -103,23 +101,22 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
         pytest.param(MANAGER, "update", "configmaps", NAMESPACE, "copyhold-permit-keys", True, id="publishes keys"),
         pytest.param(MANAGER, "update", "configmaps", NAMESPACE, "kube-root-ca.crt", False, id="changes no other ConfigMap"),
         pytest.param(MANAGER, "update", "leases.coordination.k8s.io", NAMESPACE, "", True, id="renews Leases"),
-        # The default account.
+        # The default ServiceAccount.
         pytest.param(DISTRIBUTOR, "patch", "resourcequotas", "a", "", True, id="the distributor bounds"),
         pytest.param(DISTRIBUTOR, "create", "networkpolicies.networking.k8s.io", "a", "", True, id="the distributor fences"),
         pytest.param(DISTRIBUTOR, "get", "secrets", "a", "", False, id="the distributor reads no Secret"),
         pytest.param(DISTRIBUTOR, "create", "configmaps", "a", "", False, id="the distributor writes nothing else"),
         pytest.param(DISTRIBUTOR, "create", f"rolebindings.{RBAC}", "a", "", False, id="the distributor gives no rights"),
-        # Everybody.
+        # Any authenticated user.
         pytest.param("alice", "get", "configmaps", NAMESPACE, "copyhold-permit-keys", True, id="everybody checks trails"),
         pytest.param("alice", "get", "secrets", NAMESPACE, "copyhold-permit-keys", False, id="nobody signs"),
     ],
 )
-def test_rights_are_what_is_needed(
+def test_kustomize_base_grants_only_the_needed_permissions(
     api: Api, manager_access: Access, user: str, verb: str, what: str, where: str, name: str, allowed: bool
 ) -> None:
-    """Right by right, as the server's authorizer judges after `kubectl apply -k deploy/manager`."""
     groups = ("system:authenticated",)
-    # The authorizer and the controller that fills aggregated roles learn of a change a moment later.
+    # The authorizer and the role aggregation see a change after a short delay.
     eventually(lambda: may(api, user, verb, what, namespace=where, name=name, groups=groups) is allowed)
 
 
@@ -134,7 +131,7 @@ KINDS = [(group, "templates") for group in (V1, LEGACY, V2)] + INSTANCES
 @pytest.mark.parametrize(
     ("user", "verb", "what", "allowed"),
     [
-        # The manager: its finalizers and the status.
+        # The controller writes finalizers and the status.
         *(pytest.param(MANAGER, "patch", f"{kind}.{group}", True, id=f"holds {kind}.{group}") for group, kind in KINDS),
         *(
             pytest.param(MANAGER, "patch", f"{kind}/status.{group}", True, id=f"reports on {kind}.{group}")
@@ -145,7 +142,7 @@ KINDS = [(group, "templates") for group in (V1, LEGACY, V2)] + INSTANCES
         pytest.param(MANAGER, "list", "deployments.apps", True, id="finds the original"),
         pytest.param(MANAGER, "list", "leases.coordination.k8s.io", True, id="finds the original's Lease"),
         pytest.param(MANAGER, "update", "leases.coordination.k8s.io", False, id="and leaves it alone"),
-        # The account of v1: `admin`, and what the documents' examples need beyond it.
+        # The ServiceAccount of v1 has the role `admin`, and what the examples in Template Operator's docs need.
         pytest.param(TEMPLATES, "patch", "deployments.apps", True, id="v1 renders Deployments"),
         pytest.param(TEMPLATES, "patch", "networkpolicies.networking.k8s.io", True, id="v1 renders NetworkPolicies"),
         pytest.param(TEMPLATES, "create", "limitranges", True, id="v1 renders LimitRanges"),
@@ -157,29 +154,27 @@ KINDS = [(group, "templates") for group in (V1, LEGACY, V2)] + INSTANCES
             for group, kind in KINDS
             if group != V2
         ),
-        # The account of v2: what its documents give it, and no more.
+        # The ServiceAccount of v2 has only the permissions that Template Operator's docs list.
         pytest.param(TEMPLATES_V2, "create", f"templateinstances.{V2}", True, id="v2 renders instances"),
         pytest.param(TEMPLATES_V2, "list", "namespaces", True, id="v2 reads namespaces"),
         pytest.param(TEMPLATES_V2, "create", "configmaps", False, id="v2 renders what it is given rights for"),
         pytest.param(TEMPLATES_V2, "get", "secrets", False, id="v2 reads no Secret"),
     ],
 )
-def test_rights_of_the_families_are_what_is_needed(
+def test_api_group_components_grant_only_the_needed_permissions(
     api: Api, families_access: Access, user: str, verb: str, what: str, allowed: bool
 ) -> None:
-    """In any namespace, after the components of deploy/families are applied."""
     eventually(lambda: may(api, user, verb, what, namespace="" if what == "namespaces" else "a") is allowed)
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: ".".join(reversed(kind)))
-def test_editors_write_and_viewers_read(
+def test_editors_can_write_viewers_can_read_and_neither_can_write_the_status(
     api: Api,
     families_access: Access,
     unique: Callable[[str], str],
     temporary: Callable[[Manifest], Manifest],
     kind: tuple[str, str],
 ) -> None:
-    """Bound for the whole cluster, to somebody who has nothing else; neither writes a status."""
     group, plural = kind
     for role, verb, other in (("editor", "delete", "escalate"), ("viewer", "watch", "create")):
         user = unique(role)
@@ -196,10 +191,10 @@ def test_editors_write_and_viewers_read(
 
 
 @pytest.mark.parametrize("kind", ["Role", "RoleBinding"])
-def test_the_manager_may_empty_what_a_foreign_finalizer_keeps(
+def test_controller_can_empty_a_role_or_binding_that_another_finalizer_keeps(
     api: Api, manager_access: Access, namespace: str, kind: str
 ) -> None:
-    """Also a binding of a role that gives more than the manager has."""
+    """This includes a binding to a role with more permissions than the controller has."""
     manifest = ref(f"{RBAC}/v1", kind, "kept", namespace)
     manifest["metadata"]["finalizers"] = ["example.com/kept"]
     if kind == "Role":
@@ -251,7 +246,7 @@ def test_the_manager_may_empty_what_a_foreign_finalizer_keeps(
         pytest.param("admin", "patch", f"resourcepermits/status.{GROUP}", False, id="admin approves nothing"),
     ],
 )
-def test_roles_for_people_give_what_they_say(
+def test_user_facing_roles_grant_only_their_permissions(
     api: Api,
     manager_access: Access,
     namespace: str,
@@ -261,7 +256,6 @@ def test_roles_for_people_give_what_they_say(
     what: str,
     allowed: bool,
 ) -> None:
-    """Bound in one namespace, to somebody who has nothing else."""
     user = unique("person")
     binding = ref(f"{RBAC}/v1", "RoleBinding", "person", namespace) | {
         "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": role},

@@ -80,7 +80,6 @@ def reader(realserver: Access, kubectl: Path, helm: Helm, tmp_path: Path) -> Ite
 
 
 def test_the_tutorial_works(reader: Reader) -> None:
-    """Every file and command of the page, in order."""
     [steps] = sections((DOCS / "tutorials/helm-install.md").read_text(), whole=True)
     for step in steps:
         if isinstance(step, Step) and step.command.startswith("kubectl rollout status"):
@@ -91,7 +90,6 @@ def test_the_tutorial_works(reader: Reader) -> None:
 
 @pytest.mark.parametrize("values", ["", "--set defaultServiceAccount.create=false"], ids=["default", "no default ServiceAccount"])
 def test_the_commands_in_the_notes_work(reader: Reader, values: str) -> None:
-    """The example is applied, becomes Ready and is deleted again."""
     notes = reader.output(f"{INSTALL} {values}")
     reader.roll_out()
     [apply] = re.findall(r"^kubectl apply .*?^EOF$", notes, re.MULTILINE | re.DOTALL)
@@ -103,8 +101,7 @@ def test_the_commands_in_the_notes_work(reader: Reader, values: str) -> None:
     assert reader.output("kubectl get tenants,globaltenantresources,resourcequotas -A -o name") == ""
 
 
-def test_the_recipes_work(reader: Reader) -> None:
-    """With only the output of `copyhold rbac` for their ServiceAccounts."""
+def test_recipes_work_with_only_the_permissions_from_copyhold_rbac(reader: Reader) -> None:
     reader.output(INSTALL)
     reader.roll_out()
     reader.terminal.environment["PATH"] += os.pathsep + str(Path(sys.executable).parent)

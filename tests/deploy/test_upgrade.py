@@ -82,7 +82,10 @@ def cleared(api: Api) -> Iterator[set[str]]:
 def exercise(
     own: Access, checkouts: tuple[Path, Path], apply: Callable[[Path], object], remove: Callable[[], object], *, clears: bool
 ) -> None:
-    """Upgrade from the release, then install anew. `clears`: the tool sends `rules: null` for the field that 0.1.0 had."""
+    """Upgrade from the release, and then install from scratch.
+
+    `clears` is true if the tool sends `rules: null` for the field that release 0.1.0 had.
+    """
     old, new = checkouts
     with Api(own.url, own.ca, own.token) as api:
         for first in (old, new):
@@ -102,7 +105,9 @@ def exercise(
 
 
 @pytest.mark.parametrize("major", [3, 4])
-def test_helm(own: Access, checkouts: tuple[Path, Path], pytestconfig: pytest.Config, tmp_path: Path, major: int) -> None:
+def test_install_upgrade_and_uninstall_with_helm(
+    own: Access, checkouts: tuple[Path, Path], pytestconfig: pytest.Config, tmp_path: Path, major: int
+) -> None:
     """No kubelet runs the uninstall hook here; `test_release.py` covers it."""
     helm = Helm(found(pytestconfig, find_3 if major == 3 else find_4), tmp_path, own.kubeconfig(tmp_path / "administrator"))
     place = ("--namespace", "tools")
@@ -138,7 +143,9 @@ def test_helm_keeps_a_tag_that_was_set_until_it_is_cleared(own, checkouts, pytes
     [(True, True), (False, False), (False, True)],
     ids=["server-side", "client-side", "switch to server-side"],
 )
-def test_kubectl(own: Access, checkouts: tuple[Path, Path], tmp_path: Path, *, before: bool, after: bool) -> None:
+def test_install_upgrade_and_uninstall_with_kubectl(
+    own: Access, checkouts: tuple[Path, Path], tmp_path: Path, *, before: bool, after: bool
+) -> None:
     """`before` and `after` say whether the released and the current manifests are applied with `--server-side`."""
     config = own.kubeconfig(tmp_path / "administrator")
 

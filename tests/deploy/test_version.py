@@ -1,4 +1,4 @@
-"""Every place that states Copyhold's version states the same one, and no earlier release has had it."""
+"""Copyhold's version is the same in every file, and is newer than all earlier releases."""
 
 import re
 import tomllib

@@ -1,4 +1,4 @@
-"""Values with which the chart is tried."""
+"""The sets of chart values for the tests."""
 
 from tests.support.helm import Manifest
 
@@ -16,7 +16,7 @@ LEAST: Manifest = {
     "networkPolicy": {"enabled": False},
     "flowSchema": {"enabled": False},
 }
-"""Everything that can be left out."""
+"""Disables everything that is optional."""
 
 CONSOLE: Manifest = {
     "enabled": True,
@@ -105,7 +105,7 @@ EVERYTHING: Manifest = {
     "prometheusRule": {"enabled": True, "labels": {"release": "prometheus"}, "runbookUrl": "https://docs.example/monitoring"},
     "grafanaDashboard": {"enabled": True, "annotations": {"grafana_folder": "Platform"}},
 }
-"""Everything that can be switched on or changed, except `impersonation`, which adds roles to other namespaces."""
+"""Enables or changes every value, except `impersonation`, which adds roles to other namespaces."""
 
 LIMITED: Manifest = {"impersonation": {"serviceAccounts": ["*/deployer"]}}
 

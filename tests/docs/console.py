@@ -15,13 +15,13 @@ from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
 CLUSTER = ("make up", ".venv/bin/copyhold up", "copyhold up")
-"""Commands that bring a cluster."""
+"""Commands that start a cluster."""
 
 FOREGROUND = (*CLUSTER, ".venv/bin/copyhold run", "copyhold run")
-"""Commands that stay: they are started, and what they print is waited for while the page goes on."""
+"""Commands that keep running. The next step starts after they print the expected output."""
 
 READS = re.compile(r"kubectl (get|wait|auth) |(\.venv/bin/)?copyhold (permit (show|list|verify)|rollout status) ")
-"""Commands that may be typed again."""
+"""Read-only commands, which are safe to repeat."""
 
 SECONDS = 60
 SETTLING = 20
@@ -29,7 +29,7 @@ SETTLING = 20
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One command of a page and the lines that it shows below; `line` is where it stands."""
+    """A command of a page, its expected output, and its line number."""
 
     command: str
     shown: tuple[str, ...]
@@ -48,7 +48,7 @@ def sections(page: str, *, whole: bool = False) -> Iterator[tuple[Step | Block, 
 
 
 def steps(page: str) -> Iterator[Step]:
-    """The commands of all blocks that are marked `console`; `...` in what is shown stands for anything."""
+    """The commands of all `console` blocks. In the expected output, `...` matches any text."""
     inside, command, at = False, "", 0
     shown: list[str] = []
     for number, line in enumerate(page.splitlines(), start=1):
@@ -66,7 +66,7 @@ def steps(page: str) -> Iterator[Step]:
 
 
 def shows(output: str, shown: tuple[str, ...]) -> bool:
-    """Say whether the lines that the page shows are in the output, in their order; ages and widths may differ."""
+    """Whether the output contains the expected lines in order. Ages and column widths may differ."""
     lines = iter(_plain(line) for line in output.splitlines())
     wanted = [re.compile(".*".join(map(re.escape, _plain(line).split("...")))) for line in shown if line.strip() != "..."]
     return all(any(pattern.fullmatch(line) for line in lines) for pattern in wanted)
@@ -78,7 +78,7 @@ def _plain(line: str) -> str:
     return re.sub(r"\s+", " ", line).strip()
 
 
-def _speaks(log: Path) -> bool:
+def _has_output(log: Path) -> bool:
     return log.stat().st_size > 0
 
 
@@ -89,7 +89,7 @@ class Terminal:
     folder: Path
     environment: dict[str, str]
     log: Path
-    _staying: list[tuple[str, subprocess.Popen[bytes], Path]] = field(default_factory=list)
+    _running: list[tuple[str, subprocess.Popen[bytes], Path]] = field(default_factory=list)
 
     def run(self, step: Step | Block) -> None:
         """Save a file, or run a command and compare its output. A command that only reads is repeated until it matches."""
@@ -99,16 +99,16 @@ class Terminal:
         elif step.command.startswith("cd "):
             self.folder /= step.command.removeprefix("cd ")
         elif step.command.startswith(FOREGROUND):
-            self._stay(step)
+            self._start(step)
         elif step.command.startswith("export "):
             self._export(step)
         else:
             self._compare(step)
 
     def close(self) -> None:
-        """Press Ctrl-C in the terminals in which something stays; each must end well."""
+        """Send Ctrl-C to the running commands, and check that each exits cleanly."""
         ended: list[tuple[str, int | None]] = []
-        for command, process, _ in reversed(self._staying):
+        for command, process, _ in reversed(self._running):
             os.killpg(process.pid, signal.SIGINT)
             try:
                 ended.append((command, process.wait(scaled(SECONDS))))
@@ -116,11 +116,11 @@ class Terminal:
                 os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
                 ended.append((command, None))
-        self._staying.clear()
-        # make itself dies of the signal once its command has ended.
+        self._running.clear()
+        # make itself exits by the signal after its command has ended.
         assert all(code == 0 or (command.startswith("make ") and code == -signal.SIGINT) for command, code in ended), ended
 
-    def _stay(self, step: Step) -> None:
+    def _start(self, step: Step) -> None:
         log = self.log / f"line-{step.line}"
         with log.open("wb") as out:
             process = subprocess.Popen(
@@ -133,17 +133,17 @@ class Terminal:
                 stderr=out,
                 start_new_session=True,
             )
-        self._staying.append((step.command, process, log))
+        self._running.append((step.command, process, log))
         deadline = monotonic() + scaled(SECONDS)
-        # What brings a cluster says first how to reach it, and the reader's second terminal does as it says.
-        begun = self._pointed if step.command.startswith(CLUSTER) else _speaks
+        # A command that starts a cluster first prints `export KUBECONFIG=...`, which the reader runs in a second terminal.
+        begun = self._export_kubeconfig if step.command.startswith(CLUSTER) else _has_output
         while not (begun(log) and shows(log.read_text(errors="replace"), step.shown)):
             said = f"line {step.line}: {step.command} did not show {step.shown}:\n{log.read_text(errors='replace')}"
             assert process.poll() is None, said
             assert monotonic() < deadline, said
             sleep(0.1)
 
-    def _pointed(self, log: Path) -> bool:
+    def _export_kubeconfig(self, log: Path) -> bool:
         said = re.search(r"^export KUBECONFIG=(\S+)", log.read_text(errors="replace"), re.MULTILINE)
         if said:
             self.environment["KUBECONFIG"] = said.group(1)
@@ -163,7 +163,7 @@ class Terminal:
                 return
             said = f"line {step.line}: $ {step.command}\nshows {step.shown}\ngot [{done.returncode}]\n{output}"
             assert monotonic() < deadline, said
-            # What is not there yet may be typed again; what has changed something may not.
+            # Repeat a command only if it reads, or if its object does not exist yet.
             assert reads or "not found" in output, said
             sleep(pause)
             pause = min(pause * 1.5, 1.0)

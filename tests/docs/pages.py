@@ -1,4 +1,4 @@
-"""What tests read in the pages of the documentation."""
+"""Reads the code blocks and tables of the documentation."""
 
 import re
 from collections.abc import Iterator
@@ -28,7 +28,7 @@ def blocks(page: str) -> list[Block]:
 
 
 def table(text: str, first: str) -> list[list[str]]:
-    """The rows of the tables whose first column has this head, cell by cell."""
+    """The cells of all rows in the tables whose first column has this heading."""
     return list(_rows(text.splitlines(), first))
 
 

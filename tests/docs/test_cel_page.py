@@ -27,7 +27,7 @@ VARIABLES = {"object": types.DYN, "now": types.TIMESTAMP, "authorizer": AUTHORIZ
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """An expression and what the page says of it."""
+    """An expression and its documented result."""
 
     line: int
     expression: str
@@ -35,7 +35,7 @@ class Row:
 
 
 def blocks(language: str) -> Iterator[tuple[int, str]]:
-    """The fenced blocks of a language, with the line at which each begins."""
+    """The code blocks of a language, with their first line numbers."""
     for found in re.finditer(rf"^```{language}\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL):
         yield TEXT.count("\n", 0, found.start(1)) + 1, found[1]
 
@@ -55,7 +55,7 @@ NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 
 
 def allowed(asked: Attributes) -> tuple[bool, str]:
-    """Everybody may get Secrets in the namespace `shop`, as the page says."""
+    """Any user may get Secrets in the namespace `shop`, as the page says."""
     right = (asked.verb, asked.group, asked.resource, asked.namespace) == ("get", "", "secrets", "shop")
     return (True, "") if right else (False, "nothing grants it")
 
@@ -64,13 +64,12 @@ BINDINGS = {"object": OBJECT, "now": NOW, "authorizer": Authorizer(allowed)}
 
 
 def value(expression: str) -> Any:
-    """What the expression is."""
+    """Evaluate an expression."""
     return cel.compile(expression, VARIABLES).value(BINDINGS, cel.Budget())
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: f"line {row.line}: {row.expression}")
-def test_a_row_is_true(row: Row) -> None:
-    """The value in its type, or the error that the page tells."""
+def test_expression_gives_the_documented_value_or_error(row: Row) -> None:
     kind, _, message = row.outcome.partition(": ")
     match kind:
         case "refused":
@@ -87,7 +86,7 @@ def test_a_row_is_true(row: Row) -> None:
 
 
 def _names() -> Iterator[str]:
-    """All that is called, as it is written."""
+    """All functions, methods and macros, as they appear in an expression."""
     vocabulary = default()
     yield from (f"{name}(" for name in vocabulary.functions if "@" not in name)
     yield from (f".{name}(" for name in vocabulary.methods if "@" not in name)
@@ -96,13 +95,11 @@ def _names() -> Iterator[str]:
 
 @pytest.mark.parametrize("name", sorted(set(_names())))
 def test_every_function_has_an_example(name: str) -> None:
-    """Also one that is added later."""
     assert any(re.search(rf"(?<![\w.]){re.escape(name)}" if name[0] != "." else re.escape(name), row.expression) for row in ROWS)
 
 
 @pytest.mark.parametrize("name", sorted(default().constants))
-def test_every_type_is_named(name: str) -> None:
-    """What `type(...)` may be compared with."""
+def test_every_type_is_documented(name: str) -> None:
     assert f"`{name}`" in TEXT
 
 
@@ -121,18 +118,15 @@ def test_every_type_is_named(name: str) -> None:
         pytest.param("cost of all match conditions", policy.CONDITIONS_BUDGET, id="match conditions"),
     ],
 )
-def test_a_limit_is_that_of_the_code(what: str, number: int) -> None:
-    """A number that stands in two places is compared."""
+def test_documented_limit_matches_the_code(what: str, number: int) -> None:
     [line] = [line for line in TEXT.splitlines() if line.startswith("| ") and line.split(" | ")[0].find(what) > 0]
     assert f"{number:,}" in line
 
 
-def test_the_cost_of_a_permission_check_is_that_of_the_code() -> None:
-    """The page states it below the table of limits."""
+def test_documented_cost_of_a_permission_check_matches_the_code() -> None:
     assert f"check costs {COST:,} units" in TEXT
 
 
 @pytest.mark.parametrize("name", sorted(apply_condition.VARIABLES))
 def test_every_variable_of_a_condition_is_explained(name: str) -> None:
-    """In the table of variables."""
     assert f"| `{name}` |" in TEXT

@@ -16,7 +16,7 @@ from tests.docs.console import CLUSTER, Step, Terminal, sections, shows, steps
 from tests.docs.pages import DOCS, PAGES, ROOT, Block, blocks
 from tests.support.embedded import EmbeddedServer
 
-ELSEWHERE = (
+NOT_RUN = (
     "make test",
     "make bench",
     "make realserver",
@@ -29,20 +29,19 @@ ELSEWHERE = (
     "make site",
     ".ci/run",
 )
-"""Commands that take minutes or are what is running right now: it is enough that they exist."""
+"""Commands that take minutes or run these tests. The test only checks that they exist."""
 
 # tests/deploy/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes.
 RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in ("helm-install.md", "recipes.md")]
 
 
-def test_pages_show_commands() -> None:
-    """The README at least has some."""
+def test_readme_has_commands() -> None:
     assert ROOT / "README.md" in RUN
 
 
 @pytest.fixture
 def environment(kubectl: Path, tmp_path: Path) -> dict[str, str]:
-    """A reader's: his kubectl and our commands are found, and nothing else of him is known."""
+    """A reader's environment, with kubectl and copyhold in PATH and an empty home directory."""
     home = tmp_path / "home"
     home.mkdir()
     path = os.pathsep.join([str(Path(sys.executable).parent), str(kubectl.parent), "/usr/local/bin", "/usr/bin", "/bin"])
@@ -55,19 +54,19 @@ def environment(kubectl: Path, tmp_path: Path) -> dict[str, str]:
     ids=lambda page: str(page.relative_to(ROOT)),
 )
 def test_the_commands_of_a_page_run(page: Path, environment: dict[str, str], tmp_path: Path) -> None:
-    """A tutorial is one session in an empty folder. On other pages each section starts anew, with an empty cluster."""
+    """A tutorial is one session in an empty folder. On other pages, each section starts with an empty cluster."""
     tutorial = page.parent.name == "tutorials"
     for section in sections(page.read_text(), whole=tutorial):
-        brings_one = any(isinstance(step, Step) and step.command.startswith(CLUSTER) for step in section)
+        starts_cluster = any(isinstance(step, Step) and step.command.startswith(CLUSTER) for step in section)
         folder = tmp_path / f"from-line-{section[0].line}"
         folder.mkdir()
         for name in () if tutorial else ("deploy", "examples"):
             (folder / name).symlink_to(ROOT / name)
-        with nullcontext() if brings_one else EmbeddedServer() as server:
+        with nullcontext() if starts_cluster else EmbeddedServer() as server:
             cluster = {"KUBECONFIG": str(server.access.kubeconfig(tmp_path / "kubeconfig"))} if server is not None else {}
             with closing(Terminal(ROOT if page.parent == ROOT else folder, environment | cluster, tmp_path)) as terminal:
                 for step in section:
-                    _exists(step) if isinstance(step, Step) and step.command.startswith(ELSEWHERE) else terminal.run(step)
+                    _exists(step) if isinstance(step, Step) and step.command.startswith(NOT_RUN) else terminal.run(step)
 
 
 def _exists(step: Step) -> None:
@@ -101,7 +100,7 @@ def _unknown(command: click.Command, words: list[str]) -> list[str]:
     return [word for word in words if re.match(r"--?\w", word) and word.partition("=")[0] not in flags]
 
 
-def test_links_between_pages_lead_somewhere() -> None:
+def test_links_between_pages_are_not_broken() -> None:
     """A relative link names an existing file and heading. A page of the site links only to other pages of the site."""
     broken = []
     for page in PAGES:
@@ -136,19 +135,16 @@ $ not a command
 """
 
 
-def test_a_page_is_read_as_commands_and_what_they_show() -> None:
-    """Comments are left out, and blocks of other languages are none of ours."""
+def test_console_blocks_are_parsed_into_commands_and_output() -> None:
     assert list(steps(PAGE)) == [Step("one", ("first    3s", "...", "third"), 3), Step("two", (), 7)]
 
 
-def test_a_section_knows_where_it_stands() -> None:
-    """Commands under different headings are apart, and keep their lines."""
+def test_sections_are_split_at_headings_and_keep_line_numbers() -> None:
     found = list(sections(f"# Page\n{PAGE}## Second\n```console\n$ three\n```\n"))
     assert [[(step.command, step.line) for step in section] for section in found] == [[("one", 4), ("two", 8)], [("three", 15)]]
 
 
 def test_a_tutorial_is_one_session_with_its_files() -> None:
-    """A block with a title is saved before the commands below it run."""
     page = '```yaml title="a.yaml"\nkind: A\n```\n## Second\n```console\n$ cat a.yaml\n```\n'
     assert list(sections(page, whole=True)) == [(Block("yaml", "a.yaml", "kind: A\n", 1), Step("cat a.yaml", (), 6))]
 
@@ -161,6 +157,5 @@ def test_a_tutorial_is_one_session_with_its_files() -> None:
         pytest.param("first 3s", False, id="a line too few"),
     ],
 )
-def test_what_is_shown_is_looked_for_in_order(output: str, *, seen: bool) -> None:
-    """Ages and widths may differ; words and their order may not."""
+def test_expected_lines_must_appear_in_order(output: str, *, seen: bool) -> None:
     assert shows(output, ("first    3s", "...", "third")) is seen

@@ -24,10 +24,8 @@ def row(rule: CopyRule) -> list[str]:
 
 
 def test_the_table_has_one_row_for_each_rule() -> None:
-    """With the same kinds, conditions, keys and fields."""
     assert table(PAGE, "Rule") == [row(rule) for rule in RULES]
 
 
 def test_the_page_names_the_objects_that_a_query_for_a_whole_kind_skips() -> None:
-    """Each with its kind."""
     assert [name for kind, name in IN_EVERY_NAMESPACE if f"{kind} `{name}`" not in PAGE] == []

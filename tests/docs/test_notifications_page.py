@@ -35,7 +35,6 @@ def named(head: str) -> set[str]:
 
 
 def test_the_example_verifies_a_message_for_the_example_secret() -> None:
-    """The message has the fields of the JSON example, and a changed body is refused."""
     secrets = [each["stringData"] for each in yaml.safe_load_all(block("yaml"))]
     _, archive = (parse_receiver(receiver_secret("example", **fields), "example") for fields in secrets)
     body, headers = archive.request(MESSAGE, int(time.time()))
@@ -47,7 +46,6 @@ def test_the_example_verifies_a_message_for_the_example_secret() -> None:
 
 
 def test_the_example_accepts_either_key_during_a_rotation() -> None:
-    """The receiver can change its key at any time while the Secret has both."""
     new, old, other = (f"whsec_{letter * 44}" for letter in "ABC")
     receiver = parse_receiver(receiver_secret("example", url="https://127.0.0.1/", key=new, previousKey=old), "example")
     body, headers = receiver.request(MESSAGE, int(time.time()))
@@ -56,8 +54,7 @@ def test_the_example_accepts_either_key_during_a_rotation() -> None:
     assert [scope["is_authentic"](key, headers, body) for key in (new, old, other)] == [True, True, False]
 
 
-def test_the_example_of_a_selection_is_valid_and_uses_every_key() -> None:
-    """It selects the message that the page shows, whose text is that of the code."""
+def test_subscription_example_uses_every_key_and_selects_the_example_message() -> None:
     fields = yaml.safe_load(block("yaml", 2))["stringData"]
     grant = {"subject": "User/alice", "namespace": "shop", "verbs": ["get"], "apiGroups": [""], "resources": ["secrets"]}
     data = summarize(PERMIT, PERMIT["status"]["transitions"][1]) | {
@@ -75,7 +72,6 @@ def test_the_example_of_a_selection_is_valid_and_uses_every_key() -> None:
 
 
 def test_the_tables_are_complete() -> None:
-    """They list the keys of the Secret, the types, the chats, the fields of the log line, and the results of the metric."""
     assert named("Key") == set(FIELDS)
     assert (named("Type"), named("`format`")) == (set(Event), set(CHATS))
     assert named("Field") == set(line(PERMIT, TRANSITION | {"message": "any"}))

@@ -38,12 +38,10 @@ def fields(model: type[BaseModel]) -> list[str]:
     ],
 )
 def test_the_template_shows_every_field(model: type[BaseModel], shown: Manifest) -> None:
-    """Also one that is added later."""
     assert set(fields(model)) <= shown.keys()
 
 
-async def test_permits_can_be_made_from_the_template() -> None:
-    """Its schema, conditions and templates are sound, and there is nothing that its author should know."""
+async def test_example_template_is_valid_and_has_no_warnings() -> None:
     renderer = Shared()
     try:
         await judge(TEMPLATE, renderer.check)
@@ -53,13 +51,12 @@ async def test_permits_can_be_made_from_the_template() -> None:
 
 
 def test_every_phase_has_a_row() -> None:
-    """But for the one that is never set."""
+    """The phase Pending is never set."""
     rows = " ".join(row[0] for row in table(TEXT, "Phase"))
     assert [phase for phase in Phase if f"`{phase}`" not in rows and phase != Phase.PENDING] == []
 
 
 def test_every_reason_of_a_transition_is_explained() -> None:
-    """Those that name an actor once for each that there is."""
     by = [(why.created_by, 2), (why.approved_by, 3), (why.retry_permitted_by, 2), (why.expired_by, 3)]
     reasons = [*why.TransitionReason, *(reason(actor) for reason, kinds in by for actor in ACTORS[:kinds])]
     rows = " ".join(row[0] for row in table(TEXT, "Reason"))
@@ -67,23 +64,19 @@ def test_every_reason_of_a_transition_is_explained() -> None:
 
 
 def test_the_conditions_compile() -> None:
-    """Each row is an approval condition."""
     check_conditions([row[0].strip("`") for row in table(TEXT, "Condition")])
 
 
 def test_every_key_of_a_grant_is_explained() -> None:
-    """Whatever a condition can read of a row."""
     rows = " ".join(row[0] for row in table(TEXT, "Key"))
     assert [key for key in (*TEXTS, *LISTS) if f"`{key}`" not in rows] == []
 
 
-def test_every_key_of_a_person_is_named() -> None:
-    """Whatever a condition can read of requester and reviewer."""
+def test_every_key_of_a_requester_or_reviewer_is_documented() -> None:
     [line] = [line for line in TEXT.splitlines() if line.startswith("Conditions are [CEL]")]
     assert [key for key in fields(PermitActor) if f"`{key}`" not in line] == []
 
 
 def test_the_guide_shows_every_command() -> None:
-    """Of the group `copyhold permit`."""
     guide = (DOCS / "guides/use-permits.md").read_text()
     assert [name for name in permit.commands if f"copyhold permit {name} " not in guide] == []

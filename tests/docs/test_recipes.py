@@ -25,7 +25,7 @@ APPLICATION = [
     deployment(namespace="gateway"),
     job("gateway", ttlSecondsAfterFinished=0),
 ]
-"""It stands for the file that the page downloads."""
+"""Replaces the file that the page downloads."""
 
 
 def follow_recipes(terminal):
@@ -42,13 +42,13 @@ def follow_recipes(terminal):
 
 @pytest.mark.e2e
 def test_the_recipes_work_on_the_embedded_cluster(environment, tmp_path):
-    """In one session, so that they also work together."""
+    """All recipes run in one session, to check that they work together."""
     with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:
         terminal.run(Step("copyhold up", (), 0))
         follow_recipes(terminal)
 
 
 def test_the_pull_secret_needs_at_most_twelve_lines():
-    """The first file of the page is all that its recipe writes by hand."""
+    """The page's first file is the only one that the reader writes for this recipe."""
     [steps] = sections(PAGE, whole=True)
     assert len(next(step for step in steps if not isinstance(step, Step)).text.splitlines()) <= 12

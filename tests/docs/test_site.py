@@ -19,5 +19,4 @@ def test_the_site_builds_without_a_warning(tmp_path: Path) -> None:
 
 
 def test_the_readme_has_at_most_120_lines() -> None:
-    """Details belong in the manual."""
     assert len((ROOT / "README.md").read_text().splitlines()) <= 120

@@ -22,7 +22,7 @@ GROUPS = {kind.group for kind in kinds(EVERY - NATIVE)}
 
 
 def documents(text: str) -> list[Manifest]:
-    """The objects of a YAML text that are of one of the families."""
+    """The objects in a YAML text that belong to an API group of Template Operator."""
     return [one for one in yaml.safe_load_all(text) if str((one or {}).get("apiVersion")).partition("/")[0] in GROUPS]
 
 
@@ -32,8 +32,8 @@ def shown() -> Iterator[Manifest]:
         yield from documents(block)
 
 
-def test_the_objects_of_the_page_are_those_of_the_examples() -> None:
-    """They run, here and on a real server: what the page says of them is what happens."""
+def test_every_object_of_the_page_is_in_an_example() -> None:
+    """Other tests run the examples, so the page's objects are known to work."""
     there = [
         one for file in ROOT.glob("examples/*/**/*.yaml") if file.name != "expect.yaml" for one in documents(file.read_text())
     ]
@@ -41,14 +41,13 @@ def test_the_objects_of_the_page_are_those_of_the_examples() -> None:
 
 
 def test_every_kind_is_shown() -> None:
-    """By an example each; a legacy TemplateInstance is one of version 1 under another group."""
+    """The legacy TemplateInstance differs from version 1 only in its API group."""
     found = {(one["apiVersion"], one["kind"]) for one in shown()}
     known = {(kind.api_version, kind.kind) for kind in kinds(EVERY - NATIVE) if kind.status}
     assert known - found == {("tenantoperator.stakater.com/v1alpha1", "TemplateInstance")}
 
 
-def test_every_family_is_in_the_table() -> None:
-    """With its group and kinds."""
+def test_every_api_group_is_in_the_table_with_its_kinds() -> None:
     rows = {row[0].strip("`"): row for row in table(TEXT, "`--family`")}
     for family in EVERY - NATIVE:
         _, group, names = rows[family]
@@ -76,26 +75,23 @@ V2_REASONS = (
 
 @pytest.mark.parametrize(("first", "reasons"), [("Reason", V1_REASONS), ("Reason of Ready", V2_REASONS)])
 def test_every_reason_of_an_instance_has_a_row(first: str, reasons: tuple[Reason, ...]) -> None:
-    """Of version 2: whatever a stage may fail by, in its own words."""
     rows = " ".join(row[0] for row in table(TEXT, first))
     assert [reason for reason in reasons if f"`{reason}`" not in rows] == []
 
 
 @pytest.mark.parametrize("stage", Stage)
 def test_every_stage_is_named(stage: Stage) -> None:
-    """In the order in which a pass goes through them."""
     assert f"`{stage}`" in TEXT
 
 
 @pytest.mark.parametrize("name", [OLD, ALL, *CONTROLLERS, *WEBHOOKS])
 def test_every_switch_has_a_row(name: str) -> None:
-    """In the table of environment variables."""
     assert f"`{name}`" in " ".join(row[0] for row in table(TEXT, "Variable set to `true`"))
 
 
 @pytest.mark.parametrize("flag", sorted(set(re.findall(r"`(--[a-z][a-z0-9-]+)", TEXT))))
-def test_every_flag_of_the_page_is_one(flag: str) -> None:
-    """Of some command of ours, or of kubectl and helm where the page says so."""
+def test_every_flag_of_the_page_exists(flag: str) -> None:
+    """The two additional flags belong to kubectl and helm."""
     ours = {option for command in main.commands.values() for param in command.params for option in param.opts}
     assert flag in ours | {"--force-conflicts", "--cascade"}
 
@@ -104,16 +100,14 @@ PLACES = r"`((?:templates|templatesV2|charts|networkPolicy|watch|admission)\.[A-
 
 
 @pytest.mark.parametrize("path", sorted(set(re.findall(PLACES, TEXT))))
-def test_every_value_of_the_chart_is_one(path: str) -> None:
-    """As values.yaml has it."""
+def test_every_chart_value_of_the_page_exists(path: str) -> None:
     found = yaml.safe_load((ROOT / "deploy/chart/values.yaml").read_text())
     for key in path.split("."):
         assert key in found
         found = found[key]
 
 
-def test_the_bounds_are_those_of_the_code() -> None:
-    """A number that stands in two places is compared."""
+def test_documented_limits_match_the_code() -> None:
     told = [
         f"{SINGLE_LIMIT // 1024} KiB for a namespace",
         f"{WHOLE_LIMIT // 1024} KiB for all",

@@ -34,7 +34,6 @@ def code(cell: str) -> str:
 
 @pytest.mark.parametrize(("example", "result"), [(code(row[-2]), code(row[-1])) for row in ROWS])
 def test_an_example_gives_its_result(example: str, result: str) -> None:
-    """The result is written as JSON."""
     written = jinja.compile_template(f"{{{{ ({example}) | tojson }}}}").value(VARIABLES)
     assert json.loads(str(written)) == json.loads(result)
 
@@ -49,7 +48,6 @@ def test_an_example_gives_its_result(example: str, result: str) -> None:
     ],
 )
 def test_the_tables_list_exactly_what_exists(head: str, names: set[str]) -> None:
-    """A name that is added to the code needs a row."""
     assert {name for row in table(TEXT, head) for name in re.findall(r"`(.+?)`", row[0])} == set(names)
 
 

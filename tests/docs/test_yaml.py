@@ -29,7 +29,7 @@ TARGETS = [{"targets": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"
 
 
 def manifests(block: Block) -> list[Manifest]:
-    """The manifests of a block. A fragment of a Copyhold kind is completed; other fragments give none."""
+    """The manifests of a block. A fragment of a Copyhold kind is completed, and other fragments are ignored."""
     documents = list(yaml.safe_load_all(block.text))
     if all(isinstance(each, dict) and "apiVersion" in each for each in documents):
         return documents
@@ -50,7 +50,7 @@ def manifests(block: Block) -> list[Manifest]:
 
 
 def unknown_values(values: object, schema: Manifest) -> list[str]:
-    """The chart values that a closed object of the chart's schema does not list."""
+    """The chart values that the chart's schema does not allow."""
     if not isinstance(values, dict):
         return []
     known = schema.get("properties", {})

@@ -1,4 +1,4 @@
-"""A real control plane with one node that runs Pods, and the commands with which an administrator uses it."""
+"""A real control plane with one node that runs Pods, and helpers that run commands against it."""
 
 import subprocess
 import sys
@@ -34,12 +34,12 @@ class Cluster:
         return self.client.said(command, "copyhold", *words, "--namespace", NAMESPACE)
 
     def kubectl(self, command: str) -> None:
-        """Run a command line."""
+        """Run a kubectl command line."""
         output = Kubectl(self.server.access.kubectl, self.client.kubeconfig, self.client.folder).run(command)
         assert output.code == 0, str(output)
 
     def copyhold(self, *words: str) -> str:
-        """Run the checkout's command, and return its output."""
+        """Run `copyhold` from this checkout, and return its output."""
         command = [sys.executable, "-m", "manager.cli", *words, f"--kubeconfig={self.client.kubeconfig}"]
         done = subprocess.run(command, cwd=ROOT, env={}, capture_output=True, text=True, timeout=SECONDS, check=False)
         assert done.returncode == 0, done.stdout + done.stderr
@@ -54,7 +54,7 @@ class Cluster:
         self.wait_for_rollout()
 
     def wait_for_rollout(self) -> None:
-        """Wait until the old Pods are deleted, and the Service leads to all new ones. A crash fails at once."""
+        """Wait until the old Pods are deleted, and the Service routes to all new ones. Fail at once if a container crashes."""
         service = self.api.get(ref("v1", "Service", "copyhold-admission", NAMESPACE)).expect(200).body
 
         def settled() -> bool:

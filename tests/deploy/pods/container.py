@@ -58,7 +58,7 @@ class Container:
         return 128 + signal.SIGKILL
 
     def ended(self, seconds: float = 0) -> bool:
-        """Whether the container ends within this time."""
+        """Whether the container exits within this time."""
         with suppress(subprocess.TimeoutExpired):
             self.process.wait(seconds)
         return self.process.returncode is not None

@@ -1,4 +1,4 @@
-"""Builds what the Dockerfile installs in /opt/copyhold. The Python and the dependencies are those of the tests."""
+"""Builds the Dockerfile's /opt/copyhold, with the Python and the dependencies of the tests."""
 
 import shutil
 import subprocess
@@ -33,7 +33,7 @@ class Image:
 
     @property
     def mounts(self) -> dict[str, str]:
-        """The folder of the host for each folder of the image."""
+        """The host folder for each folder of the image."""
         system = {path: path for path in SYSTEM if Path(path).exists()}
         return system | {PREFIX: str(self.folder / "venv"), DEPENDENCIES: sysconfig.get_path("purelib")}
 

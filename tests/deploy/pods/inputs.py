@@ -1,4 +1,4 @@
-"""The environment variables and the volumes that a Pod's spec asks for. An unsupported source raises an error."""
+"""The environment variables and the volumes of a Pod. An unsupported source raises an error."""
 
 import base64
 import math

@@ -31,7 +31,7 @@ class Kubelet:
         self._images[image.name] = image
 
     def logs(self, lines: int = 60) -> str:
-        """The end of each Pod's log, also of deleted Pods."""
+        """The last lines of each Pod's log, including deleted Pods."""
         paths = [pod.folder / "log" for pod in list(self.pods.values())]
         return "\n".join(line for path in paths for line in (f"== {path}", *path.read_text().splitlines()[-lines:]))
 
@@ -50,7 +50,7 @@ class Kubelet:
             task.result()
 
     def _sync(self, items: list[Manifest]) -> None:
-        """The next call repeats a write that failed."""
+        """A failed write is retried in the next call."""
         live = {each["metadata"]["uid"]: each for each in items}
         for uid in self.pods.keys() - live.keys():
             self.pods[uid].deleted.set()

@@ -1,6 +1,7 @@
-"""The network namespaces of a cluster and its Pods. None has a route out, and the kernel deletes each with its last user.
+"""The network namespaces of a cluster and its Pods.
 
-A network namespace belongs to a thread. The threads and processes that it starts inherit the namespace.
+They have no external route, and the kernel deletes each one when its last user exits. A network namespace belongs to a thread.
+The threads and processes that it starts inherit the namespace.
 """
 
 import ctypes
@@ -42,7 +43,7 @@ def node_network() -> Iterator[None]:
     """Run the block in a namespace with a bridge for the Pods, in which every Service address is local."""
     with _new_namespace():
         _ip(
-            # Without a fixed address, the bridge changes its address when Pods come and go.
+            # Without a fixed MAC address, the bridge changes its address when Pods are added or deleted.
             "link add name pods address 02:00:00:00:00:01 type bridge",
             f"address add {NODE_IP}/24 dev pods",
             "link set pods up",
@@ -52,7 +53,7 @@ def node_network() -> Iterator[None]:
 
 
 def pod_ip(number: int) -> str:
-    """The address of a node's Pod with this number, which counts from 0."""
+    """The IP address of the Pod with this index."""
     return f"10.244.0.{number + 2}"
 
 

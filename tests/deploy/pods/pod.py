@@ -1,4 +1,4 @@
-"""The life of one Pod with one container: volumes, restarts and graceful termination."""
+"""The lifecycle of a Pod with one container: volumes, restarts and graceful termination."""
 
 import signal
 from datetime import UTC, datetime

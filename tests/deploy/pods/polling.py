@@ -1,4 +1,4 @@
-"""Follows the objects of a kind by listing them, which also works after a restart or a restore of the control plane."""
+"""Polls the objects of a kind. Unlike a watch, this keeps working after a restart or a restore of the control plane."""
 
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor

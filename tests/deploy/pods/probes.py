@@ -21,7 +21,6 @@ class Probes:
 
     @property
     def ready(self) -> bool:
-        """Whether the container is ready."""
         return bool(self.results["startupProbe"] and self.results["readinessProbe"])
 
     @property

@@ -1,4 +1,4 @@
-"""Forwards port 443 of each Service to its ready Pods. Like kube-proxy, it follows the EndpointSlices late."""
+"""Forwards port 443 of each Service to its ready Pods. Like kube-proxy, it applies EndpointSlice changes with a delay."""
 
 import selectors
 import socket
@@ -43,7 +43,7 @@ class Services(ThreadingTCPServer):
                 self.shutdown()
 
     def finish_request(self, request: socket.socket, _address: object) -> None:
-        """Forward one connection. If no endpoint accepts it, the client sees that it is closed."""
+        """Forward one connection, or close it if no endpoint accepts it."""
         if endpoints := self.routes.get(request.getsockname()[0]):
             endpoint = endpoints[next(self._turn) % len(endpoints)]
             with suppress(OSError), socket.create_connection(endpoint, timeout=10) as pod:

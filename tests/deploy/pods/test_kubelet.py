@@ -1,4 +1,4 @@
-"""The kubelet of the tests honours the parts of a Pod's spec on which the scenarios rely."""
+"""The test kubelet implements the parts of a Pod's spec that the scenarios need."""
 
 import pytest
 import yaml
@@ -32,7 +32,7 @@ volumeMounts: [{name: tmp, mountPath: /tmp}]
 
 
 def test_a_container_is_confined_restarted_and_killed(cluster: Cluster, image: Image) -> None:
-    """It ignores SIGTERM, first after a failed liveness probe, and then after the Pod is deleted."""
+    """The container ignores SIGTERM, first after a failed liveness probe, and then after the Pod is deleted."""
     container = yaml.safe_load(CONTAINER) | {"image": image.name}
     spec = {"containers": [container], "volumes": [{"name": "tmp", "emptyDir": {}}], "terminationGracePeriodSeconds": 3}
     manifest = cluster.api.create(ref("v1", "Pod", "shell", "default") | {"spec": spec}).expect(201).body

@@ -35,8 +35,7 @@ def contents(api: Api) -> list[Manifest]:
     return [each | {"metadata": each["metadata"]["uid"], "status": each.get("status", {}).get("active")} for each in objects]
 
 
-def test_install(cluster: Cluster) -> None:
-    """With only the chart's permissions, the Pods distribute and protect objects, and grant and revoke access."""
+def test_installed_pods_manage_targets_and_permits_with_only_the_charts_permissions(cluster: Cluster) -> None:
     cluster.install()
     populate(cluster.api)
     assert "copyhold" in cluster.api.as_user("alice").delete(TARGETS[1]).expect(403).message
@@ -45,10 +44,9 @@ def test_install(cluster: Cluster) -> None:
     assert cluster.exit_codes() == []
 
 
-def test_upgrade_and_rollback(
+def test_upgrade_and_rollback_keep_all_objects_and_the_permit(
     cluster: Cluster, image: Image, pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    """Each version continues with the same objects, and the permit stays valid."""
     source = found(pytestconfig, lambda: checkout(RELEASED, tmp_path_factory.mktemp("released")))
     released = Image(source, tmp_path_factory.mktemp("image"))
     released.build()
@@ -69,8 +67,8 @@ def test_upgrade_and_rollback(
     assert cluster.exit_codes() == [0] * 4
 
 
-def test_rolling_restart(cluster: Cluster) -> None:
-    """No webhook call fails, although the Service still leads to each stopping Pod for a second."""
+def test_no_webhook_call_fails_during_a_rolling_restart(cluster: Cluster) -> None:
+    """The Service still routes to each stopping Pod for a second."""
     cluster.install()
     populate(cluster.api)
     cluster.kubectl(f"rollout restart deployment/copyhold --namespace {NAMESPACE}")
@@ -86,8 +84,8 @@ def test_rolling_restart(cluster: Cluster) -> None:
     assert cluster.exit_codes() == [0, 0]
 
 
-def test_etcd_restore(cluster: Cluster, tmp_path: Path) -> None:
-    """The Pods keep running while the resourceVersions jump back, and a permit that they have revoked is active again."""
+def test_pods_keep_working_after_an_etcd_restore(cluster: Cluster, tmp_path: Path) -> None:
+    """The restore lowers the resourceVersions, and makes a revoked permit active again."""
     cluster.install()
     api = cluster.api
     populate(api)

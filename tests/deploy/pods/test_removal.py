@@ -1,4 +1,4 @@
-"""No way of removing Copyhold leaves anything that refuses requests for other objects, even after the API server restarts."""
+"""After any kind of removal of Copyhold and a restart of the API server, other objects can still be written."""
 
 from collections.abc import Callable
 
@@ -21,12 +21,12 @@ def install(cluster: Cluster, *values: str) -> None:
 
 
 def wait_for_no_pods(cluster: Cluster) -> None:
-    """A stopping controller can still write."""
+    """Wait for the Pods to be deleted, because a stopping controller can still write."""
     eventually(lambda: not cluster.api.list("v1", "Pod").expect(200).body["items"])
 
 
 def delete_crds(cluster: Cluster) -> None:
-    """Delete the CRDs, and wait for that. A failure shows the conditions of those that remain."""
+    """Delete the CRDs, and wait until they are deleted. A failure shows the conditions of the remaining CRDs."""
     # The API server can stall for minutes if it deletes the CRD of a kind whose storage no request has initialized.
     for path in DEPLOY.glob("crds/*.yaml"):
         eventually(lambda path=path: cluster.api.request("GET", f"/apis/{VERSION}/{path.stem.partition('_')[2]}").expect(200))

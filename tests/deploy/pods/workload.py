@@ -1,4 +1,4 @@
-"""What the scenarios give Copyhold to manage: two parents and an active permit."""
+"""The workload of the scenarios: two parents and an active permit."""
 
 from pathlib import Path
 
@@ -18,17 +18,15 @@ BINDING = ref(f"{RBAC}/v1", "RoleBinding", "debug", HOME)
 
 
 def permit(name: str = "debug") -> Manifest:
-    """A request for the template."""
+    """A permit for the template."""
     return ref(VERSION, "ResourcePermit", name, HOME) | {"spec": {"template": {"kind": TEMPLATE["kind"], "name": "viewer"}}}
 
 
 def phase(api: Api) -> str:
-    """The phase of the permit."""
     return api.get(permit()).expect(200).body["status"]["phase"]
 
 
 def exists(api: Api, manifest: Manifest) -> bool:
-    """Whether the object exists."""
     return api.get(manifest).expect(200, 404).status == 200
 
 
