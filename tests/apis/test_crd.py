@@ -83,25 +83,25 @@ def _field(annotation: Any, default: Any = ...) -> dict[str, Any]:
             Annotated[str, Field(min_length=1, max_length=3, pattern="^a$")],
             ...,
             {"type": "string", "pattern": "^a$", "minLength": 1, "maxLength": 3},
-            id="bounds of text",
+            id="length limits of a string",
         ),
         pytest.param(
             Annotated[tuple[int, ...], Field(max_length=3)],
             ...,
             {"type": "array", "maxItems": 3, "items": {"type": "integer", "format": "int64"}},
-            id="bounds of a list",
+            id="size limit of a list",
         ),
         pytest.param(
             Annotated[dict[str, str], Field(max_length=3)],
             ...,
             {"type": "object", "maxProperties": 3, "additionalProperties": {"type": "string"}},
-            id="bounds of a map",
+            id="size limit of a map",
         ),
         pytest.param(
             Annotated[tuple[str, ...], Field(json_schema_extra={"x-kubernetes-list-type": "set"})],
             ...,
             {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set"},
-            id="a word of Kubernetes",
+            id="an x-kubernetes extension",
         ),
         pytest.param(
             Open,
@@ -113,7 +113,7 @@ def _field(annotation: Any, default: Any = ...) -> dict[str, Any]:
                 "properties": {"name": {"type": "string"}},
                 "x-kubernetes-preserve-unknown-fields": True,
             },
-            id="an object with more fields than it names",
+            id="an object that preserves unknown fields",
         ),
     ],
 )

@@ -47,7 +47,7 @@ def test_omitted_fields_get_their_defaults() -> None:
         pytest.param(gtr(scope="Tenant", tenantSelector=GOLD), Scope(ScopeKind.TENANT, PLAN_IS_GOLD), id="once per tenant"),
         pytest.param(gtr(scope="AllNamespaces"), Scope(ScopeKind.ALL_NAMESPACES), id="all namespaces"),
         pytest.param(gtr(scope="None"), Scope(ScopeKind.NONE), id="once"),
-        pytest.param(tr(), Scope(ScopeKind.NAMESPACE, home="solar-dev"), id="at home"),
+        pytest.param(tr(), Scope(ScopeKind.NAMESPACE, home="solar-dev"), id="a TenantResource"),
     ],
 )
 def test_scope_is_carried_over(manifest: Manifest, scope: Scope) -> None:
@@ -59,9 +59,9 @@ def test_scope_is_carried_over(manifest: Manifest, scope: Scope) -> None:
     [
         pytest.param(gtr(), None, id="none named"),
         pytest.param(
-            gtr(serviceAccount={"name": "x", "namespace": "y"}), Identity("y", "x"), id="a global parent names both parts"
+            gtr(serviceAccount={"name": "x", "namespace": "y"}), Identity("y", "x"), id="a global parent names namespace and name"
         ),
-        pytest.param(tr(serviceAccount={"name": "x"}), Identity("solar-dev", "x"), id="a local parent's is in its own namespace"),
+        pytest.param(tr(serviceAccount={"name": "x"}), Identity("solar-dev", "x"), id="a TenantResource uses its own namespace"),
     ],
 )
 def test_service_account_is_named_or_left_to_the_configuration(manifest: Manifest, identity: Identity | None) -> None:
@@ -84,7 +84,9 @@ def test_a_policy_is_carried_over() -> None:
     [
         pytest.param({}, Query("", "v1", "Secret"), id="all of the kind"),
         pytest.param({"name": "a"}, Query("", "v1", "Secret", name="a"), id="one by name"),
-        pytest.param({"namespace": "b", "optional": False}, Query("", "v1", "Secret", "b", optional=False), id="elsewhere"),
+        pytest.param(
+            {"namespace": "b", "optional": False}, Query("", "v1", "Secret", "b", optional=False), id="in another namespace"
+        ),
         pytest.param({"selector": GOLD}, Query("", "v1", "Secret", selector=PLAN_IS_GOLD), id="many by labels"),
         pytest.param(
             {"name": "{{ tenant.metadata.name }}"}, Query("", "v1", "Secret", name="{{ tenant.metadata.name }}"), id="template"

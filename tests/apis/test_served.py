@@ -76,7 +76,14 @@ def test_every_kind_is_accepted(crds: tuple[Kind, ...], api: Api, name: str) -> 
 @pytest.mark.parametrize(
     "manifest",
     [EXAMPLE, gtr(), tr(), tenant(), tenant(namespaceSelector={"matchLabels": {"team": "sun"}}), record()],
-    ids=["the example of the design", "a global one", "a local one", "a bare tenant", "a tenant by its own label", "a record"],
+    ids=[
+        "a full example",
+        "a GlobalTenantResource",
+        "a TenantResource",
+        "a minimal Tenant",
+        "a Tenant with a custom selector",
+        "a TargetRecord",
+    ],
 )
 @pytest.mark.essential
 def test_valid_object_is_stored(api: Api, manifest: Manifest) -> None:
@@ -107,7 +114,7 @@ def test_some_mistakes_are_detected_only_by_the_models(api: Api, mistake: Mistak
         pytest.param(gtr(resources=[{}]), "at least one source is required: add targets", id="no source"),
         pytest.param(gtr(scope="None", tenantSelector={}), "remove it, or change the scope", id="scope"),
         pytest.param(tenant(namespaceSelector={}), "an empty selector would select every namespace", id="empty selector"),
-        pytest.param(tenant("a" * 64), "at most 63 characters", id="a name that is no label value"),
+        pytest.param(tenant("a" * 64), "at most 63 characters", id="a name that is not a valid label value"),
     ],
 )
 def test_message_of_a_cel_rule_has_the_remedy(api: Api, mistake: Manifest, remedy: str) -> None:

@@ -140,22 +140,22 @@ CHOSEN = [
             Step(APPLY, "one", {"data": {"k00": "2", "k13": "2"}}),
             Step(APPLY, "one", {"data": {"k00": "2"}}, force=True),
         ),
-        id="more than ten updaters become ancient",
+        id="more than ten updaters are merged into ancient-changes",
     ),
     pytest.param(
         "ConfigMap",
         _client_side(apply_by="kubectl", wanted={"metadata": {"labels": {"a": "2"}}, "data": {"a": "2"}}),
-        id="kubectl goes from client-side to server-side",
+        id="kubectl migrates from client-side to server-side apply",
     ),
     pytest.param(
         "ConfigMap",
         _client_side(apply_by="kubectl", wanted={"metadata": {"labels": {"a": "2"}}, "data": {"a": "2", "c": "2"}}),
-        id="kubectl does so, and another one is in the way",
+        id="kubectl migrates and conflicts with another field manager",
     ),
     pytest.param(
         "ConfigMap",
         _client_side(apply_by="one", wanted={"metadata": {"labels": {"a": "2"}}, "data": {"a": "2"}}),
-        id="others than kubectl do not",
+        id="other field managers do not migrate",
     ),
     pytest.param(
         "Deployment",
@@ -167,7 +167,7 @@ CHOSEN = [
             Step(APPLY, "two", _containers("a", "a")),
             Step(APPLY, "two", _containers("b", "c"), force=True),
         ),
-        id="items that repeat",
+        id="duplicate list items",
     ),
     pytest.param(
         "Deployment",
@@ -180,7 +180,7 @@ CHOSEN = [
             Step(MERGE, "scaler", {"spec": {"replicas": 4}}, subresource="scale"),
             Step(APPLY, "one", _containers("a")),
         ),
-        id="what a scale owns",
+        id="ownership through the scale subresource",
     ),
     pytest.param(
         "Thing",
@@ -216,7 +216,7 @@ CHOSEN = [
             Step(JSON, "one", [{"op": "replace", "path": f"{ENTRIES}/0/manager", "value": "renamed"}]),
             Step(APPLY, "two", {"spec": {"ports": [{"name": "c", "port": 82}]}}),
         ),
-        id="ports found by a default",
+        id="ports with a defaulted key",
     ),
     pytest.param(
         "ConfigMap",
@@ -225,7 +225,7 @@ CHOSEN = [
             Step(APPLY, "one", {"data": {"b": "1"}}),
             Step(JSON, "three", [{"op": "remove", "path": f"{ENTRIES}/0"}]),
         ),
-        id="an entry is removed where names and times have another order",
+        id="an entry is removed while name order and time order differ",
     ),
     pytest.param(
         "Deployment",
@@ -235,7 +235,7 @@ CHOSEN = [
             Step(APPLY, "two", _containers(ports=TWICE[:1])),
             Step(APPLY, "two", _containers(ports=TWICE[:1]), force=True),
         ),
-        id="items that repeat by a default",
+        id="duplicate items through a defaulted key",
     ),
     pytest.param(
         "Role",

@@ -234,10 +234,10 @@ def test_invalid_rule_is_refused_with_the_same_message(api: Api) -> None:
 
 DEFAULTS = [
     pytest.param({}, "!self.on", 422, id="a field that would get its default"),
-    pytest.param({}, "!has(self.on) || !self.on", 201, id="asked for first"),
-    pytest.param({"on": True}, "!self.on", 422, id="broken"),
-    pytest.param({"on": False}, "!self.on", 201, id="kept"),
-    pytest.param({"on": "yes"}, "!self.on", 422, id="no value of the type"),
+    pytest.param({}, "!has(self.on) || !self.on", 201, id="guarded by has()"),
+    pytest.param({"on": True}, "!self.on", 422, id="violates the rule"),
+    pytest.param({"on": False}, "!self.on", 201, id="satisfies the rule"),
+    pytest.param({"on": "yes"}, "!self.on", 422, id="wrong type"),
 ]
 
 

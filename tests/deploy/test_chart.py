@@ -92,7 +92,7 @@ EVERY = ["stakater-v1", "stakater-legacy", "stakater-v2"]
         pytest.param([], [], id="native"),
         pytest.param(["stakater-legacy"], ["stakater-legacy", "account"], id="legacy"),
         pytest.param(["stakater-v2"], ["stakater-v2", "capsule"], id="v2 and Capsule's Tenants"),
-        pytest.param(EVERY, ["stakater-v1", "stakater-legacy", "account", "stakater-v2"], id="every family"),
+        pytest.param(EVERY, ["stakater-v1", "stakater-legacy", "account", "stakater-v2"], id="every API group"),
     ],
 )
 def test_chart_and_kustomize_base_render_the_same_objects(
@@ -157,13 +157,17 @@ def test_crds_have_the_resource_policy_keep(helm: Helm) -> None:
     [
         pytest.param({"replica": 3}, ("replica",), id="a misspelt name"),
         pytest.param({"replicas": 0}, ("replicas",), id="no replica"),
-        pytest.param({"permits": {"roles": {"reviewer": ["cluster-admin"]}}}, ("reviewer",), id="a role of others"),
-        pytest.param({"allowServiceAccounts": ["distributor"]}, ("allowServiceAccounts",), id="an account without namespace"),
-        pytest.param({"notifications": {"secrets": ["team/slack"]}}, ("notifications",), id="a Secret of another namespace"),
-        pytest.param({"families": ["stakater-v3"]}, ("families",), id="a family that there is not"),
-        pytest.param({"uninstall": {"targets": "forget"}}, ("uninstall", "targets"), id="a third way to leave"),
+        pytest.param({"permits": {"roles": {"reviewer": ["cluster-admin"]}}}, ("reviewer",), id="a role that is not allowed"),
         pytest.param(
-            {"uninstall": {"targets": "remove", "permits": "keep"}}, ("uninstall", "permits"), id="deleted permits kept"
+            {"allowServiceAccounts": ["distributor"]}, ("allowServiceAccounts",), id="a ServiceAccount without a namespace"
+        ),
+        pytest.param({"notifications": {"secrets": ["team/slack"]}}, ("notifications",), id="a Secret of another namespace"),
+        pytest.param({"families": ["stakater-v3"]}, ("families",), id="an unknown API group"),
+        pytest.param({"uninstall": {"targets": "forget"}}, ("uninstall", "targets"), id="an unknown uninstall mode"),
+        pytest.param(
+            {"uninstall": {"targets": "remove", "permits": "keep"}},
+            ("uninstall", "permits"),
+            id="keeping permits while removing targets",
         ),
     ],
 )
@@ -265,19 +269,22 @@ READ = ["get", "list", "watch"]
             {"permits": {"kinds": WIDGETS, "bind": False}},
             rules_of("copyhold-permit-removal"),
             [{"apiGroups": ["example.com"], "resources": ["widgets"], "verbs": ["get", "patch", "delete"]}],
-            id="kinds that permits may lose",
+            id="kinds that the controller may revoke",
         ),
         pytest.param({}, labels_of("copyhold-permit-requester"), ["edit"], id="requesters"),
         pytest.param({}, labels_of("copyhold-permit-reviewer"), [], id="reviewers"),
         pytest.param({}, labels_of("copyhold-permit-template-author"), ["admin"], id="template authors"),
         pytest.param(
-            {"permits": {"roles": {"requester": []}}}, labels_of("copyhold-permit-requester"), [], id="requesters by name only"
+            {"permits": {"roles": {"requester": []}}},
+            labels_of("copyhold-permit-requester"),
+            [],
+            id="requester role without aggregation",
         ),
         pytest.param(
             {"permits": {"roles": {"reviewer": ["admin", "edit"]}}},
             labels_of("copyhold-permit-reviewer"),
             ["admin", "edit"],
-            id="reviewers by roles",
+            id="reviewer role with aggregation",
         ),
         pytest.param({"networkPolicy": {"apiServerPorts": [16443]}}, egress, [16443], id="the port of the API server"),
         pytest.param(
@@ -308,36 +315,36 @@ READ = ["get", "list", "watch"]
             {"families": EVERY, "takeOver": True},
             api_group_flags,
             [*(f"--family={family}" for family in EVERY), ACCOUNT, V2_ACCOUNT, "--take-over"],
-            id="every family",
+            id="every API group",
         ),
         pytest.param({"takeOver": True}, api_group_flags, [], id="nothing to take over"),
         pytest.param(
             {"families": EVERY, "templates": {"serviceAccount": {"existing": "a/b"}}, "templatesV2": NO_ACCOUNT},
             api_group_flags,
             [*(f"--family={family}" for family in EVERY), "--template-service-account=a/b"],
-            id="accounts of others and of nobody",
+            id="an existing and a disabled ServiceAccount",
         ),
         pytest.param(
             {"families": ["stakater-v2"], "templatesV2": {"additionalRules": RULES}},
             rules_of("copyhold-templates-v2-more"),
             RULES,
-            id="what Templates of v2 may render",
+            id="additional rules for v2",
         ),
         pytest.param(
             {"families": ["stakater-legacy"], "templates": {"additionalRules": RULES}},
             rules_of("copyhold-templates-more"),
             RULES,
-            id="what Templates of the legacy group may render",
+            id="additional rules for the legacy group",
         ),
         pytest.param({}, volume_size, "16Mi", id="no charts"),
-        pytest.param({"families": EVERY, "charts": {"room": "1Gi"}}, volume_size, "1Gi", id="room for charts"),
+        pytest.param({"families": EVERY, "charts": {"room": "1Gi"}}, volume_size, "1Gi", id="volume size for charts"),
         pytest.param({"replicas": 1}, names("PodDisruptionBudget"), set(), id="a single replica may be evicted"),
         pytest.param({}, names("FlowSchema"), {"copyhold-leases", "copyhold-permits"}, id="flow schemas"),
         pytest.param(
             {"flowSchema": {"permitAccounts": ["a/b"]}},
             lambda all_: named(all_, "FlowSchema", "copyhold-permit-accounts")["spec"]["rules"][0]["subjects"],
             [{"kind": "ServiceAccount", "serviceAccount": {"namespace": "a", "name": "b"}}],
-            id="accounts of permits",
+            id="ServiceAccounts of permits",
         ),
     ],
 )

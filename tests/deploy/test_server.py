@@ -69,17 +69,17 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
     [
         # The controller's own requests.
         pytest.param(MANAGER, "patch", f"resourcepermits/status.{GROUP}", "a", "", True, id="writes the status of permits"),
-        pytest.param(MANAGER, "delete", f"resourcepermits.{GROUP}", "a", "", True, id="deletes permits at their end"),
-        pytest.param(MANAGER, "create", f"resourcepermits.{GROUP}", "a", "", False, id="asks for no permits"),
+        pytest.param(MANAGER, "delete", f"resourcepermits.{GROUP}", "a", "", True, id="deletes expired permits"),
+        pytest.param(MANAGER, "create", f"resourcepermits.{GROUP}", "a", "", False, id="cannot create permits"),
         pytest.param(MANAGER, "list", f"clusterrolebindings.{RBAC}", "", "", True, id="resolves bindings"),
-        pytest.param(MANAGER, "delete", f"rolebindings.{RBAC}", "a", "", True, id="takes a binding back"),
-        pytest.param(MANAGER, "create", f"rolebindings.{RBAC}", "a", "", False, id="gives no rights"),
-        pytest.param(MANAGER, "escalate", f"clusterroles.{RBAC}", "", "", False, id="escalates nothing"),
-        pytest.param(MANAGER, "impersonate", "serviceaccounts", "a", "b", True, id="acts as accounts"),
-        pytest.param(MANAGER, "impersonate", "users", "", "alice", False, id="acts as no user"),
-        pytest.param(MANAGER, "impersonate", "groups", "", "system:masters", False, id="acts as no group"),
-        pytest.param(MANAGER, "delete", "configmaps", "a", "", False, id="removes no target as itself"),
-        pytest.param(MANAGER, "create", "pods", "a", "", False, id="runs nothing"),
+        pytest.param(MANAGER, "delete", f"rolebindings.{RBAC}", "a", "", True, id="deletes RoleBindings"),
+        pytest.param(MANAGER, "create", f"rolebindings.{RBAC}", "a", "", False, id="cannot create RoleBindings"),
+        pytest.param(MANAGER, "escalate", f"clusterroles.{RBAC}", "", "", False, id="cannot escalate"),
+        pytest.param(MANAGER, "impersonate", "serviceaccounts", "a", "b", True, id="impersonates ServiceAccounts"),
+        pytest.param(MANAGER, "impersonate", "users", "", "alice", False, id="cannot impersonate users"),
+        pytest.param(MANAGER, "impersonate", "groups", "", "system:masters", False, id="cannot impersonate groups"),
+        pytest.param(MANAGER, "delete", "configmaps", "a", "", False, id="cannot delete targets without impersonation"),
+        pytest.param(MANAGER, "create", "pods", "a", "", False, id="cannot create Pods"),
         *(
             pytest.param(
                 MANAGER, verb, f"{what}.admissionregistration.k8s.io", "", "copyhold", True, id=f"{verb}: its own {what}"
@@ -95,21 +95,29 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
             for verb in ("get", "create", "update", "patch", "delete")
         ),
         # In its own namespace and in others.
-        pytest.param(MANAGER, "create", "secrets", NAMESPACE, "", True, id="keeps keys"),
-        pytest.param(MANAGER, "delete", "secrets", NAMESPACE, "", True, id="drops clear snapshots"),
-        pytest.param(MANAGER, "create", "secrets", "a", "", False, id="makes Secrets nowhere else"),
+        pytest.param(MANAGER, "create", "secrets", NAMESPACE, "", True, id="creates Secrets in its namespace"),
+        pytest.param(MANAGER, "delete", "secrets", NAMESPACE, "", True, id="deletes Secrets in its namespace"),
+        pytest.param(MANAGER, "create", "secrets", "a", "", False, id="cannot create Secrets in other namespaces"),
         pytest.param(MANAGER, "update", "configmaps", NAMESPACE, "copyhold-permit-keys", True, id="publishes keys"),
         pytest.param(MANAGER, "update", "configmaps", NAMESPACE, "kube-root-ca.crt", False, id="changes no other ConfigMap"),
         pytest.param(MANAGER, "update", "leases.coordination.k8s.io", NAMESPACE, "", True, id="renews Leases"),
         # The default ServiceAccount.
-        pytest.param(DISTRIBUTOR, "patch", "resourcequotas", "a", "", True, id="the distributor bounds"),
-        pytest.param(DISTRIBUTOR, "create", "networkpolicies.networking.k8s.io", "a", "", True, id="the distributor fences"),
+        pytest.param(DISTRIBUTOR, "patch", "resourcequotas", "a", "", True, id="the distributor writes ResourceQuotas"),
+        pytest.param(
+            DISTRIBUTOR, "create", "networkpolicies.networking.k8s.io", "a", "", True, id="the distributor writes NetworkPolicies"
+        ),
         pytest.param(DISTRIBUTOR, "get", "secrets", "a", "", False, id="the distributor reads no Secret"),
-        pytest.param(DISTRIBUTOR, "create", "configmaps", "a", "", False, id="the distributor writes nothing else"),
-        pytest.param(DISTRIBUTOR, "create", f"rolebindings.{RBAC}", "a", "", False, id="the distributor gives no rights"),
+        pytest.param(DISTRIBUTOR, "create", "configmaps", "a", "", False, id="the distributor cannot create ConfigMaps"),
+        pytest.param(
+            DISTRIBUTOR, "create", f"rolebindings.{RBAC}", "a", "", False, id="the distributor cannot create RoleBindings"
+        ),
         # Any authenticated user.
-        pytest.param("alice", "get", "configmaps", NAMESPACE, "copyhold-permit-keys", True, id="everybody checks trails"),
-        pytest.param("alice", "get", "secrets", NAMESPACE, "copyhold-permit-keys", False, id="nobody signs"),
+        pytest.param(
+            "alice", "get", "configmaps", NAMESPACE, "copyhold-permit-keys", True, id="any user can read the public keys"
+        ),
+        pytest.param(
+            "alice", "get", "secrets", NAMESPACE, "copyhold-permit-keys", False, id="users cannot read the private keys"
+        ),
     ],
 )
 def test_kustomize_base_grants_only_the_needed_permissions(
@@ -132,16 +140,16 @@ KINDS = [(group, "templates") for group in (V1, LEGACY, V2)] + INSTANCES
     ("user", "verb", "what", "allowed"),
     [
         # The controller writes finalizers and the status.
-        *(pytest.param(MANAGER, "patch", f"{kind}.{group}", True, id=f"holds {kind}.{group}") for group, kind in KINDS),
+        *(pytest.param(MANAGER, "patch", f"{kind}.{group}", True, id=f"patches {kind}.{group}") for group, kind in KINDS),
         *(
-            pytest.param(MANAGER, "patch", f"{kind}/status.{group}", True, id=f"reports on {kind}.{group}")
+            pytest.param(MANAGER, "patch", f"{kind}/status.{group}", True, id=f"writes the status of {kind}.{group}")
             for group, kind in KINDS
         ),
-        *(pytest.param(MANAGER, "create", f"{kind}.{group}", False, id=f"makes no {kind}.{group}") for group, kind in KINDS),
+        *(pytest.param(MANAGER, "create", f"{kind}.{group}", False, id=f"creates no {kind}.{group}") for group, kind in KINDS),
         *(pytest.param(MANAGER, "delete", f"{kind}.{group}", False, id=f"deletes no {kind}.{group}") for group, kind in KINDS),
-        pytest.param(MANAGER, "list", "deployments.apps", True, id="finds the original"),
-        pytest.param(MANAGER, "list", "leases.coordination.k8s.io", True, id="finds the original's Lease"),
-        pytest.param(MANAGER, "update", "leases.coordination.k8s.io", False, id="and leaves it alone"),
+        pytest.param(MANAGER, "list", "deployments.apps", True, id="lists Deployments to find Template Operator"),
+        pytest.param(MANAGER, "list", "leases.coordination.k8s.io", True, id="lists Leases to find Template Operator"),
+        pytest.param(MANAGER, "update", "leases.coordination.k8s.io", False, id="cannot update Leases of other namespaces"),
         # The ServiceAccount of v1 has the role `admin`, and what the examples in Template Operator's docs need.
         pytest.param(TEMPLATES, "patch", "deployments.apps", True, id="v1 renders Deployments"),
         pytest.param(TEMPLATES, "patch", "networkpolicies.networking.k8s.io", True, id="v1 renders NetworkPolicies"),
@@ -157,7 +165,7 @@ KINDS = [(group, "templates") for group in (V1, LEGACY, V2)] + INSTANCES
         # The ServiceAccount of v2 has only the permissions that Template Operator's docs list.
         pytest.param(TEMPLATES_V2, "create", f"templateinstances.{V2}", True, id="v2 renders instances"),
         pytest.param(TEMPLATES_V2, "list", "namespaces", True, id="v2 reads namespaces"),
-        pytest.param(TEMPLATES_V2, "create", "configmaps", False, id="v2 renders what it is given rights for"),
+        pytest.param(TEMPLATES_V2, "create", "configmaps", False, id="v2 cannot create ConfigMaps by default"),
         pytest.param(TEMPLATES_V2, "get", "secrets", False, id="v2 reads no Secret"),
     ],
 )
@@ -218,32 +226,42 @@ def test_controller_can_empty_a_role_or_binding_that_another_finalizer_keeps(
 @pytest.mark.parametrize(
     ("role", "verb", "what", "allowed"),
     [
-        pytest.param("copyhold-permit-requester", "create", f"resourcepermits.{GROUP}", True, id="a requester asks"),
+        pytest.param("copyhold-permit-requester", "create", f"resourcepermits.{GROUP}", True, id="a requester creates permits"),
         pytest.param(
             "copyhold-permit-requester", "get", f"resourcepermittemplates.{GROUP}", True, id="a requester reads templates"
         ),
         pytest.param(
-            "copyhold-permit-requester", "patch", f"resourcepermits/status.{GROUP}", False, id="a requester approves nothing"
+            "copyhold-permit-requester", "patch", f"resourcepermits/status.{GROUP}", False, id="a requester cannot approve"
         ),
         pytest.param(
-            "copyhold-permit-requester", "create", f"resourcepermittemplates.{GROUP}", False, id="and writes no template"
+            "copyhold-permit-requester",
+            "create",
+            f"resourcepermittemplates.{GROUP}",
+            False,
+            id="a requester cannot create templates",
         ),
         pytest.param("copyhold-permit-reviewer", "patch", f"resourcepermits/status.{GROUP}", True, id="a reviewer approves"),
-        pytest.param("copyhold-permit-reviewer", "create", f"resourcepermits.{GROUP}", False, id="a reviewer asks for nothing"),
         pytest.param(
-            "copyhold-permit-template-author", "create", f"resourcepermittemplates.{GROUP}", True, id="an author writes"
+            "copyhold-permit-reviewer", "create", f"resourcepermits.{GROUP}", False, id="a reviewer cannot create permits"
         ),
         pytest.param(
-            "copyhold-permit-template-author", "patch", f"resourcepermits/status.{GROUP}", False, id="and approves nothing"
+            "copyhold-permit-template-author",
+            "create",
+            f"resourcepermittemplates.{GROUP}",
+            True,
+            id="an author creates templates",
+        ),
+        pytest.param(
+            "copyhold-permit-template-author", "patch", f"resourcepermits/status.{GROUP}", False, id="an author cannot approve"
         ),
         pytest.param("copyhold-platform", "delete", f"records.{GROUP}", True, id="the platform deletes any permit"),
-        pytest.param("admin", "delete", f"records.{GROUP}", False, id="admin only undecided ones"),
-        pytest.param("view", "create", f"resourcepermits.{GROUP}", False, id="view asks for nothing"),
+        pytest.param("admin", "delete", f"records.{GROUP}", False, id="admin cannot force the deletion of a permit"),
+        pytest.param("view", "create", f"resourcepermits.{GROUP}", False, id="view cannot create permits"),
         pytest.param("view", "get", f"resourcepermits.{GROUP}", True, id="view reads"),
-        pytest.param("edit", "create", f"resourcepermits.{GROUP}", True, id="edit asks"),
+        pytest.param("edit", "create", f"resourcepermits.{GROUP}", True, id="edit creates permits"),
         pytest.param("edit", "create", f"resourcepermittemplates.{GROUP}", False, id="edit writes no template"),
         pytest.param("admin", "create", f"resourcepermittemplates.{GROUP}", True, id="admin writes templates"),
-        pytest.param("admin", "patch", f"resourcepermits/status.{GROUP}", False, id="admin approves nothing"),
+        pytest.param("admin", "patch", f"resourcepermits/status.{GROUP}", False, id="admin cannot approve"),
     ],
 )
 def test_user_facing_roles_grant_only_their_permissions(

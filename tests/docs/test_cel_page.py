@@ -109,7 +109,7 @@ def test_every_type_is_documented(name: str) -> None:
         pytest.param("characters of a `condition`", apply_condition.LONGEST, id="condition"),
         pytest.param("characters of any expression", LIMITS.length, id="length"),
         pytest.param("levels of nesting", LIMITS.depth, id="depth"),
-        pytest.param("tokens", LIMITS.words, id="words"),
+        pytest.param("tokens", LIMITS.words, id="tokens"),
         pytest.param("characters of a regular expression", regex.LONGEST, id="pattern"),
         pytest.param("Unicode classes (", regex.CLASSES, id="classes"),
         pytest.param("cost of one evaluation", cel.LIMIT, id="cost"),

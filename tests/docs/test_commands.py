@@ -154,7 +154,7 @@ def test_a_tutorial_is_one_session_with_its_files() -> None:
     [
         pytest.param("first 12m\nsecond\nthird", True, id="another age, and a line between"),
         pytest.param("third\nfirst 3s", False, id="another order"),
-        pytest.param("first 3s", False, id="a line too few"),
+        pytest.param("first 3s", False, id="a missing line"),
     ],
 )
 def test_expected_lines_must_appear_in_order(output: str, *, seen: bool) -> None:

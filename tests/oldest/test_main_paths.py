@@ -116,7 +116,7 @@ def test_namespaces_can_be_created_after_the_controllers_namespace_is_deleted(py
         check_outage_and_removal(prepared, "namespace")
 
 
-@pytest.mark.parametrize("overtaken", [False, True], ids=["behind", "overtaken"])
+@pytest.mark.parametrize("overtaken", [False, True], ids=["resourceVersions are lower", "resourceVersions have caught up"])
 def test_a_restore_of_etcd_is_noticed(pytestconfig: pytest.Config, tmp_path: Path, overtaken: bool) -> None:
     with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as own:
         check_restore(own, server, overtaken=overtaken)

@@ -21,15 +21,17 @@ def intent(identity: Identity | None = None) -> Intent:
     [
         pytest.param(NAMED, "", Accounts(), NAMED, id="the named one"),
         pytest.param(NAMED, "", Accounts(DEFAULT), NAMED, id="the named one before the default"),
-        pytest.param(None, "", Accounts(DEFAULT), DEFAULT, id="the default, although it lives beside the manager"),
-        pytest.param(None, "solar-dev", Accounts(DEFAULT), Identity("solar-dev", "default"), id="a namespaced parent's own"),
+        pytest.param(None, "", Accounts(DEFAULT), DEFAULT, id="the default in the controller's namespace"),
+        pytest.param(
+            None, "solar-dev", Accounts(DEFAULT), Identity("solar-dev", "default"), id="the default of a namespaced parent"
+        ),
         pytest.param(DEFAULT, "", Accounts(DEFAULT), DEFAULT, id="the default by name"),
         pytest.param(
             Identity("kube-system", "x"),
             "",
             Accounts(allowed=frozenset({Identity("kube-system", "x")})),
             Identity("kube-system", "x"),
-            id="a guarded one that is allowed",
+            id="an allowed one in a reserved namespace",
         ),
     ],
 )
@@ -52,7 +54,7 @@ def test_service_account_is_the_named_one_or_the_default(
             Accounts(DEFAULT),
             Reason.ACCOUNT_REFUSED,
             "--allow-service-account",
-            id="the manager's own",
+            id="the controller's own",
         ),
         pytest.param(
             Identity("elsewhere", "copyhold"),
@@ -60,10 +62,10 @@ def test_service_account_is_the_named_one_or_the_default(
             Accounts(manager_namespace="elsewhere"),
             Reason.ACCOUNT_REFUSED,
             "--allow-service-account",
-            id="the manager's own, installed elsewhere",
+            id="the controller's own, in another namespace",
         ),
         pytest.param(
-            None, "kube-system", Accounts(), Reason.ACCOUNT_REFUSED, "another namespace", id="a parent in a guarded namespace"
+            None, "kube-system", Accounts(), Reason.ACCOUNT_REFUSED, "another namespace", id="a parent in a reserved namespace"
         ),
         pytest.param(
             Identity("kube-system", "y"),
@@ -71,7 +73,7 @@ def test_service_account_is_the_named_one_or_the_default(
             Accounts(allowed=frozenset({Identity("kube-system", "x")})),
             Reason.ACCOUNT_REFUSED,
             "kube-system/y",
-            id="the allowed one's neighbour",
+            id="another one in the namespace of an allowed one",
         ),
     ],
 )

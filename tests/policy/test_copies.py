@@ -109,7 +109,7 @@ SLICER = "endpointslice.kubernetes.io/managed-by"
             source("Service", spec={"loadBalancerIP": "192.0.2.1", "externalIPs": ["192.0.2.2"], "ports": [{"nodePort": 1}]}),
             source("Service", spec={"ports": [{}]}),
             (),
-            id="addresses that one Service can have",
+            id="addresses that only one Service can have",
         ),
         pytest.param(
             source(

@@ -160,7 +160,7 @@ def test_status_item_has_the_fields_of_the_api():
 @pytest.mark.parametrize(
     ("fields", "status"),
     [
-        pytest.param({"ok": True}, "True", id="as wanted"),
+        pytest.param({"ok": True}, "True", id="applied"),
         pytest.param({"ok": False, "reason": Reason.FORBIDDEN}, "False", id="refused"),
         pytest.param({"ok": False, "reason": Reason.WAITING}, "Unknown", id="nothing tried yet"),
         pytest.param({"ok": False, "reason": Reason.UNRESOLVED}, "Unknown", id="source failed"),
@@ -222,7 +222,7 @@ def test_size_of_the_largest_inline_status_is_limited():
     ("current", "count", "expected"),
     [
         pytest.param(Layout(), 200, Layout(), id="few are inline"),
-        pytest.param(Layout(), 201, Layout(1), id="more are one shard"),
+        pytest.param(Layout(), 201, Layout(1), id="more need one shard"),
         pytest.param(Layout(1), 200, Layout(), id="few again"),
         pytest.param(Layout(1), 1_001, Layout(2), id="grows when full"),
         pytest.param(Layout(), 2_001, Layout(4), id="always a power of two"),

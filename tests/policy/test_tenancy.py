@@ -127,9 +127,11 @@ def test_deletion_timestamp_means_terminating() -> None:
             id="all namespaces that match",
         ),
         pytest.param(
-            intent(ScopeKind.ALL_NAMESPACES, home="kube-system"), ["kube-system"], (), id="a home, whatever it is called"
+            intent(ScopeKind.ALL_NAMESPACES, home="kube-system"), ["kube-system"], (), id="an instance in a system namespace"
         ),
-        pytest.param(intent(ScopeKind.ALL_NAMESPACES, home="solar-old"), ["solar-old"], (), id="a home that is going"),
+        pytest.param(
+            intent(ScopeKind.ALL_NAMESPACES, home="solar-old"), ["solar-old"], (), id="an instance in a terminating namespace"
+        ),
         pytest.param(intent(ScopeKind.NONE), [""], (), id="once"),
     ],
 )

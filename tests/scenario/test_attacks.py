@@ -432,7 +432,7 @@ def referring(word: str, space: str) -> Manifest:
     return group(parts["target"]) if "target" in parts else group(template=parts["template"])
 
 
-@pytest.mark.parametrize("spelled", [pytest.param(False, id="as it is"), pytest.param(True, id="by an expression")])
+@pytest.mark.parametrize("spelled", [pytest.param(False, id="as a literal"), pytest.param(True, id="by an expression")])
 @pytest.mark.parametrize("word", REFERENCES)
 def test_tenant_resource_cannot_refer_to_a_namespace_outside_its_tenant(stage: Stage, word: str, spelled: bool) -> None:
     """Case 098."""

@@ -72,7 +72,7 @@ def test_deleted_target_is_recreated(stage: Stage) -> None:
         pytest.param({"data": None}, id="the whole map"),
         pytest.param({"metadata": {"labels": {"app": None}}}, id="a label"),
         pytest.param({"metadata": {"labels": None, "annotations": None}}, id="all labels and annotations"),
-        pytest.param({"metadata": {"labels": {"copyhold.dev/managed": None}}}, id="the mark by which it is watched"),
+        pytest.param({"metadata": {"labels": {"copyhold.dev/managed": None}}}, id="the managed label"),
     ],
 )
 def test_removed_field_is_restored(stage: Stage, patch: Manifest) -> None:

@@ -13,7 +13,7 @@ from tests.support.required_programs import found
 pytestmark = pytest.mark.soak
 
 
-@pytest.mark.parametrize("overtaken", [False, True], ids=["behind", "overtaken"])
+@pytest.mark.parametrize("overtaken", [False, True], ids=["resourceVersions are lower", "resourceVersions have caught up"])
 @pytest.mark.parametrize("replicas", [1, 2], ids=["without Leases", "two replicas"])
 def test_a_restore_is_noticed_and_deletes_nothing(
     pytestconfig: pytest.Config, tmp_path: Path, replicas: int, overtaken: bool

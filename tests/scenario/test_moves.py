@@ -85,7 +85,7 @@ def test_a_parent_that_fails_to_render_keeps_the_data_that_it_names(stage):
 @pytest.mark.parametrize(
     ("target", "verbs", "policy", "kept"),
     [
-        pytest.param(OLD, ["get", "patch"], {}, False, id="it has joined without create"),
+        pytest.param(OLD, ["get", "patch"], {}, False, id="it shares the object without the verb create"),
         pytest.param(OLD, ["get", "patch"], ONCE, False, id="its condition is false"),
         pytest.param(BINDING, ["get", "patch", "create"], ONCE, False, id="it may not bind the role"),
         pytest.param(OLD, ["get", "patch", "create"], ONCE, True, id="it could create it"),

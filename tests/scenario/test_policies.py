@@ -70,7 +70,9 @@ def test_each_group_has_its_own_policy(stage: Stage) -> None:
     assert stage.read(foreign) == foreign
 
 
-@pytest.mark.parametrize("whole", [pytest.param(False, id="the group goes"), pytest.param(True, id="the parent goes")])
+@pytest.mark.parametrize(
+    "whole", [pytest.param(False, id="the group is removed"), pytest.param(True, id="the parent is deleted")]
+)
 @pytest.mark.essential
 def test_created_and_adopted_targets_are_removed_or_orphaned_by_policy(stage: Stage, whole: bool) -> None:
     """Specification 10.3.5."""

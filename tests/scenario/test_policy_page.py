@@ -61,9 +61,9 @@ def test_the_group_of_the_page_is_applied_under_its_policy(stage: Stage) -> None
     ("printed", "age", "text"),
     [
         pytest.param(ABSENT, None, "1", id="only when it is absent"),
-        pytest.param(ROTATED, None, "2", id="again, when nothing says when it was written"),
-        pytest.param(ROTATED, "2020-01-01T00:00:00Z", "2", id="again, when it was long ago"),
-        pytest.param(ROTATED, "2999-01-01T00:00:00Z", "1", id="not again, when it was just now"),
+        pytest.param(ROTATED, None, "2", id="rewritten without a timestamp"),
+        pytest.param(ROTATED, "2020-01-01T00:00:00Z", "2", id="rewritten after an old timestamp"),
+        pytest.param(ROTATED, "2999-01-01T00:00:00Z", "1", id="not rewritten after a recent timestamp"),
     ],
 )
 def test_conditions_of_the_page_behave_as_documented(stage: Stage, printed: str, age: str | None, text: str) -> None:

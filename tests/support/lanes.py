@@ -12,7 +12,7 @@ from tests.support.faults import Once, kill_after, kill_before, lose_answer
 FAULTS = [
     pytest.param(kill_before, True, id="killed before a write"),
     pytest.param(kill_after, False, id="killed after a request"),
-    pytest.param(lose_answer, False, id="an answer is lost"),
+    pytest.param(lose_answer, False, id="a response is lost"),
 ]
 """The client-side faults, each with a flag for whether it applies only to writes."""
 

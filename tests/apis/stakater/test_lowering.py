@@ -68,9 +68,9 @@ def test_a_cluster_instance_has_the_namespaces_that_it_selects(api_version: str,
     ("spec", "matches"),
     [
         pytest.param({}, False, id="no selector selects nothing"),
-        pytest.param({"selector": None}, False, id="nor does one with nothing behind it"),
-        pytest.param({"selector": {}}, True, id="an empty one selects all"),
-        pytest.param({"selector": {"matchLabels": {"kubernetes.io/metadata.name": "build"}}}, True, id="one by name"),
+        pytest.param({"selector": None}, False, id="a null selector selects nothing"),
+        pytest.param({"selector": {}}, True, id="an empty selector selects all"),
+        pytest.param({"selector": {"matchLabels": {"kubernetes.io/metadata.name": "build"}}}, True, id="a selector by name"),
     ],
 )
 def test_selector_follows_the_conventions_of_kubernetes(spec: Manifest, matches: bool) -> None:
@@ -112,12 +112,12 @@ def test_a_template_without_a_namespace_is_in_the_instances_own() -> None:
         pytest.param(
             {"valueFrom": {"secretKeyRef": {"name": "s", "key": "k"}}, "defaultValue": 0},
             ParameterValue("a", source=KeyRef("Secret", "s", "k"), default="0"),
-            id="a Secret, and what stands in",
+            id="a Secret with a default value",
         ),
         pytest.param(
             {"valueFrom": {"configMapKeyRef": {"name": "c", "key": "k", "namespace": "n"}}},
             ParameterValue("a", source=KeyRef("ConfigMap", "c", "k", "n")),
-            id="a ConfigMap elsewhere",
+            id="a ConfigMap in another namespace",
         ),
         pytest.param(
             {"valueFrom": {"objectFieldRef": {"apiVersion": "v1", "kind": "Service", "name": "s", "jsonPath": ".spec"}}},

@@ -106,8 +106,8 @@ def test_a_declared_value_keeps_its_type(value: Any) -> None:
 @pytest.mark.parametrize(
     ("spec", "mode"),
     [
-        pytest.param({}, Mode.OFF, id="nothing said"),
-        pytest.param({"sync": {}}, Mode.OFF, id="no mode said"),
+        pytest.param({}, Mode.OFF, id="no sync field"),
+        pytest.param({"sync": {}}, Mode.OFF, id="no mode field"),
         pytest.param({"sync": {"mode": "strict"}}, Mode.STRICT, id="strict"),
     ],
 )

@@ -401,7 +401,7 @@ def test_status_of_a_protected_object_can_be_written(bench: Bench, deployment: M
         lambda it: _metadata(annotations=None),
         lambda it: _metadata(annotations={f"{ACCOUNT_PREFIX}new": "system:serviceaccount:x:y", f"{TARGET_PREFIX}new": title(it)}),
     ],
-    ids=["target annotation", "account annotation", "all annotations", "new marks"],
+    ids=["target annotation", "account annotation", "all annotations", "annotations of a new parent"],
 )
 @pytest.mark.parametrize("who", ["user", "admin", "other"])
 def test_protection_annotations_cannot_be_changed_through_a_subresource(

@@ -34,7 +34,12 @@ SETTINGS = [
     pytest.param("https://127.0.0.1:9443", "", "", "", Serving(Url("127.0.0.1", 9443), ("127.0.0.1", 9443)), id="a URL"),
     pytest.param("https://[::1]:9443", "", "", "", Serving(Url("::1", 9443), ("::1", 9443)), id="a URL of IPv6"),
     pytest.param(
-        "https://host.example:443", "", "0.0.0.0:9443", "", Serving(Url("host.example", 443), ("0.0.0.0", 9443)), id="elsewhere"
+        "https://host.example:443",
+        "",
+        "0.0.0.0:9443",
+        "",
+        Serving(Url("host.example", 443), ("0.0.0.0", 9443)),
+        id="a URL and another listen address",
     ),
     pytest.param("", "sys/copyhold:443", "", "", Serving(Service("sys", "copyhold", 443), ("", 9443)), id="a Service"),
     pytest.param("", "sys/copyhold:443", ":10250", "", Serving(Service("sys", "copyhold", 443), ("", 10250)), id="only a port"),
@@ -44,7 +49,7 @@ SETTINGS = [
         "[::]:8443",
         "/certs",
         Serving(Service("sys", "copyhold", 443), ("::", 8443), Path("/certs")),
-        id="all of it",
+        id="all flags",
     ),
 ]
 
@@ -62,14 +67,18 @@ WRONG = [
     pytest.param("https://127.0.0.1:1/permits", "", "", "", "--admission-url", id="a path"),
     pytest.param("https://u:p@127.0.0.1:1", "", "", "", "--admission-url", id="a user"),
     pytest.param("https://127.0.0.1:99999", "", "", "", "--admission-url", id="no such port"),
-    pytest.param("https://[::1:1", "", "", "", "--admission-url", id="half an address"),
+    pytest.param("https://[::1:1", "", "", "", "--admission-url", id="an unclosed IPv6 address"),
     pytest.param("", "copyhold:443", "", "", "--admission-service: .* must be NAMESPACE/NAME:PORT", id="no namespace"),
-    pytest.param("", "Sys/copyhold:443", "", "", "--admission-service", id="no name"),
+    pytest.param("", "Sys/copyhold:443", "", "", "--admission-service", id="an invalid namespace name"),
     pytest.param("", "sys/copyhold", "", "", "--admission-service", id="no port of the Service"),
     pytest.param("", "a/b:1", "9443", "", "--admission-listen: .* must be ADDRESS:PORT", id="no address"),
     pytest.param("https://h:1", "a/b:1", "", "", "must be omitted if --admission-url is set", id="both"),
-    pytest.param("", "", "0.0.0.0:1", "", "--admission-listen: .* must be used with", id="a place for nothing"),
-    pytest.param("", "", "", "/certs", "--admission-certificate: .* must be used with", id="a certificate for nothing"),
+    pytest.param(
+        "", "", "0.0.0.0:1", "", "--admission-listen: .* must be used with", id="a listen address without a URL or Service"
+    ),
+    pytest.param(
+        "", "", "", "/certs", "--admission-certificate: .* must be used with", id="a certificate without a URL or Service"
+    ),
 ]
 
 

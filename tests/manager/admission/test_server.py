@@ -113,8 +113,8 @@ async def test_a_review_is_answered_with_the_uid_of_its_request() -> None:
 @pytest.mark.parametrize(
     ("path", "code", "reason", "says"),
     [
-        pytest.param("/defect", 500, "InternalError", "an internal error (KeyError)", id="defect"),
-        pytest.param("/unavailable", 503, "ServiceUnavailable", "the template cannot be read", id="problem"),
+        pytest.param("/defect", 500, "InternalError", "an internal error (KeyError)", id="unexpected exception"),
+        pytest.param("/unavailable", 503, "ServiceUnavailable", "the template cannot be read", id="Unavailable"),
         pytest.param("/slow", 504, "Timeout", "could not decide in time", id="too slow"),
     ],
 )
@@ -139,9 +139,9 @@ async def test_failing_handler_denies_the_request_without_leaking_the_object(
 
 REQUESTS = [
     pytest.param("GET", "/healthz", b"", 200, id="health"),
-    pytest.param("HEAD", "/healthz", b"", 200, id="its head"),
-    pytest.param("POST", "/healthz", b"", 405, id="health is not posted"),
-    pytest.param("GET", "/permits", b"", 405, id="a review is posted"),
+    pytest.param("HEAD", "/healthz", b"", 200, id="HEAD on healthz"),
+    pytest.param("POST", "/healthz", b"", 405, id="POST on healthz"),
+    pytest.param("GET", "/permits", b"", 405, id="GET on a review path"),
     pytest.param("POST", "/elsewhere", review(), 404, id="another path"),
     pytest.param("POST", "/permits", b"{", 400, id="no JSON"),
     pytest.param("POST", "/permits", b"[]", 400, id="no object"),

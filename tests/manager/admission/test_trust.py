@@ -102,7 +102,7 @@ async def verifies(port: int, bundle: str) -> bool:
     return True
 
 
-@pytest.mark.parametrize("holds", [True, False], ids=["the holder", "another replica"])
+@pytest.mark.parametrize("holds", [True, False], ids=["the leader", "another replica"])
 async def test_a_new_ca_is_registered_before_it_is_served(replicas: Replicas, tmp_path: Path, holds: bool) -> None:
     """The old CA stays in the bundle for the replicas that have not received the new files."""
     old = mount(tmp_path)

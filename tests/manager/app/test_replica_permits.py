@@ -33,8 +33,8 @@ async def _template_of(_kind: str, _namespace: str, _name: str) -> Any:
     ("admission_url", "there", "served"),
     [
         pytest.param("https://127.0.0.1:0", False, True, id="admission is served"),
-        pytest.param("", True, True, id="without it, active permits of before must end"),
-        pytest.param("", False, False, id="there never was any"),
+        pytest.param("", True, True, id="no admission, but keys exist"),
+        pytest.param("", False, False, id="no admission and no keys"),
     ],
 )
 async def test_permits_are_enabled_if_admission_is_served_or_keys_exist(admission_url: str, there: bool, served: bool) -> None:

@@ -111,7 +111,7 @@ def test_files_come_from_standard_input_too() -> None:
         pytest.param(["--kubeconfig", "/nonexistent"], "copyhold: ", id="no kubeconfig"),
         pytest.param(["--sideways"], "No such option", id="a wrong option"),
         pytest.param(["-o", "xml"], "Invalid value", id="a wrong format"),
-        pytest.param(["--default-service-account", "x"], "is not NAMESPACE/NAME", id="a wrong account"),
+        pytest.param(["--default-service-account", "x"], "is not NAMESPACE/NAME", id="an invalid ServiceAccount"),
     ],
 )
 def test_every_error_of_plan_exits_with_1(words: list[str], says: str) -> None:
@@ -311,9 +311,9 @@ def test_run_accepts_the_switches_of_template_operator(started: list[Any], monke
 @pytest.mark.parametrize(
     ("name", "words", "says"),
     [
-        pytest.param("TEMPLATE_CONTROLLER", ["--family", "stakater-v2"], "leave one out", id="a family beside it"),
-        pytest.param("TEMPLATE_CONTROLLER", ["--kind", "TenantResource"], "leave one out", id="a kind beside it"),
-        pytest.param("ENABLE_WEBHOOKS", [], "--admission-service", id="webhooks that nobody reaches"),
+        pytest.param("TEMPLATE_CONTROLLER", ["--family", "stakater-v2"], "leave one out", id="together with --family"),
+        pytest.param("TEMPLATE_CONTROLLER", ["--kind", "TenantResource"], "leave one out", id="together with --kind"),
+        pytest.param("ENABLE_WEBHOOKS", [], "--admission-service", id="webhooks without an address"),
         pytest.param("OLD_TEMPLATES_OPERATOR", [], "it names no controller", id="nothing to run"),
     ],
 )
@@ -342,17 +342,25 @@ def kinds_named(*names: str) -> frozenset[Kind]:
 @pytest.mark.parametrize(
     ("words", "says"),
     [
-        pytest.param(["--family", "capsule"], "is not one of", id="a family"),
-        pytest.param(["--chart-address", "here"], "write an address", id="an address of charts"),
-        pytest.param(["--kind", "TemplateInstance"], "is not a kind of parent: the kinds are", id="a kind of another family"),
+        pytest.param(["--family", "capsule"], "is not one of", id="an unknown API group"),
+        pytest.param(["--chart-address", "here"], "write an address", id="an invalid chart address"),
+        pytest.param(
+            ["--kind", "TemplateInstance"], "is not a kind of parent: the kinds are", id="a kind of a disabled API group"
+        ),
         pytest.param(["--kind", "ConfigMap"], "is not a kind of parent: the kinds are", id="a kind"),
         pytest.param(["--listen", "8080"], "is not ADDRESS:PORT", id="an address"),
-        pytest.param(["--allow-service-account", "a/b/c"], "is not NAMESPACE/NAME", id="an account"),
+        pytest.param(["--allow-service-account", "a/b/c"], "is not NAMESPACE/NAME", id="an invalid ServiceAccount"),
         pytest.param(["--leader-election-retry-period", "soon"], "is not a duration such as 35s", id="a duration"),
-        pytest.param(["--leader-election-lease-duration", "15s"], "renew deadline (30s) must be shorter", id="unsafe terms"),
+        pytest.param(
+            ["--leader-election-lease-duration", "15s"],
+            "renew deadline (30s) must be shorter",
+            id="lease duration below the renew deadline",
+        ),
         pytest.param(["--workers", "0"], "0 is not in the range", id="a number"),
         pytest.param(["--admission-url", "http://h:1"], "must be https://HOST:PORT", id="a URL"),
-        pytest.param(["--admission-url", "https://h:1", "--admission-service", "a/b:1"], "must be omitted", id="two places"),
+        pytest.param(
+            ["--admission-url", "https://h:1", "--admission-service", "a/b:1"], "must be omitted", id="both a URL and a Service"
+        ),
         pytest.param(["more"], "unexpected extra argument", id="an argument"),
     ],
 )
@@ -372,12 +380,16 @@ def test_run_refuses_invalid_options(started: list[Any], words: list[str], says:
         pytest.param(["release", "configmap"], "Missing argument 'NAME'", id="release without a name"),
         pytest.param(["uninstall"], "--keep or --remove", id="uninstall without a mode"),
         pytest.param(["uninstall", "--hand-over"], "add --family", id="nothing to hand over"),
-        pytest.param(["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --keep", id="half"),
-        pytest.param(["uninstall", "--keep", "--crds", "--family", "stakater-v1"], "leave out --crds", id="all kinds of one"),
         pytest.param(
-            ["uninstall", "--hand-over", "--stop", "x", "--family", "stakater-v1"], "--stop works only with --keep", id="stop"
+            ["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --keep", id="--family with --remove"
         ),
-        pytest.param(["uninstall", "--remove", "--timeout", "0"], "0.0 is not in the range", id="no time"),
+        pytest.param(["uninstall", "--keep", "--crds", "--family", "stakater-v1"], "leave out --crds", id="--crds with --family"),
+        pytest.param(
+            ["uninstall", "--hand-over", "--stop", "x", "--family", "stakater-v1"],
+            "--stop works only with --keep",
+            id="--stop with --hand-over",
+        ),
+        pytest.param(["uninstall", "--remove", "--timeout", "0"], "0.0 is not in the range", id="a timeout of zero"),
     ],
 )
 def test_usage_error_exits_with_2(words: list[str], says: str) -> None:

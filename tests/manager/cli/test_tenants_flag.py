@@ -42,7 +42,7 @@ EXPORTED = CLUSTER.replace("name: dev,", "name: dev, uid: a,").replace("name: so
     ("cluster", "flags", "code", "text"),
     [
         pytest.param(CLUSTER, ["--tenants", "capsule"], 2, "dev/x", id="the label is enough"),
-        pytest.param(EXPORTED, ["--tenants", "capsule"], 0, "an owner reference", id="with UIDs it is not"),
+        pytest.param(EXPORTED, ["--tenants", "capsule"], 0, "an owner reference", id="with UIDs an owner reference is needed"),
         pytest.param(CLUSTER, [], 0, "run Copyhold with --tenants capsule", id="without the flag"),
     ],
 )

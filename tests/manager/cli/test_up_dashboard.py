@@ -72,9 +72,9 @@ def test_permit_row_shows_the_phase_the_user_and_the_end_time() -> None:
 @pytest.mark.parametrize(
     ("phase", "said", "good"),
     [
-        pytest.param("Requested", "PendingReview by copyhold (System)", True, id="a step of the manager"),
-        pytest.param("Active", "ActivatedBySystem by copyhold (System), until 2026-01-02T03:34:05Z", True, id="with an end"),
-        pytest.param("Denied", "DeniedByReviewer by bob: not today", False, id="somebody says no"),
+        pytest.param("Requested", "PendingReview by copyhold (System)", True, id="a transition by the controller"),
+        pytest.param("Active", "ActivatedBySystem by copyhold (System), until 2026-01-02T03:34:05Z", True, id="with an end time"),
+        pytest.param("Denied", "DeniedByReviewer by bob: not today", False, id="a denial"),
     ],
 )
 def test_permit_transition_is_a_line_with_phase_actor_and_end_time(phase: str, said: str, *, good: bool) -> None:
@@ -113,19 +113,21 @@ FOREIGN = outcome(Verb.CONFLICT, Reason.FOREIGN, message="it exists")
         pytest.param(
             [FOREIGN, FOREIGN],
             ["03:04:05 Conflict ConfigMap a/x: Foreign: it exists (GlobalTenantResource baseline)"],
-            id="the same again is no news",
+            id="a repeated failure is printed once",
         ),
         pytest.param(
             [outcome(Verb.APPLY, Reason.DRIFTED, problem=Blocked(Reason.FORBIDDEN, "not allowed\n\x1b[1m"))],
             ["03:04:05 Failed ConfigMap a/x: Forbidden: not allowed � (GlobalTenantResource baseline)".replace(" � ", " �[1m ")],
-            id="a problem, as one harmless line",
+            id="an error is printed as one sanitized line",
         ),
         pytest.param(
             [outcome(Verb.SKIP, Reason.CONDITION_NOT_MET, message="ConditionNotMet: apply skipped")],
             ["03:04:05 Skipped ConfigMap a/x: ConditionNotMet: apply skipped (GlobalTenantResource baseline)"],
             id="a message that begins with the reason",
         ),
-        pytest.param([outcome(Verb.APPLY, Reason.DRIFTED, problem=Stale("moved"))], [], id="what is decided again at once"),
+        pytest.param(
+            [outcome(Verb.APPLY, Reason.DRIFTED, problem=Stale("moved"))], [], id="a stale write that is retried at once"
+        ),
     ],
 )
 def test_only_writes_and_changed_failures_produce_a_line(outcomes: list[Outcome], said: list[str]) -> None:

@@ -180,13 +180,13 @@ def test_parent_is_ready_only_for_its_current_generation(of: Parent, ready: bool
     ("before", "after", "visible"),
     [
         pytest.param(None, parent(), True, id="new"),
-        pytest.param(parent(), parent(), False, id="the same"),
-        pytest.param(parent(), parent(generation=2), True, id="its spec"),
+        pytest.param(parent(), parent(), False, id="unchanged"),
+        pytest.param(parent(), parent(generation=2), True, id="the spec"),
         pytest.param(parent(), parent(annotations={"copyhold.dev/confirm-prune": "x"}), True, id="an annotation"),
-        pytest.param(parent(), parent(labels={"a": "b"}), True, id="a label: templates see it"),
-        pytest.param(parent(), parent(deletionTimestamp="x"), True, id="its deletion"),
-        pytest.param(parent(), parent(status=READY, resourceVersion="2"), False, id="our status"),
-        pytest.param(parent(), parent(finalizers=["copyhold.dev/cleanup"]), False, id="our finalizer"),
+        pytest.param(parent(), parent(labels={"a": "b"}), True, id="a label, which templates can read"),
+        pytest.param(parent(), parent(deletionTimestamp="x"), True, id="a deletion"),
+        pytest.param(parent(), parent(status=READY, resourceVersion="2"), False, id="Copyhold's status"),
+        pytest.param(parent(), parent(finalizers=["copyhold.dev/cleanup"]), False, id="Copyhold's finalizer"),
     ],
 )
 def test_only_changes_that_a_reconcile_reads_are_visible(before: Parent | None, after: Parent, visible: bool) -> None:

@@ -98,9 +98,9 @@ FAMILIES = pytest.mark.parametrize("group", [V1, LEGACY, V2])
     ("type_", "change"),
     [
         pytest.param("MODIFIED", {"generation": 2}, id="edited"),
-        pytest.param("MODIFIED", {"uid": "another"}, id="made anew"),
+        pytest.param("MODIFIED", {"uid": "another"}, id="recreated"),
         pytest.param("MODIFIED", {"deletionTimestamp": "now"}, id="is being deleted"),
-        pytest.param("DELETED", {}, id="gone"),
+        pytest.param("DELETED", {}, id="deleted"),
     ],
 )
 async def test_changed_template_queues_the_instances_that_refer_to_it(group: str, type_: str, change: dict[str, Any]) -> None:

@@ -62,9 +62,9 @@ async def woken(of: Controller) -> set[str]:
 @pytest.mark.parametrize(
     ("outcome", "expected"),
     [
-        pytest.param(applied(live(*BOTH, version="11")), set(), id="the other has all its fields: no news"),
-        pytest.param(applied(live(*TAKEN, version="11")), {OTHER}, id="a field of the other was taken by force"),
-        pytest.param(applied(None, Verb.REMOVE), {OTHER}, id="the object that the other holds was removed"),
+        pytest.param(applied(live(*BOTH, version="11")), set(), id="the other parent keeps all its fields"),
+        pytest.param(applied(live(*TAKEN, version="11")), {OTHER}, id="a field of the other parent was taken by force"),
+        pytest.param(applied(None, Verb.REMOVE), {OTHER}, id="the other parent's target was deleted"),
     ],
 )
 async def test_write_response_queues_the_other_affected_parents(outcome: Outcome, expected: set[str]) -> None:

@@ -66,9 +66,9 @@ async def test_keys_are_taken_in_the_order_in_which_they_were_added() -> None:
     ("adds", "expected"),
     [
         pytest.param([("x",), ("y", "x")], Work(units={"x", "y"}), id="units are joined"),
-        pytest.param([("x",), None], Work(True, {"x"}), id="everything includes units"),
-        pytest.param([None, ("x",)], Work(True, {"x"}), id="in either order"),
-        pytest.param([None, None], WHOLE, id="twice is once"),
+        pytest.param([("x",), None], Work(True, {"x"}), id="a full reconcile and units"),
+        pytest.param([None, ("x",)], Work(True, {"x"}), id="units after a full reconcile"),
+        pytest.param([None, None], WHOLE, id="two full reconciles"),
     ],
 )
 async def test_work_for_one_key_is_merged(adds: list[tuple[str, ...] | None], expected: Work) -> None:
@@ -277,10 +277,10 @@ async def test_priority_key_waits_only_for_its_own_running_reconcile() -> None:
     ("appointments", "due"),
     [
         pytest.param([("x", 5.0)], {5.0: Work(units={"x"})}, id="one"),
-        pytest.param([("x", 5.0), ("x", 9.0)], {5.0: Work(units={"x"})}, id="the earlier one stands"),
-        pytest.param([("x", 9.0), ("x", 5.0)], {5.0: Work(units={"x"})}, id="an earlier one takes its place"),
+        pytest.param([("x", 5.0), ("x", 9.0)], {5.0: Work(units={"x"})}, id="a later time is ignored"),
+        pytest.param([("x", 9.0), ("x", 5.0)], {5.0: Work(units={"x"})}, id="an earlier time replaces the later one"),
         pytest.param([("x", 5.0), ("y", 7.0)], {5.0: Work(units={"x"}), 7.0: Work(units={"y"})}, id="one per unit"),
-        pytest.param([("x", 5.0), (None, 7.0)], {5.0: Work(units={"x"}), 7.0: WHOLE}, id="and one for everything"),
+        pytest.param([("x", 5.0), (None, 7.0)], {5.0: Work(units={"x"}), 7.0: WHOLE}, id="a unit and a full reconcile"),
         pytest.param([("x", 0.0)], {0.0: Work(units={"x"})}, id="now"),
     ],
 )

@@ -151,15 +151,17 @@ PLACES = [
         {"spaces": {"stray": space("stray")}},
         {"spaces": {"stray"}},
         "it belongs to no tenant",
-        id="a namespace of nobody",
+        id="a namespace without a Tenant",
     ),
-    pytest.param({"spaces": {"kube-new": space("kube-new", "solar")}}, {}, "no selection reaches it", id="a cluster namespace"),
-    pytest.param({"spaces": {"copyhold-system": space("copyhold-system", "solar")}}, {}, "nor our own", id="our namespace"),
+    pytest.param({"spaces": {"kube-new": space("kube-new", "solar")}}, {}, "no selection reaches it", id="a system namespace"),
+    pytest.param(
+        {"spaces": {"copyhold-system": space("copyhold-system", "solar")}}, {}, "nor our own", id="Copyhold's namespace"
+    ),
     pytest.param(
         {"spaces": {"free": space("free", "lunar")}},
         {"every": {"free"}, "spaces": {"free"}, "moon": {"free"}},
         "a label made it lunar's",
-        id="a namespace is given to a tenant",
+        id="a namespace is assigned to a tenant",
     ),
     pytest.param(
         {"spaces": {"solar-prod": space("solar-prod", "solar", annotations={"a": "b"})}},
@@ -171,7 +173,7 @@ PLACES = [
         {"spaces": {"solar-dev": space("solar-dev", "solar", annotations={"a": "b"})}},
         {"every": {"solar-dev"}, "gold": {"solar-dev"}, "spaces": {"solar-dev"}, "sun": {ALL}},
         "it is the home of a parent, which decides of which tenant that is",
-        id="a home is edited",
+        id="the namespace of a TenantResource is edited",
     ),
     pytest.param(
         {"tenants": {"solar": tenant("solar", plan="gold", stage="two")}},
@@ -227,14 +229,14 @@ INSTANCES = (
         pytest.param(
             {"free": {"metadata": {"name": "free", "labels": {"kind": "build"}}}},
             {"all": {"free"}, "some": {"free"}},
-            id="a match",
+            id="a namespace that matches the selector",
         ),
         pytest.param(
             {"solar-dev": space("solar-dev", "solar", annotations={"a": "b"})},
             {"here": {ALL}, "two": {ALL}, "all": {"solar-dev"}},
-            id="a home",
+            id="the namespace of an instance",
         ),
-        pytest.param({"kube-system": space("kube-system")}, {}, id="a cluster namespace"),
+        pytest.param({"kube-system": space("kube-system")}, {}, id="a system namespace"),
     ],
 )
 async def test_namespace_change_queues_the_instances_that_render_there(
@@ -335,7 +337,7 @@ async def test_tenants_are_queued_when_their_namespaces_change() -> None:
             parent("base", uid="base", finalizers=[FINALIZER], resourceVersion="2"),
             {},
             "our own write",
-            id="our finalizer",
+            id="Copyhold's finalizer",
         ),
         pytest.param(
             selecting("base"),
@@ -377,19 +379,19 @@ TARGETS = [
         live(MANAGER_HOLD, hold(OTHER)), record(WANT), False, "who joins touches nothing of ours", id="another parent joins"
     ),
     pytest.param(live(hold(MINE, fields="x")), record(WANT), True, "a field left our entry", id="drift"),
-    pytest.param(live(), record(WANT), True, "our whole entry is gone", id="our entry is gone"),
+    pytest.param(live(), record(WANT), True, "our whole entry is gone", id="Copyhold's managedFields entry is removed"),
     pytest.param(live(hold(MINE), uid="u2"), record(WANT), True, "it is another object", id="another uid"),
-    pytest.param(None, record(WANT), True, "it was deleted, or lost its label", id="gone"),
+    pytest.param(None, record(WANT), True, "it was deleted, or lost its label", id="deleted"),
     pytest.param(live(MANAGER_HOLD, terminating=True), record(WANT), True, "it is being deleted", id="terminating"),
     pytest.param(
         AS_RECORDED,
         record(WANT, reason=Reason.FIELD_TAKEN, ok=False),
         True,
         "a Conflict waits for the object to change",
-        id="a conflict waits",
+        id="recorded with a conflict",
     ),
-    pytest.param(AS_RECORDED, record(WANT, reason=Reason.TERMINATING), True, "it was waited for", id="it was going"),
-    pytest.param(None, record(WANT, uid=""), False, "it was never made: nothing to compare", id="never made"),
+    pytest.param(AS_RECORDED, record(WANT, reason=Reason.TERMINATING), True, "it was waited for", id="recorded as terminating"),
+    pytest.param(None, record(WANT, uid=""), False, "it was never made: nothing to compare", id="never created"),
     pytest.param(None, None, False, "it is not recorded", id="not recorded"),
 ]
 
@@ -501,9 +503,9 @@ EACH = Source(SECRETS, "", "settings", "")
     [
         pytest.param(PULL, "platform", {"one": {ALL}}, id="read for all units"),
         pytest.param(EACH, "solar-dev", {"one": {"solar-dev"}, "two": {"solar-dev"}}, id="read for the unit in its namespace"),
-        pytest.param(EACH, "solar-prod", {"one": {"solar-prod"}}, id="read by one of them"),
-        pytest.param(EACH, "free", {}, id="read by nobody there"),
-        pytest.param(Source(SECRETS, "x", "", ""), "x", {}, id="read by nobody"),
+        pytest.param(EACH, "solar-prod", {"one": {"solar-prod"}}, id="read by one parent"),
+        pytest.param(EACH, "free", {}, id="not read in that namespace"),
+        pytest.param(Source(SECRETS, "x", "", ""), "x", {}, id="not read at all"),
     ],
 )
 async def test_changed_source_queues_its_readers(source: Source, namespace: str, expected: dict[str, set[str]]) -> None:

@@ -232,8 +232,10 @@ def test_selector_round_trips_through_its_text(requirements: tuple[Requirement, 
     ("text", "requirements"),
     [
         pytest.param("", (), id="everything"),
-        pytest.param("a=b, c!=d", (Requirement("a", "In", ("b",)), Requirement("c", "NotIn", ("d",))), id="signs"),
-        pytest.param("a==b", (Requirement("a", "In", ("b",)),), id="two signs"),
+        pytest.param(
+            "a=b, c!=d", (Requirement("a", "In", ("b",)), Requirement("c", "NotIn", ("d",))), id="equality and inequality"
+        ),
+        pytest.param("a==b", (Requirement("a", "In", ("b",)),), id="double equals sign"),
     ],
 )
 def test_short_forms_of_selectors_are_read(text: str, requirements: tuple[Requirement, ...]) -> None:

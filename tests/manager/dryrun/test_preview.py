@@ -24,9 +24,9 @@ LABELS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
     [
         pytest.param({"a": 1}, {"a": 1}, [], id="equal"),
         pytest.param({"a": 1}, {"a": 2}, [FieldChange(".a", 1, 2)], id="a value"),
-        pytest.param({"a": 1}, {}, [FieldChange(".a", 1)], id="goes"),
-        pytest.param({}, {"a": {"b": 1}}, [FieldChange(".a.b", None, 1)], id="comes, leaf by leaf"),
-        pytest.param({}, {"a": {}}, [FieldChange(".a", None, {})], id="an empty map comes"),
+        pytest.param({"a": 1}, {}, [FieldChange(".a", 1)], id="a removed field"),
+        pytest.param({}, {"a": {"b": 1}}, [FieldChange(".a.b", None, 1)], id="an added map is listed by leaf"),
+        pytest.param({}, {"a": {}}, [FieldChange(".a", None, {})], id="an added empty map"),
         pytest.param(
             {"l": {"x.io/y": "1"}}, {"l": {"x.io/y": "2"}}, [FieldChange(".l[x.io/y]", "1", "2")], id="a key with a dot"
         ),
@@ -90,14 +90,20 @@ def there(**data: str) -> Manifest:
         pytest.param(
             {"mine": "2", "shared": "s", "old": "o"}, {"mine": "2", "shared": "s", "old": "o", "theirs": "t"}, id="a value"
         ),
-        pytest.param({"mine": "1", "shared": "s"}, {"mine": "1", "shared": "s", "theirs": "t"}, id="what only we owned goes"),
         pytest.param(
-            {"mine": "1", "old": "o"}, {"mine": "1", "old": "o", "shared": "s", "theirs": "t"}, id="what others own stays"
+            {"mine": "1", "shared": "s"},
+            {"mine": "1", "shared": "s", "theirs": "t"},
+            id="a field that only Copyhold owned is removed",
+        ),
+        pytest.param(
+            {"mine": "1", "old": "o"},
+            {"mine": "1", "old": "o", "shared": "s", "theirs": "t"},
+            id="fields of other field managers stay",
         ),
         pytest.param(
             {"mine": "1", "old": "o", "shared": "s", "new": "n"},
             {"mine": "1", "old": "o", "shared": "s", "theirs": "t", "new": "n"},
-            id="comes",
+            id="a new field is added",
         ),
     ],
 )
@@ -118,7 +124,7 @@ def spec(live: Any, fields: Manifest, wanted: Any) -> Any:
     [
         pytest.param({"a": {"x": 1}}, {"f:a": {}}, {"a": {"y": 2}}, {"a": {"y": 2}}, id="an atomic map is replaced"),
         pytest.param(
-            {"a": {"x": 1}}, {"f:a": {"f:x": {}}}, {"a": {"y": 2}}, {"a": {"x": 1, "y": 2}}, id="a granular one is merged"
+            {"a": {"x": 1}}, {"f:a": {"f:x": {}}}, {"a": {"y": 2}}, {"a": {"x": 1, "y": 2}}, id="a granular map is merged"
         ),
         pytest.param({"a": [1]}, {"f:a": {}}, {"a": [2]}, {"a": [2]}, id="an atomic list is replaced"),
         pytest.param({"a": ["x"]}, {"f:a": {'v:"x"': {}}}, {"a": ["y"]}, {"a": ["x", "y"]}, id="a set is joined"),

@@ -88,11 +88,11 @@ async def there(cluster: ApiCluster, name: str = "x") -> bool:
     ("make", "done", "maybe", "retry_after"),
     [
         pytest.param(Drop, False, True, None, id="dropped"),
-        pytest.param(CutAnswer, True, True, None, id="done, and the answer is lost"),
+        pytest.param(CutAnswer, True, True, None, id="processed, but the response is lost"),
         pytest.param(partial(Fail, 429, retry_after=3), False, False, 3.0, id="429"),
         pytest.param(partial(Fail, 500), False, True, None, id="500"),
         pytest.param(partial(Fail, 503), False, True, None, id="503"),
-        pytest.param(partial(FailAnswer, 504), True, True, None, id="done, and 504"),
+        pytest.param(partial(FailAnswer, 504), True, True, None, id="processed, but the response is 504"),
     ],
 )
 async def test_failed_write_reports_whether_it_may_have_been_processed(
@@ -195,7 +195,7 @@ async def test_watch_omits_events_and_ends(cluster: ApiCluster, faults: Faults) 
     assert names(later) == ["b", "c"]
 
 
-@pytest.mark.parametrize("make", [ExpireWatch, partial(Fail, 410)], ids=["as an event", "as the answer"])
+@pytest.mark.parametrize("make", [ExpireWatch, partial(Fail, 410)], ids=["as an event", "as the response status"])
 async def test_watch_fails_with_410(cluster: ApiCluster, faults: Faults, make: Make) -> None:
     events, problem, _ = await watched(cluster, faults, make)
     assert events == []

@@ -228,32 +228,36 @@ LEAVING = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["a/b"]}
 @pytest.mark.parametrize(
     ("new", "old", "user", "code"),
     [
-        pytest.param(HELD, None, MANAGER, 200, id="the manager makes a held object"),
-        pytest.param(HELD, None, DEPLOYER, 403, id="the account makes one without us"),
-        pytest.param(held(account=ALICE.name), None, ALICE, 403, id="a user makes one that names herself"),
-        pytest.param(held("other"), None, ALICE, 200, id="marks of another name are copied"),
+        pytest.param(HELD, None, MANAGER, 200, id="the controller creates a protected object"),
+        pytest.param(HELD, None, DEPLOYER, 403, id="the ServiceAccount creates one without the user extra"),
+        pytest.param(held(account=ALICE.name), None, ALICE, 403, id="a user creates one with their own name in the annotation"),
+        pytest.param(held("other"), None, ALICE, 200, id="copied metadata of another object"),
         pytest.param(None, held("other"), ALICE, 200, id="a copy is deleted"),
         pytest.param(HELD | RED, HELD, ALICE, 403, id="a user edits"),
         pytest.param(HELD | RED, HELD, ADMIN, 403, id="an administrator edits"),
-        pytest.param(HELD | RED, HELD, DEPLOYER, 200, id="the named account edits"),
-        pytest.param(HELD | RED, HELD, OTHER, 403, id="another account edits"),
-        pytest.param(HELD | RED, HELD, MANAGER, 200, id="the manager edits"),
-        pytest.param(HELD | RED, HELD, CONTROLLER, 200, id="a controller edits"),
-        pytest.param(without(HELD, "labels"), HELD, ALICE, 403, id="a user takes the label off"),
-        pytest.param(without(HELD, "annotations"), HELD, ALICE, 403, id="a user takes the annotations off"),
+        pytest.param(HELD | RED, HELD, DEPLOYER, 200, id="the annotated ServiceAccount edits"),
+        pytest.param(HELD | RED, HELD, OTHER, 403, id="another ServiceAccount edits"),
+        pytest.param(HELD | RED, HELD, MANAGER, 200, id="Copyhold edits"),
+        pytest.param(HELD | RED, HELD, CONTROLLER, 200, id="a system controller edits"),
+        pytest.param(without(HELD, "labels"), HELD, ALICE, 403, id="a user removes the labels"),
+        pytest.param(without(HELD, "annotations"), HELD, ALICE, 403, id="a user removes the annotations"),
         pytest.param(without(HELD, "managedFields"), HELD, ALICE, 403, id="a user wipes managedFields"),
         pytest.param(config_map() | {"metadata": HELD["metadata"] | {"finalizers": ["a/b"]}}, HELD, ALICE, 200, id="a finalizer"),
         pytest.param(HELD | {"status": {"x": 1}}, HELD, ALICE, 200, id="a status"),
         pytest.param(None, HELD, ALICE, 403, id="a user deletes"),
         pytest.param(None, HELD, ADMIN, 403, id="an administrator deletes"),
-        pytest.param(None, HELD, DEPLOYER, 200, id="the named account deletes"),
-        pytest.param(None, HELD | {"metadata": HELD["metadata"] | LEAVING}, ALICE, 200, id="what is leaving is deleted again"),
-        pytest.param(HELD, FREE, MANAGER, 200, id="adoption by the manager"),
+        pytest.param(None, HELD, DEPLOYER, 200, id="the annotated ServiceAccount deletes"),
+        pytest.param(
+            None, HELD | {"metadata": HELD["metadata"] | LEAVING}, ALICE, 200, id="a terminating object is deleted again"
+        ),
+        pytest.param(HELD, FREE, MANAGER, 200, id="adoption by Copyhold"),
         pytest.param(HELD, FREE, ALICE, 403, id="adoption by a user"),
         pytest.param(joined(HELD, held(parent="beef")), HELD, MANAGER, 200, id="another parent joins"),
-        pytest.param(joined(held(), held(parent="beef")), FREE, MANAGER, 403, id="forged marks are not adopted"),
-        pytest.param(FREE, HELD, MANAGER, 200, id="the manager lets go"),
-        pytest.param(FREE | RED, FREE, ALICE, 200, id="a free object is edited"),
+        pytest.param(
+            joined(held(), held(parent="beef")), FREE, MANAGER, 403, id="an object with forged annotations is not adopted"
+        ),
+        pytest.param(FREE, HELD, MANAGER, 200, id="Copyhold releases the object"),
+        pytest.param(FREE | RED, FREE, ALICE, 200, id="an unprotected object is edited"),
     ],
 )
 def test_managed_object_is_protected(new: Manifest | None, old: Manifest | None, user: User, code: int) -> None:
@@ -293,12 +297,12 @@ def parent(account: str = "") -> Manifest:
 @pytest.mark.parametrize(
     ("new", "old", "user", "code"),
     [
-        pytest.param(parent(), None, ALICE, 200, id="no account"),
-        pytest.param(parent("robot"), None, ALICE, 403, id="an account"),
-        pytest.param(parent("robot"), None, ADMIN, 200, id="an account, by an administrator"),
-        pytest.param(parent("own"), None, ALICE, 200, id="an account that one may impersonate"),
-        pytest.param(parent("robot"), parent("robot"), ALICE, 200, id="an account that was there"),
-        pytest.param(parent("robot"), parent("own"), ALICE, 403, id="another account"),
+        pytest.param(parent(), None, ALICE, 200, id="no ServiceAccount"),
+        pytest.param(parent("robot"), None, ALICE, 403, id="a ServiceAccount"),
+        pytest.param(parent("robot"), None, ADMIN, 200, id="a ServiceAccount, by an administrator"),
+        pytest.param(parent("own"), None, ALICE, 200, id="a ServiceAccount that the user may impersonate"),
+        pytest.param(parent("robot"), parent("robot"), ALICE, 200, id="an unchanged ServiceAccount"),
+        pytest.param(parent("robot"), parent("own"), ALICE, 403, id="a changed ServiceAccount"),
     ],
 )
 def test_naming_a_service_account_needs_the_permission_to_impersonate_it(
@@ -316,11 +320,11 @@ def test_naming_a_service_account_needs_the_permission_to_impersonate_it(
 @pytest.mark.parametrize(
     ("labels", "user", "code"),
     [
-        pytest.param({"a": "b"}, ALICE, 200, id="a label that nobody selects"),
+        pytest.param({"a": "b"}, ALICE, 200, id="a label that no Tenant selects"),
         pytest.param({"team": "solar"}, ALICE, 403, id="a label that a Tenant selects"),
-        pytest.param({"team": "wind"}, ALICE, 200, id="a label of a Tenant that one may assign"),
+        pytest.param({"team": "wind"}, ALICE, 200, id="a label of a Tenant that the user may assign"),
         pytest.param({"team": "solar"}, ADMIN, 200, id="by an administrator"),
-        pytest.param({"copyhold.dev/tenant": "later"}, ALICE, 403, id="the label of a Tenant to come"),
+        pytest.param({"copyhold.dev/tenant": "later"}, ALICE, 403, id="the label of a Tenant that does not exist yet"),
     ],
 )
 def test_adding_a_namespace_to_a_tenant_needs_the_assign_permission(labels: Manifest, user: User, code: int) -> None:

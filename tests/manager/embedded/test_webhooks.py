@@ -95,17 +95,22 @@ def test_writes_of_embedded_controllers_skip_webhooks() -> None:
 @pytest.mark.parametrize(
     ("wanted", "what", "calls"),
     [
-        pytest.param({}, {}, 1, id="what its rules name"),
+        pytest.param({}, {}, 1, id="a matching request"),
         pytest.param({}, {"operation": Operation.UPDATE}, 0, id="another operation"),
         pytest.param({}, {"resource": VersionedResource("", "v1", "secrets")}, 0, id="another resource"),
         pytest.param({"rules": []}, {}, 0, id="no rules"),
         pytest.param({"objectSelector": {"matchLabels": {"a": "b"}}}, {}, 0, id="another label"),
-        pytest.param({"matchConditions": [{"name": "n", "expression": "object.metadata.name == 'y'"}]}, {}, 0, id="a condition"),
         pytest.param(
-            {"matchConditions": [{"name": "n", "expression": "request.name == 'x'"}]}, {}, 1, id="a condition that holds"
+            {"matchConditions": [{"name": "n", "expression": "object.metadata.name == 'y'"}]}, {}, 0, id="a false match condition"
         ),
         pytest.param(
-            {}, {"kind": VersionedKind("admissionregistration.k8s.io", "v1", "ValidatingWebhookConfiguration")}, 0, id="itself"
+            {"matchConditions": [{"name": "n", "expression": "request.name == 'x'"}]}, {}, 1, id="a true match condition"
+        ),
+        pytest.param(
+            {},
+            {"kind": VersionedKind("admissionregistration.k8s.io", "v1", "ValidatingWebhookConfiguration")},
+            0,
+            id="a webhook configuration",
         ),
     ],
 )
@@ -266,10 +271,10 @@ async def test_invalid_response_is_a_failure(outside: Outside, respond: Callable
 @pytest.mark.parametrize(
     "client",
     [
-        pytest.param({"url": "https://127.0.0.1:1/"}, id="nobody listens"),
+        pytest.param({"url": "https://127.0.0.1:1/"}, id="connection refused"),
         pytest.param({"service": {"name": "s", "namespace": "n"}}, id="a Service"),
         pytest.param({"url": "http://127.0.0.1:1/"}, id="no TLS"),
-        pytest.param({"url": "https://127.0.0.1:1/", "caBundle": "eA=="}, id="a CA that is none"),
+        pytest.param({"url": "https://127.0.0.1:1/", "caBundle": "eA=="}, id="an invalid CA"),
     ],
 )
 async def test_unreachable_webhook_is_a_failure(client: Manifest) -> None:

@@ -66,24 +66,32 @@ def wrong(steps: str) -> str:
         pytest.param("- expect: {within: 1s}\n", "steps[0].expect: expects nothing: add objects", id="an empty expectation"),
         pytest.param("- edit: {kind: ConfigMap}\n", "steps[0].edit: apiVersion, kind and metadata.name identify", id="no name"),
         pytest.param("- apply: [1]\n", "steps[0].apply[0]: must be a manifest, or the name of a file", id="a number"),
-        pytest.param("- advance: 1h\n  refused: x\n", "apply only to requests, and advance is not", id="refused time"),
+        pytest.param(
+            "- advance: 1h\n  refused: x\n", "apply only to requests, and advance is not", id="refused together with advance"
+        ),
         pytest.param(f"- delete: {PLACE}\n  force: true\n", "force works only with apply: remove it", id="forced deletion"),
         pytest.param(
             f"- expect: {{values: {{of: {PLACE}, field: data.a, keep: a, same: a}}}}\n",
             "values[0]: set one of keep, same and differs",
             id="two comparisons",
         ),
-        pytest.param("- approve: {namespace: a, name: x, keepFor: soon}\n", "steps[0].approve.keepFor:", id="a length"),
-        pytest.param("- deny: {namespace: a, name: x, duration: 1h}\n", "deny.duration: unknown field", id="a denial of a part"),
-        pytest.param("- deny: {namespace: a, name: x}\n  advance: 1h\n", "has deny and advance", id="a transition and time"),
+        pytest.param("- approve: {namespace: a, name: x, keepFor: soon}\n", "steps[0].approve.keepFor:", id="an invalid keepFor"),
         pytest.param(
-            "- expect: {phases: {namespace: a, name: x, phase: Over}}\n", "expect.phases[0].phase:", id="a phase that is none"
+            "- deny: {namespace: a, name: x, duration: 1h}\n", "deny.duration: unknown field", id="a denial with a duration"
         ),
-        pytest.param("- expect: {can: {verb: get, resource: pods}}\n", "expect.can[0].as: required", id="a right of nobody"),
+        pytest.param(
+            "- deny: {namespace: a, name: x}\n  advance: 1h\n", "has deny and advance", id="a transition together with advance"
+        ),
+        pytest.param(
+            "- expect: {phases: {namespace: a, name: x, phase: Over}}\n", "expect.phases[0].phase:", id="an unknown phase"
+        ),
+        pytest.param(
+            "- expect: {can: {verb: get, resource: pods}}\n", "expect.can[0].as: required", id="a permission check without a user"
+        ),
         pytest.param(
             "- advance: 1h\ntemplateServiceAccount: templates\n",
             "templateServiceAccount: must be NAMESPACE/NAME",
-            id="an account without a namespace",
+            id="a ServiceAccount without a namespace",
         ),
         pytest.param("- a: [\n", "expect.yaml line 3:", id="broken YAML"),
     ],

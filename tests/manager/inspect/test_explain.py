@@ -173,10 +173,12 @@ stringData:
             id="with dots in its key",
         ),
         pytest.param(
-            ("deploy/web", ".spec.strategy.type"), "manifests[0].spec.strategy: ${{STRATEGY}}", id="below what a parameter gives"
+            ("deploy/web", ".spec.strategy.type"),
+            "manifests[0].spec.strategy: ${{STRATEGY}}",
+            id="inside the value of a parameter",
         ),
         pytest.param(("cm/go-b", ".data.note"), "gotemplate, line 8: note: {{ $.NOTE }}", id="in a loop of a Go template"),
-        pytest.param(("secret/secret-b", ".data.word"), "gotemplate, line 14", id="of a Secret the place alone"),
+        pytest.param(("secret/secret-b", ".data.word"), "gotemplate, line 14", id="only the position for a Secret"),
     ],
 )
 def test_field_is_shown_with_its_position_in_the_template(tmp_path: Path, words: tuple[str, str], written: str) -> None:

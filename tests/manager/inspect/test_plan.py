@@ -140,14 +140,14 @@ THEIRS: Manifest = {**CONFIG, "metadata": {"name": "settings", "namespace": "sol
 @pytest.mark.parametrize(
     ("policy", "live", "expected", "code"),
     [
-        pytest.param({}, THEIRS, ("Conflict", "Foreign"), 1, id="a foreign object under Owner"),
-        pytest.param({"creation": "Merge"}, THEIRS, ("Adopt", "Foreign"), 2, id="a foreign object under Merge"),
+        pytest.param({}, THEIRS, ("Conflict", "Foreign"), 1, id="an unmanaged object under Owner"),
+        pytest.param({"creation": "Merge"}, THEIRS, ("Adopt", "Foreign"), 2, id="an unmanaged object under Merge"),
         pytest.param(
             {"creation": "Merge"},
             {**THEIRS, "metadata": {**THEIRS["metadata"], "managedFields": [entry("kubectl", {"f:data": {"f:a": {}}})]}},
             ("Conflict", "FieldTaken"),
             1,
-            id="a field that another manager holds",
+            id="a field that another field manager owns",
         ),
         pytest.param({"condition": "object != null"}, None, ("Skip", "ConditionNotMet"), 0, id="a condition that is false"),
     ],
@@ -229,9 +229,9 @@ async def test_exceeded_delete_budget_is_reported_as_an_error(renderer: Renderer
     [
         pytest.param(gtr(scope="Sideways"), Reason.INVALID, id="an invalid spec"),
         pytest.param(gtr({"template": "{% if %}"}), Reason.RENDER_FAILED, id="a template that does not parse"),
-        pytest.param(gtr(serviceAccount=None), Reason.ACCOUNT_MISSING, id="no account"),
-        pytest.param(gtr(dependsOn=[{"name": "absent"}]), Reason.DEPENDENCY_NOT_READY, id="a dependency that is not there"),
-        pytest.param(gtr(dependsOn=[{"name": "baseline"}]), Reason.DEPENDENCY_CYCLE, id="a circle"),
+        pytest.param(gtr(serviceAccount=None), Reason.ACCOUNT_MISSING, id="no ServiceAccount"),
+        pytest.param(gtr(dependsOn=[{"name": "absent"}]), Reason.DEPENDENCY_NOT_READY, id="a missing dependency"),
+        pytest.param(gtr(dependsOn=[{"name": "baseline"}]), Reason.DEPENDENCY_CYCLE, id="a dependency cycle"),
         pytest.param(
             {
                 "apiVersion": API,
@@ -335,25 +335,29 @@ OUTCOMES = [
     pytest.param(sheet(), "", 0, id="no targets"),
     pytest.param(sheet(target(Verb.SKIP, Reason.UNCHANGED)), "unchanged", 0, id="unchanged"),
     pytest.param(sheet(target(Verb.SKIP, Reason.CONDITION_NOT_MET)), "skipped", 0, id="a false condition"),
-    pytest.param(sheet(target(Verb.SKIP, Reason.TERMINATING)), "skipped", 0, id="going away"),
+    pytest.param(sheet(target(Verb.SKIP, Reason.TERMINATING)), "skipped", 0, id="terminating"),
     pytest.param(sheet(target(Verb.SKIP, Reason.ABSENT)), "skipped", 0, id="absent"),
-    pytest.param(sheet(target(Verb.SKIP, Reason.CONDITION_NOT_MET, remark=True)), "apply", 2, id="marks follow the policy"),
+    pytest.param(
+        sheet(target(Verb.SKIP, Reason.CONDITION_NOT_MET, remark=True)), "apply", 2, id="only Copyhold's metadata changes"
+    ),
     pytest.param(sheet(target(Verb.CREATE, Reason.MISSING)), "create", 2, id="create"),
     pytest.param(sheet(target(Verb.ADOPT, Reason.FOREIGN)), "adopt", 2, id="adopt"),
     pytest.param(sheet(target(Verb.APPLY, Reason.DRIFTED)), "apply", 2, id="apply"),
     pytest.param(sheet(target(Verb.REMOVE, Reason.NOT_WANTED)), "remove", 2, id="remove"),
     pytest.param(sheet(target(Verb.RELEASE, Reason.NOT_WANTED)), "release", 2, id="release"),
     pytest.param(sheet(target(Verb.ORPHAN, Reason.NOT_WANTED)), "orphan", 2, id="orphan"),
-    pytest.param(sheet(target(Verb.CONFLICT, Reason.FOREIGN)), "conflict", 1, id="foreign"),
-    pytest.param(sheet(target(Verb.APPLY, Reason.CHANGED, Preview(taken={".a": "kubectl"}))), "conflict", 1, id="a taken field"),
+    pytest.param(sheet(target(Verb.CONFLICT, Reason.FOREIGN)), "conflict", 1, id="unmanaged"),
+    pytest.param(
+        sheet(target(Verb.APPLY, Reason.CHANGED, Preview(taken={".a": "kubectl"}))), "conflict", 1, id="a field conflict"
+    ),
     pytest.param(
         sheet(target(Verb.APPLY, Reason.CHANGED, Preview(taken={".a": "kubectl"}), force=True)), "apply", 2, id="taken by force"
     ),
     pytest.param(sheet(target(Verb.CREATE, Reason.MISSING, Preview(problem=Forbidden("no")))), "failed", 1, id="refused"),
     pytest.param(sheet(target(Verb.SKIP, Reason.FORBIDDEN)), "failed", 1, id="cannot be read"),
     pytest.param(sheet(target(Verb.SKIP, Reason.UNRESOLVED)), "failed", 1, id="unresolved"),
-    pytest.param(sheet(target(Verb.SKIP, Reason.PRUNE_BLOCKED)), "failed", 1, id="held by the delete budget"),
-    pytest.param(sheet(problem=Blocked(Reason.NO_TENANT, "none")), "", 1, id="a parent that is held"),
+    pytest.param(sheet(target(Verb.SKIP, Reason.PRUNE_BLOCKED)), "failed", 1, id="blocked by the delete budget"),
+    pytest.param(sheet(problem=Blocked(Reason.NO_TENANT, "none")), "", 1, id="a blocked parent"),
     pytest.param(
         sheet(target(Verb.CREATE, Reason.MISSING), problems=(UnitProblem("u", Invalid(Reason.INVALID, "bad"), "resources[0]"),)),
         "create",

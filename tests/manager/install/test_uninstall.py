@@ -46,12 +46,12 @@ def lease(name: str, holder: str = "pod-1", renewed: str = "2026-01-01T11:59:58.
         pytest.param([], [], id="none"),
         pytest.param([lease("copyhold-shard-0"), lease("copyhold-shard-1", "pod-2")], ["pod-1", "pod-2"], id="two replicas"),
         pytest.param([lease("copyhold-member-pod-1")], ["pod-1"], id="a replica without a shard"),
-        pytest.param([lease("copyhold-shard-0", holder="")], [], id="given back"),
-        pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T11:59:00Z")], [], id="run out"),
-        pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T11:59:30Z")], ["pod-1"], id="run out by less than the skew"),
-        pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T12:00:20Z")], ["pod-1"], id="a clock ahead of ours"),
-        pytest.param([lease("leader-of-something-else")], [], id="of others"),
-        pytest.param([{"metadata": {"name": "copyhold-shard-0"}}], [], id="never held"),
+        pytest.param([lease("copyhold-shard-0", holder="")], [], id="released"),
+        pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T11:59:00Z")], [], id="expired"),
+        pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T11:59:30Z")], ["pod-1"], id="expired by less than the skew"),
+        pytest.param([lease("copyhold-shard-0", renewed="2026-01-01T12:00:20Z")], ["pod-1"], id="a clock that is ahead"),
+        pytest.param([lease("leader-of-something-else")], [], id="a Lease of another program"),
+        pytest.param([{"metadata": {"name": "copyhold-shard-0"}}], [], id="never acquired"),
     ],
 )
 def test_leases_show_whether_a_controller_runs(leases: list[Manifest], found: list[str]) -> None:

@@ -155,18 +155,18 @@ def test_first_of_several_files_takes_precedence_as_in_kubectl(kubeconfig: Files
     [
         pytest.param({"current-context": ""}, None, Invalid, "--context", id="no current context"),
         pytest.param({"contexts": None}, "c", Invalid, "kubeconfig", id="no contexts"),
-        pytest.param({}, "absent", Invalid, "absent", id="a context that is not there"),
-        pytest.param({"clusters": []}, None, Invalid, "kubeconfig", id="a cluster that is not there"),
+        pytest.param({}, "absent", Invalid, "absent", id="a missing context"),
+        pytest.param({"clusters": []}, None, Invalid, "kubeconfig", id="a missing cluster"),
         pytest.param(
             {"cluster": {"certificate-authority": "absent"}},
             None,
             Invalid,
             "`certificate-authority`",
-            id="a file that is not there",
+            id="a missing CA file",
         ),
-        pytest.param({"user": {"tokenFile": "absent"}}, None, Invalid, "`tokenFile`", id="a token file that is not there"),
+        pytest.param({"user": {"tokenFile": "absent"}}, None, Invalid, "`tokenFile`", id="a missing token file"),
         pytest.param({"cluster": {"certificate-authority-data": "%"}}, None, Invalid, "kubeconfig", id="no base64"),
-        pytest.param({"users": "text"}, None, Invalid, "kubeconfig", id="users that are a text"),
+        pytest.param({"users": "text"}, None, Invalid, "kubeconfig", id="users is a string"),
     ],
 )
 def test_error_for_an_unusable_kubeconfig_names_the_cause_but_not_the_token(

@@ -46,19 +46,19 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
 @pytest.mark.parametrize(
     ("code", "body", "kind", "reason"),
     [
-        pytest.param(400, status("generateName with apply"), Invalid, Reason.INVALID, id="a bad request is the author's"),
-        pytest.param(401, status("Unauthorized"), Forbidden, Reason.FORBIDDEN, id="unknown credentials are refused rights"),
+        pytest.param(400, status("generateName with apply"), Invalid, Reason.INVALID, id="a bad request"),
+        pytest.param(401, status("Unauthorized"), Forbidden, Reason.FORBIDDEN, id="unknown credentials"),
         pytest.param(403, status("cannot patch"), Forbidden, Reason.FORBIDDEN, id="RBAC refuses"),
         pytest.param(403, status(f'configmaps "a" is forbidden: {POLICY}'), Forbidden, Reason.REFUSED, id="a policy's Forbidden"),
         pytest.param(403, status(WEBHOOK), Forbidden, Reason.REFUSED, id="a webhook's Forbidden"),
         pytest.param(422, status(f'configmaps "a" is forbidden: {POLICY}'), Blocked, Reason.REFUSED, id="a policy's Invalid"),
         pytest.param(400, status(WEBHOOK), Blocked, Reason.REFUSED, id="a webhook without a code of its own"),
-        pytest.param(409, status(WEBHOOK), Blocked, Reason.REFUSED, id="a webhook that says Conflict is no stale object"),
-        pytest.param(404, status(WEBHOOK), Blocked, Reason.REFUSED, id="a webhook that says NotFound is no missing object"),
+        pytest.param(409, status(WEBHOOK), Blocked, Reason.REFUSED, id="a webhook denial with 409"),
+        pytest.param(404, status(WEBHOOK), Blocked, Reason.REFUSED, id="a webhook denial with 404"),
         pytest.param(405, status("not allowed"), Invalid, Reason.INVALID, id="a verb that the kind lacks"),
         pytest.param(409, status("the object has been modified"), Stale, Reason.STALE, id="another resourceVersion"),
         pytest.param(409, status("uid mismatch: no existing object was found"), Stale, Reason.STALE, id="another uid"),
-        pytest.param(409, status('configmaps "a" already exists'), AlreadyExists, Reason.STALE, id="a create that lost"),
+        pytest.param(409, status('configmaps "a" already exists'), AlreadyExists, Reason.STALE, id="the object already exists"),
         pytest.param(410, status("too old resource version"), Expired, Reason.UNAVAILABLE, id="an expired version"),
         pytest.param(413, b"", Unavailable, Reason.UNAVAILABLE, id="too large for a proxy"),
         pytest.param(
@@ -68,10 +68,14 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
         pytest.param(
             500, status("rpc error: trying to send message larger than max"), Invalid, Reason.INVALID, id="too large for grpc"
         ),
-        pytest.param(415, status("unsupported"), Invalid, Reason.APPLY_UNSUPPORTED, id="a group that knows no apply"),
+        pytest.param(415, status("unsupported"), Invalid, Reason.APPLY_UNSUPPORTED, id="an API group without server-side apply"),
         pytest.param(422, status("spec.replicas: Invalid value"), Rejected, Reason.INVALID, id="an invalid value"),
         pytest.param(
-            422, status("the server rejected our request due to an error in our request"), Stale, Reason.STALE, id="a failed test"
+            422,
+            status("the server rejected our request due to an error in our request"),
+            Stale,
+            Reason.STALE,
+            id="a failed JSON patch test",
         ),
         pytest.param(429, status("too many requests"), Unavailable, Reason.UNAVAILABLE, id="a throttle"),
         pytest.param(
@@ -79,7 +83,7 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
             status("request to convert CR to an invalid group/version: example.org/v1alpha1"),
             Stale,
             Reason.VERSION_GONE,
-            id="managedFields of a version that is gone",
+            id="managedFields of a removed version",
         ),
         pytest.param(500, status("boom"), Unavailable, Reason.UNAVAILABLE, id="a failure of the server"),
         pytest.param(
@@ -87,7 +91,7 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
         ),
         pytest.param(503, b"upstream connect error", Unavailable, Reason.UNAVAILABLE, id="a proxy without a server"),
         pytest.param(302, b"", Unavailable, Reason.UNAVAILABLE, id="a redirect is not followed"),
-        pytest.param(418, b"null", Unavailable, Reason.UNAVAILABLE, id="a code that nobody knows"),
+        pytest.param(418, b"null", Unavailable, Reason.UNAVAILABLE, id="an unknown status code"),
     ],
 )
 def test_status_code_and_message_determine_the_error_class_and_reason(

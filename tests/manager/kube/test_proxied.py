@@ -144,7 +144,7 @@ async def test_a_request_is_repeated_when_the_server_asks_for_it(
         pytest.param(Fault(429, headers="Retry-After: 1\r\n"), 1 + retries.RETRIES, id="ten retries"),
         pytest.param(Fault(429, headers="Retry-After: 20\r\n"), 2, id="within thirty seconds"),
         pytest.param(Fault(503), 1, id="a write with a 5xx without Retry-After"),
-        pytest.param(Fault(cut=True), 1, id="a write that was cut"),
+        pytest.param(Fault(cut=True), 1, id="a write with a connection reset"),
     ],
 )
 async def test_retries_are_limited(proxied: Proxied, fault: Fault, attempts: int) -> None:

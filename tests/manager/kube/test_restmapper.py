@@ -23,7 +23,7 @@ SERVED = (
         pytest.param("deploy", "apps/v1 Deployment", id="short name"),
         pytest.param("deployment.apps", "apps/v1 Deployment", id="with its group"),
         pytest.param("deployments.v1beta1.apps", "apps/v1beta1 Deployment", id="with version and group"),
-        pytest.param("svc", "v1 Service", id="a short name that is clear"),
+        pytest.param("svc", "v1 Service", id="an unambiguous short name"),
         pytest.param("Service.v1", "v1 Service", id="of the core group"),
         pytest.param("service.serving.knative.dev", "serving.knative.dev/v1 Service", id="of another group"),
     ],
@@ -42,7 +42,7 @@ def test_a_kind_is_found_as_kubectl_finds_it(word: str, found: str) -> None:
         pytest.param(
             "templates.v2.stakater.com",
             r"use Template\.templates\.stakater\.com or Template\.templates\.v2\.stakater\.com or Template\.tenantoperator",
-            id="half a group",
+            id="an incomplete group",
         ),
     ],
 )

@@ -66,7 +66,7 @@ def test_name_that_is_invalid_in_a_header_is_refused(name: str) -> None:
 @pytest.mark.parametrize(
     ("option", "context", "meant"),
     [
-        pytest.param("", None, "default", id="nothing said"),
+        pytest.param("", None, "default", id="not set"),
         pytest.param("", "solar-prod", "solar-prod", id="by the context"),
         pytest.param("solar-dev", "solar-prod", "solar-dev", id="by the option"),
     ],

@@ -222,7 +222,7 @@ async def test_a_label_on_a_shard_does_not_disturb_a_write():
     assert await loaded(objects) == touched(many(300), "team-1")
 
 
-@pytest.mark.parametrize("successor", [None, "another"], ids=["gone", "replaced"])
+@pytest.mark.parametrize("successor", [None, "another"], ids=["deleted", "replaced"])
 async def test_recreated_parent_counts_as_deleted(successor):
     objects, memory = await written(many(1))
     old = parent(objects).object

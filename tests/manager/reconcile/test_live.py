@@ -107,9 +107,9 @@ async def test_plan_reads_an_unknown_target() -> None:
 @pytest.mark.parametrize(
     ("shown", "remembered", "fresh", "told", "reason"),
     [
-        pytest.param(True, True, False, True, "the watch has it", id="shown"),
+        pytest.param(True, True, False, True, "the watch has it", id="in the cache"),
         pytest.param(False, False, False, True, "nobody knows it: taken for absent", id="unknown"),
-        pytest.param(False, True, False, False, "memory says that it was made", id="remembered, not shown"),
+        pytest.param(False, True, False, False, "memory says that it was made", id="recorded, but not in the cache"),
         pytest.param(True, True, True, False, "the watch may lag behind", id="fresh"),
         pytest.param(False, False, True, False, "the create-only apply found something", id="unknown, fresh"),
     ],
@@ -189,9 +189,9 @@ async def test_kind_that_the_controller_may_not_read_is_read_as_the_service_acco
 ELSEWHERE: list[Any] = [
     pytest.param({("v1", "manager"): Gone("g", what="kind"), ("v2", "manager"): stored()}, NEWER, True, id="another version"),
     pytest.param({("v1", "manager"): Gone("g", what="kind")}, NEWER, False, id="another version has none"),
-    pytest.param({("v1", "manager"): Gone("g", what="kind")}, Blocked(Reason.KIND_UNKNOWN, "k"), False, id="the kind is gone"),
+    pytest.param({("v1", "manager"): Gone("g", what="kind")}, Blocked(Reason.KIND_UNKNOWN, "k"), False, id="the kind is removed"),
     pytest.param({("v1", "manager"): Gone("g", what="kind")}, RESOURCE, False, id="the same version, served again"),
-    pytest.param({("v1", "manager"): Gone("g", what="namespace")}, NEWER, False, id="the namespace is gone"),
+    pytest.param({("v1", "manager"): Gone("g", what="namespace")}, NEWER, False, id="the namespace is deleted"),
 ]
 
 
@@ -251,13 +251,13 @@ def test_deleted_parents_and_the_parent_itself_are_not_other_owners() -> None:
 @pytest.mark.parametrize(
     ("held", "kin", "reason"),
     [
-        pytest.param([hold(OTHER)], True, "its mark and its record say so", id="created by kin"),
+        pytest.param([hold(OTHER)], True, "its mark and its record say so", id="created by a parent of the same kind"),
         pytest.param([hold(OTHER, kind="tenantresource")], True, "both kinds are one family", id="created by the other kind"),
-        pytest.param([hold(OTHER, "adopted")], False, "it adopted the object", id="adopted by kin"),
+        pytest.param([hold(OTHER, "adopted")], False, "it adopted the object", id="adopted by a parent of the same kind"),
         pytest.param([hold(OTHER, kind="resourcepermit")], False, "permits are another family", id="created by a permit"),
         pytest.param([hold("uid-third")], False, "its record says nothing of it", id="not recorded"),
         pytest.param([hold("uid-third"), hold(OTHER)], True, "one of them is enough", id="one of two"),
-        pytest.param([], False, "nobody holds it", id="nobody"),
+        pytest.param([], False, "nobody holds it", id="no parent"),
     ],
 )
 async def test_another_creator_needs_both_the_ownership_proof_and_a_record(held: list[Any], kin: bool, reason: str) -> None:

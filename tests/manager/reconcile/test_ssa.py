@@ -104,26 +104,36 @@ async def test_replaced_object_gets_a_new_decision(found: Manifest | None) -> No
 @pytest.mark.parametrize(
     ("found", "left", "gone", "asked"),
     [
-        pytest.param(None, {}, True, ["metadata"], id="gone already"),
+        pytest.param(None, {}, True, ["metadata"], id="already deleted"),
         pytest.param(stored(uid="u2"), {}, True, ["metadata"], id="replaced"),
         pytest.param(
-            stored(**GOING), {"finalizers": []}, True, ["metadata", "patch ['/metadata/finalizers/1']"], id="ours was the last"
+            stored(**GOING),
+            {"finalizers": []},
+            True,
+            ["metadata", "patch ['/metadata/finalizers/1']"],
+            id="Copyhold's finalizer was the last",
         ),
         pytest.param(
             stored(**GOING),
             {"finalizers": ["example.com/keep"]},
             False,
             ["metadata", "patch ['/metadata/finalizers/1']"],
-            id="a foreign one is left",
+            id="another finalizer is left",
         ),
         pytest.param(
             stored(**GOING, deletionGracePeriodSeconds=30),
             {"finalizers": []},
             False,
             ["metadata", "patch ['/metadata/finalizers/1']"],
-            id="it is given time to end",
+            id="within its grace period",
         ),
-        pytest.param(stored(**{**GOING, "finalizers": ["example.com/keep"]}), {}, False, ["metadata"], id="ours is off"),
+        pytest.param(
+            stored(**{**GOING, "finalizers": ["example.com/keep"]}),
+            {},
+            False,
+            ["metadata"],
+            id="Copyhold's finalizer is already removed",
+        ),
     ],
 )
 async def test_finalizer_is_removed_from_a_terminating_object(

@@ -69,7 +69,7 @@ def _row(ready: Any, reconciling: bool = False, stalled: Reason | None = None, c
 SUCCEEDED, FAILED, UNKNOWN = ("True", "Succeeded"), ("False", "Failed"), ("Unknown", "Progressing")
 CASES = [
     pytest.param(standing(well()), _row(SUCCEEDED), "Current", "all is as wanted", id="success"),
-    pytest.param(standing(), _row(SUCCEEDED), "Current", "nothing is wanted, and nothing is there", id="nothing wanted"),
+    pytest.param(standing(), _row(SUCCEEDED), "Current", "nothing is wanted, and nothing is there", id="no targets"),
     pytest.param(
         standing(well(), ill()), _row(FAILED), "InProgress", "somebody else must act, and it is tried again", id="one failed"
     ),
@@ -92,14 +92,14 @@ CASES = [
         _row(("False", "AccountMissing")),
         "InProgress",
         "an administrator can mend it",
-        id="held by somebody else",
+        id="blocked until an administrator acts",
     ),
     pytest.param(
         standing(well(), hold=Unavailable("timeout")),
         _row(("False", "Unavailable")),
         "InProgress",
         "it passes",
-        id="held by nobody",
+        id="blocked by a transient error",
     ),
     pytest.param(
         standing(well(), problems=(UnitProblem("solar-dev", UNREADABLE),)),
@@ -118,13 +118,13 @@ CASES = [
         "one of the troubles is the author's",
         id="a template failed",
     ),
-    pytest.param(standing(well(), working=True), _row(UNKNOWN, reconciling=True), "InProgress", "it works", id="working"),
+    pytest.param(standing(well(), working=True), _row(UNKNOWN, reconciling=True), "InProgress", "it works", id="reconciling"),
     pytest.param(
         standing(ill(reason=Reason.INVALID), working=True),
         _row(UNKNOWN, reconciling=True, stalled=Reason.INVALID),
         "InProgress",
         "work comes before failure for whoever waits",
-        id="working on a mistake",
+        id="reconciling with an invalid target",
     ),
     pytest.param(
         standing(well(), cordoned=True, before=report(standing(well()))),
@@ -171,10 +171,10 @@ def test_other_errors_do_not_stall_the_parent(reason: Reason) -> None:
 @pytest.mark.parametrize(
     ("before", "edits", "target", "ready"),
     [
-        pytest.param(ill(), 0, ill(), FAILED, id="tried again"),
+        pytest.param(ill(), 0, ill(), FAILED, id="retried"),
         pytest.param(ill(), 1, ill(), UNKNOWN, id="edited since"),
-        pytest.param(ill(), 0, well(), UNKNOWN, id="mended since"),
-        pytest.param(well(), 0, ill(), UNKNOWN, id="no verdict yet"),
+        pytest.param(ill(), 0, well(), UNKNOWN, id="fixed since"),
+        pytest.param(well(), 0, ill(), UNKNOWN, id="no failure reported yet"),
     ],
 )
 def test_running_reconcile_does_not_hide_a_reported_failure(
@@ -300,7 +300,7 @@ def test_a_warning_is_a_condition_of_its_own() -> None:
 @pytest.mark.parametrize(
     "of",
     [
-        pytest.param(standing(hold=Blocked(Reason.REFUSED, "x" * 50_000)), id="what holds it"),
+        pytest.param(standing(hold=Blocked(Reason.REFUSED, "x" * 50_000)), id="a long blocking error"),
         pytest.param(standing(*(ill(f"t{n}", message="x" * 1024) for n in range(5000))), id="case 065: many long failures"),
         pytest.param(
             standing(problems=tuple(UnitProblem(f"u{n}", Unavailable(f"{n} " + "x" * 5000)) for n in range(2000))),

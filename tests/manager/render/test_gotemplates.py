@@ -99,7 +99,7 @@ async def test_an_error_quotes_data_only_when_it_is_not_secret(renderer: Rendere
             '{{ $x := "y" }}{{ range 64 }}{{ $x = print $x $x }}{{ end }}', "bytes or elements", id="a text that doubles"
         ),
         pytest.param('{{ range 5000 }}{{ repeat 1000 "x" }}{{ end }}', "output is too long", id="giant output"),
-        pytest.param('{{ "ff" | printf "%s\\xff" }}', "not valid UTF-8", id="output that is no text"),
+        pytest.param('{{ "ff" | printf "%s\\xff" }}', "not valid UTF-8", id="output that is not UTF-8"),
         pytest.param("{{ " + "(" * 5000 + "1" + ")" * 5000 + " }}", "nested|depth", id="a deep expression"),
         pytest.param("{{ if true }}" * 5000 + "{{ end }}" * 5000, "nested|depth", id="deep blocks"),
         pytest.param("{{ regexMatch `(a*)*b` (repeat 100000 `a`) | not | printf `%v` | fail }}", "fail", id="a slow pattern"),

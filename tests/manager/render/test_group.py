@@ -150,19 +150,25 @@ def test_the_clock_and_random_values_need_a_condition() -> None:
         pytest.param({"targets": [{"apiVersion": "v1", "kind": "{{ 5 }}"}]}, "apiVersion and kind", id="a number as kind"),
         pytest.param({"targets": [config(a="{{ 'x' * 1500000 }}")]}, "more than 1048576 bytes", id="a large document"),
         pytest.param({"targets": [config(a="{{ 'x' * 1000000 }}")] * 5}, "4194304 bytes beyond", id="many large documents"),
-        pytest.param({"targets": [config(a="{{ [[['x' * 9999] * 9] * 9] * 9 }}")]}, "too large", id="a string many times over"),
         pytest.param(
-            {"targets": [config(a="{{ [[[[1] * 99] * 99] * 99] * 99 }}")]}, "more than 100000 values", id="a list likewise"
+            {"targets": [config(a="{{ [[['x' * 9999] * 9] * 9] * 9 }}")]}, "too large", id="a string repeated in nested lists"
+        ),
+        pytest.param(
+            {"targets": [config(a="{{ [[[[1] * 99] * 99] * 99] * 99 }}")]},
+            "more than 100000 values",
+            id="a list repeated in nested lists",
         ),
         pytest.param({"template": "- 1"}, "template, line 1 of the rendered text: the document is not a map", id="a list"),
         pytest.param({"template": "{{ '\n' }}a: b: c"}, "template, line 2 of the rendered text: mapping values", id="bad YAML"),
         pytest.param(
-            {"template": "kind: X"}, r"template, line 1 of the rendered text: apiVersion and kind", id="half a manifest"
+            {"template": "kind: X"}, r"template, line 1 of the rendered text: apiVersion and kind", id="an incomplete manifest"
         ),
         pytest.param({"labels": {"a": "{{ [] }}"}, "targets": [config()]}, "additionalMetadata", id="a list as label"),
         pytest.param({"labels": {"a": "b"}, "targets": [{**config(), "metadata": "x"}]}, "metadata must be a map", id="metadata"),
         pytest.param(
-            {"targets": [{"apiVersion": "v1", "kind": "List", "items": [1]}]}, r"items\[0\]: not a map", id="a list of 1"
+            {"targets": [{"apiVersion": "v1", "kind": "List", "items": [1]}]},
+            r"items\[0\]: not a map",
+            id="a List with a number as item",
         ),
     ],
 )

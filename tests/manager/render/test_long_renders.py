@@ -120,7 +120,7 @@ async def test_a_long_render_starts_again_if_another_job_ends_its_worker(single:
     [
         pytest.param(COSTLY % 10 + "{{ .a }}", 2, id="a result"),
         pytest.param(COSTLY % 10 + "{{ fail .a }}", 2, id="an error"),
-        pytest.param("{{ now }}" + COSTLY % 100, 2, id="a runaway"),
+        pytest.param("{{ now }}" + COSTLY % 100, 2, id="a template that exceeds the limit"),
         pytest.param(COSTLY % 10 + "{{ now.Year }}", 3, id="the time"),
         pytest.param(COSTLY % 10 + "{{ randAlpha 3 | len }}", 3, id="a random value"),
     ],

@@ -101,7 +101,9 @@ def bomb(levels: int) -> str:
         pytest.param(bomb(9), 1, "more than 100000 values", id="billion laughs"),
         pytest.param("a: &a [*a]", 1, "more than 64 levels", id="an alias of itself"),
         pytest.param("[" * 70 + "]" * 70, 1, "more than 64 levels", id="deep"),
-        pytest.param(f"a: &a {'x' * 100_000}\nb: [{', '.join(['*a'] * 20)}]", 1, "too large", id="a large string often"),
+        pytest.param(
+            f"a: &a {'x' * 100_000}\nb: [{', '.join(['*a'] * 20)}]", 1, "too large", id="many aliases of a large string"
+        ),
         pytest.param("a: 1\nb: 2\na: 3", 3, "duplicate key", id="duplicate key"),
         pytest.param("a: !!python/object/apply:os.system [x]", 1, "tag", id="python tag"),
         pytest.param("a: !!binary eA==", 1, "tag", id="binary"),

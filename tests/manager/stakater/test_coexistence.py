@@ -53,8 +53,12 @@ async def look(*objects: Manifest, families: frozenset[Family] = NATIVE | {Famil
     [
         pytest.param(deployment(V1), f"Deployment template-operator-system/{V1} has replicas", id="a Deployment"),
         pytest.param(deployment(V1, "elsewhere"), f"Deployment elsewhere/{V1}", id="in another namespace"),
-        pytest.param(deployment(V1, there=0), f"Deployment template-operator-system/{V1}", id="whose Pod is not there yet"),
-        pytest.param(deployment(V1, wanted=0), f"Deployment template-operator-system/{V1}", id="whose Pod is not gone yet"),
+        pytest.param(
+            deployment(V1, there=0), f"Deployment template-operator-system/{V1}", id="a Deployment whose Pod has not started"
+        ),
+        pytest.param(
+            deployment(V1, wanted=0), f"Deployment template-operator-system/{V1}", id="a Deployment whose Pod has not stopped"
+        ),
         pytest.param(lease(f"{V1}-6f-abc_uuid"), f"is held by {V1}-6f-abc_uuid", id="a Lease"),
         pytest.param(lease(f"{V1}-6f-abc_uuid", 19), f"is held by {V1}", id="a Lease within the skew of clocks"),
     ],
@@ -72,10 +76,10 @@ async def test_api_group_does_not_start_while_template_operator_runs(found: Mani
     [
         pytest.param(deployment(V1, wanted=0, there=0), id="no replicas"),
         pytest.param(deployment("another"), id="another Deployment"),
-        pytest.param(deployment(NAMES[Family.V2]), id="the original of a family that does not run here"),
-        pytest.param(lease(f"{V1}-6f-abc_uuid", 30), id="a Lease that ran out"),
-        pytest.param(lease("somebody"), id="somebody's Lease"),
-        pytest.param(lease(f"{V1}-6f-abc-1234", **PART_OF), id="a Lease of ours, in place of the original"),
+        pytest.param(deployment(NAMES[Family.V2]), id="Template Operator for a disabled API group"),
+        pytest.param(lease(f"{V1}-6f-abc_uuid", 30), id="an expired Lease"),
+        pytest.param(lease("somebody"), id="an unrelated Lease"),
+        pytest.param(lease(f"{V1}-6f-abc-1234", **PART_OF), id="a Lease of Copyhold in Template Operator's Deployment"),
     ],
 )
 async def test_unrelated_deployments_and_leases_do_not_block_the_start(found: Manifest) -> None:

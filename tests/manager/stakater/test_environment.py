@@ -71,7 +71,9 @@ def test_environment_without_switches_has_no_effect(environment: dict[str, str])
 @pytest.mark.parametrize(
     ("environment", "says"),
     [
-        pytest.param({"TEMPLATE_CONTROLLER": "yes"}, "TEMPLATE_CONTROLLER: 'yes' is neither true nor false", id="a word"),
+        pytest.param(
+            {"TEMPLATE_CONTROLLER": "yes"}, "TEMPLATE_CONTROLLER: 'yes' is neither true nor false", id="an invalid boolean"
+        ),
         pytest.param({"OLD_TEMPLATES_OPERATOR": "true"}, "OLD_TEMPLATES_OPERATOR: it names no controller", id="no controller"),
         pytest.param({"TEMPLATEGROUPINSTANCE_CONTROLLER": "true"}, "has no TemplateGroupInstance: set OLD", id="v1"),
         pytest.param(

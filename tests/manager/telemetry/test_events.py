@@ -245,13 +245,13 @@ async def test_recording_never_waits_and_drops_what_does_not_fit(stage: Stage):
 @pytest.mark.parametrize(
     ("problems", "created", "paused", "failed"),
     [
-        pytest.param([Unavailable("503")], 1, [1.0], 0, id="tried again"),
-        pytest.param([Unavailable("429", retry_after=7)], 1, [7], 0, id="after what the server asked for"),
-        pytest.param([Unavailable("429", retry_after=9999)], 1, [30.0], 0, id="but not for ever"),
+        pytest.param([Unavailable("503")], 1, [1.0], 0, id="retried"),
+        pytest.param([Unavailable("429", retry_after=7)], 1, [7], 0, id="Retry-After is used"),
+        pytest.param([Unavailable("429", retry_after=9999)], 1, [30.0], 0, id="Retry-After is capped"),
         pytest.param([Unavailable("503")] * 3, 0, [1.0, 2.0], 1, id="three times"),
-        pytest.param([Unavailable("cut", maybe_done=True), Stale("exists")], 0, [1.0], 0, id="the first try was carried out"),
+        pytest.param([Unavailable("cut", maybe_done=True), Stale("exists")], 0, [1.0], 0, id="the first attempt was executed"),
         pytest.param([Forbidden("no")], 0, [], 1, id="forbidden"),
-        pytest.param([Gone("namespace", what="namespace")], 0, [], 1, id="the namespace is gone"),
+        pytest.param([Gone("namespace", what="namespace")], 0, [], 1, id="the namespace is deleted"),
     ],
 )
 async def test_failed_write_is_retried_a_limited_number_of_times(

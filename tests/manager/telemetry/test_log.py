@@ -92,7 +92,7 @@ def test_values_under_content_and_credential_keys_are_never_logged(key: str):
     [
         pytest.param(Event("ADDED", {"data": {"a": CANARY}}), id="a watch event"),
         pytest.param(CANARY.encode(), id="bytes"),
-        pytest.param(KeyError(CANARY), id="an exception that is not ours"),
+        pytest.param(KeyError(CANARY), id="a built-in exception"),
         pytest.param(iter([CANARY]), id="an iterator"),
     ],
 )

@@ -72,15 +72,25 @@ def holding(seen: ElectionState, shard: int, *, renewed: float, phase: LeasePhas
 @pytest.mark.parametrize(
     ("leases", "shard", "now", "expected"),
     [
-        pytest.param([], MINE, 0, [LeaseVerb.ACQUIRE], id="nobody ever had it"),
+        pytest.param([], MINE, 0, [LeaseVerb.ACQUIRE], id="the Lease does not exist"),
         pytest.param([shard_lease(MINE, "")], MINE, 0, [LeaseVerb.ACQUIRE], id="it was released"),
-        pytest.param([shard_lease(MINE, OTHER)], MINE, 3.9, [], id="somebody has it"),
-        pytest.param([shard_lease(MINE, OTHER)], MINE, 4.0, [LeaseVerb.ACQUIRE], id="nobody renewed it for a lease"),
-        pytest.param([shard_lease(MINE, ME)], MINE, 0, [LeaseVerb.ACQUIRE], id="the answer to our acquisition was lost"),
-        pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 0, [], id="another member should have it"),
-        pytest.param([member_lease(OTHER), shard_lease(THEIRS, ME)], THEIRS, 0, [LeaseVerb.RELEASE], id="it is in our name"),
-        pytest.param([replace(shard_lease(MINE, OTHER), duration=35.0)], MINE, 34.9, [], id="its holder has longer terms"),
-        pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 4.0, [LeaseVerb.ACQUIRE], id="that member is dead"),
+        pytest.param([shard_lease(MINE, OTHER)], MINE, 3.9, [], id="another replica holds it"),
+        pytest.param([shard_lease(MINE, OTHER)], MINE, 4.0, [LeaseVerb.ACQUIRE], id="it has expired"),
+        pytest.param([shard_lease(MINE, ME)], MINE, 0, [LeaseVerb.ACQUIRE], id="the response to the acquisition was lost"),
+        pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 0, [], id="it is assigned to another replica"),
+        pytest.param(
+            [member_lease(OTHER), shard_lease(THEIRS, ME)],
+            THEIRS,
+            0,
+            [LeaseVerb.RELEASE],
+            id="this replica holds a shard of another replica",
+        ),
+        pytest.param(
+            [replace(shard_lease(MINE, OTHER), duration=35.0)], MINE, 34.9, [], id="its holder has a longer lease duration"
+        ),
+        pytest.param(
+            [member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 4.0, [LeaseVerb.ACQUIRE], id="the assigned replica is dead"
+        ),
     ],
 )
 def test_shard_is_acquired_when_it_is_assigned_and_free_or_expired(leases, shard, now, expected):
@@ -92,8 +102,10 @@ def test_shard_is_acquired_when_it_is_assigned_and_free_or_expired(leases, shard
     [
         pytest.param([], MINE, LeasePhase.HOLDING, 0.9, [], id="not yet due"),
         pytest.param([], MINE, LeasePhase.HOLDING, 1.0, [LeaseVerb.RENEW], id="due"),
-        pytest.param([], MINE, LeasePhase.HOLDING, 3.0, [LeaseVerb.ACQUIRE], id="the fence has closed: a new tenure"),
-        pytest.param([member_lease(OTHER)], THEIRS, LeasePhase.HOLDING, 0.5, [LeaseVerb.DRAIN], id="another should have it"),
+        pytest.param([], MINE, LeasePhase.HOLDING, 3.0, [LeaseVerb.ACQUIRE], id="the renew deadline has passed"),
+        pytest.param(
+            [member_lease(OTHER)], THEIRS, LeasePhase.HOLDING, 0.5, [LeaseVerb.DRAIN], id="it is assigned to another replica"
+        ),
         pytest.param(
             [member_lease(OTHER)],
             THEIRS,

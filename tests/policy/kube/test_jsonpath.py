@@ -74,7 +74,7 @@ def nested(depth: int) -> dict[str, Any]:
     "path",
     [
         pytest.param("..x..x..x..x", id="every field below every field"),
-        pytest.param(".*" * 64, id="everything of everything"),
+        pytest.param(".*" * 64, id="repeated wildcards"),
         pytest.param("['x','y']" * 40, id="unions of unions"),
     ],
 )

@@ -40,15 +40,17 @@ def value(phase: str, *, signer=sign) -> str:
 @pytest.mark.parametrize(
     ("stored", "annotation", "expected"),
     [
-        pytest.param(at_head(requested(), "one"), value("Approved"), ("Approved", "sue"), id="at its head"),
+        pytest.param(at_head(requested(), "one"), value("Approved"), ("Approved", "sue"), id="at the signed audit trail entry"),
         pytest.param(at_head(requested(), "two"), value("Approved"), None, id="after another transition"),
-        pytest.param(at_head(in_phase(Phase.ACTIVE), "two"), value("Expired"), ("Expired", "sue"), id="an end at any head"),
-        pytest.param(at_head(in_phase(Phase.EXPIRED), "two"), value("Expired"), None, id="ended already"),
+        pytest.param(at_head(in_phase(Phase.ACTIVE), "two"), value("Expired"), ("Expired", "sue"), id="an expiry at any entry"),
+        pytest.param(at_head(in_phase(Phase.EXPIRED), "two"), value("Expired"), None, id="already expired"),
         pytest.param(at_head(requested(), "one", uid="other"), value("Expired"), None, id="on another permit"),
         pytest.param(at_head(requested(), "one"), value("Denied").replace("Denied", "Approved"), None, id="edited"),
         pytest.param(at_head(requested(), "one"), value("Expired", signer=None), None, id="from a dry run"),
         pytest.param(at_head(requested(), "one"), "Expired", None, id="written without the webhook"),
-        pytest.param(at_head(requested(snapshot(rules(deadline="1m"))), "one"), value("Approved"), None, id="too late by now"),
+        pytest.param(
+            at_head(requested(snapshot(rules(deadline="1m"))), "one"), value("Approved"), None, id="past the approval deadline"
+        ),
     ],
 )
 def test_the_controller_performs_only_what_admission_signed(stored: Manifest, annotation: str, expected: object) -> None:

@@ -49,13 +49,13 @@ def test_case_083_approval_is_refused_from_the_deadline_on(minutes: float) -> No
 @pytest.mark.parametrize(
     ("again", "refuses"),
     [
-        pytest.param(ALICE, True, id="herself"),
+        pytest.param(ALICE, True, id="the requester"),
         pytest.param({**ALICE, "name": "alice@example.com"}, True, id="another name of the same UID"),
         pytest.param({**ALICE, "uid": "u-new"}, True, id="the same name with another UID"),
         pytest.param({"name": "alice", "type": "User"}, True, id="the same name without a UID"),
         pytest.param({**ALICE, "groups": ["sre", "system:masters"]}, True, id="in other groups"),
-        pytest.param({"name": "Alice", "type": "User", "groups": []}, False, id="another name to the API server"),
-        pytest.param(SUE, False, id="somebody else"),
+        pytest.param({"name": "Alice", "type": "User", "groups": []}, False, id="the name in another letter case"),
+        pytest.param(SUE, False, id="another user"),
     ],
 )
 def test_case_085_requester_cannot_approve_with_the_same_name_or_uid(again: Manifest, refuses: bool) -> None:
@@ -83,13 +83,15 @@ LATER = snapshot(startTime="2026-08-31T12:00:00Z")
             at(hours=26),
             Action.EXPIRE,
             "ApprovalLapsed",
-            id="slept through",
+            id="the start was missed",
         ),
         pytest.param(approved(), at(5), Action.ACTIVATE, "", id="no start"),
-        pytest.param(approved(), at(5, hours=24), Action.EXPIRE, "ApprovalLapsed", id="no start, slept through"),
-        pytest.param(begun(), at(34), Action.ACTIVATE, "", id="begun"),
-        pytest.param(begun(), at(35), Action.EXPIRE, "ExpiredBySystem", id="begun, and over"),
-        pytest.param(in_phase(Phase.ACTIVE), at(35), Action.EXPIRE, "ExpiredBySystem", id="active, and over"),
+        pytest.param(
+            approved(), at(5, hours=24), Action.EXPIRE, "ApprovalLapsed", id="no start time, and the approval has lapsed"
+        ),
+        pytest.param(begun(), at(34), Action.ACTIVATE, "", id="activation started"),
+        pytest.param(begun(), at(35), Action.EXPIRE, "ExpiredBySystem", id="activation started, and the end has passed"),
+        pytest.param(in_phase(Phase.ACTIVE), at(35), Action.EXPIRE, "ExpiredBySystem", id="active, and the end has passed"),
     ],
 )
 def test_case_088_scheduled_permit_starts_in_time_or_never(status: Manifest, now: datetime, action: Action, reason: str) -> None:

@@ -144,7 +144,7 @@ def test_an_automatic_approval_is_recorded_like_any_other() -> None:
     [
         pytest.param(created(), "Preflight", "Requested", id="preflight"),
         pytest.param(approved(), "Activation", "Approved", id="activation"),
-        pytest.param(begun(), "Activation", "Approved", id="activation, begun"),
+        pytest.param(begun(), "Activation", "Approved", id="activation already started"),
     ],
 )
 def test_failure_records_the_phase_after_a_retry(status: Manifest, stage: str, back: str) -> None:
@@ -196,13 +196,11 @@ def test_permit_returned_to_review_needs_new_approvals() -> None:
     ("changes", "until", "kept"),
     [
         pytest.param({}, "2026-08-31T10:35:00Z", "2026-09-30T10:35:00Z", id="duration"),
-        pytest.param(
-            {"duration": None}, "2026-08-31T18:05:00Z", "2026-09-30T18:05:00Z", id="none: what the template gives at most"
-        ),
-        pytest.param({"duration": "0s"}, "2026-08-31T18:05:00Z", "2026-09-30T18:05:00Z", id="0 is no end: at most that too"),
-        pytest.param({"duration": "9h"}, "2026-08-31T18:05:00Z", "2026-09-30T18:05:00Z", id="longer than the template gives"),
+        pytest.param({"duration": None}, "2026-08-31T18:05:00Z", "2026-09-30T18:05:00Z", id="no duration uses maxDuration"),
+        pytest.param({"duration": "0s"}, "2026-08-31T18:05:00Z", "2026-09-30T18:05:00Z", id="a duration of 0 uses maxDuration"),
+        pytest.param({"duration": "9h"}, "2026-08-31T18:05:00Z", "2026-09-30T18:05:00Z", id="longer than maxDuration"),
         pytest.param({"duration": None, "maxDuration": None}, None, None, id="no end"),
-        pytest.param({"duration": "0s", "maxDuration": None}, None, None, id="0: no end"),
+        pytest.param({"duration": "0s", "maxDuration": None}, None, None, id="a duration of 0 without maxDuration"),
         pytest.param({"keepFor": None}, "2026-08-31T10:35:00Z", None, id="no retention"),
         pytest.param({"duration": "500ms"}, "2026-08-31T10:05:00Z", "2026-09-30T10:05:00Z", id="less than a second"),
     ],
@@ -227,11 +225,13 @@ def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
 @pytest.mark.parametrize(
     ("status", "kept"),
     [
-        pytest.param(active(), "2026-09-30T10:35:00Z", id="with an end: from that"),
-        pytest.param(active(snapshot(duration=None, maxDuration=None)), "2026-09-30T11:00:00Z", id="without an end: from now"),
-        pytest.param(requested(), "2026-09-30T11:00:00Z", id="never active: from now"),
+        pytest.param(active(), "2026-09-30T10:35:00Z", id="from the end time"),
+        pytest.param(
+            active(snapshot(duration=None, maxDuration=None)), "2026-09-30T11:00:00Z", id="from now if there is no end time"
+        ),
+        pytest.param(requested(), "2026-09-30T11:00:00Z", id="from now if it was never active"),
         pytest.param(active(snapshot(keepFor=None)), None, id="no retention"),
-        pytest.param(created(), None, id="nothing known yet"),
+        pytest.param(created(), None, id="no snapshot yet"),
     ],
 )
 def test_retention_counts_from_the_stored_end_time(status: Manifest, kept: str | None) -> None:

@@ -82,7 +82,7 @@ def test_resource_names_urls_and_unknown_subjects_are_compared(mine: Manifest, t
         pytest.param({"params": {}}, {}, True, id="empty parameters"),
         pytest.param({"params": {"user": "tom"}}, {"params": {"user": "alice"}}, False, id="other parameters"),
         pytest.param({"template": OTHER}, {}, False, id="another template"),
-        pytest.param({"requester": SUE}, {}, False, id="each for themselves"),
+        pytest.param({"requester": SUE}, {}, False, id="two requesters, each for their own access"),
         pytest.param({"requester": SUE, "params": {"users": ["alice"]}}, {"params": {"users": ["alice"]}}, True, id="for alice"),
         pytest.param({"requester": ALICE | {"name": "renamed"}}, {}, True, id="renamed"),
         pytest.param({"extends": "b", "startTime": END}, {}, False, id="its follow-up"),

@@ -119,13 +119,13 @@ def test_every_phase_and_every_action_is_in_the_table() -> None:
 @pytest.mark.parametrize(
     ("status", "terminating", "action"),
     [
-        pytest.param({}, False, Action.DELETE, id="nobody saw it"),
+        pytest.param({}, False, Action.DELETE, id="never reconciled"),
         pytest.param(requested(), False, Action.EXPIRE, id="requested: the withdrawal is recorded"),
-        pytest.param(active(), False, Action.EXPIRE, id="active: that ends, and is written down"),
-        pytest.param(active() | {"phase": "Expired"}, False, Action.TAKE_BACK, id="it has ended"),
-        pytest.param(gone(active() | {"phase": "Expired"}), False, Action.RETAIN, id="was active: kept as a record"),
-        pytest.param(gone(active() | {"phase": "Expired"}), True, Action.DELETE, id="nothing holds a namespace that goes away"),
-        pytest.param(active(), True, Action.EXPIRE, id="but what it gave is taken back first"),
+        pytest.param(active(), False, Action.EXPIRE, id="active: the expiry is recorded"),
+        pytest.param(active() | {"phase": "Expired"}, False, Action.TAKE_BACK, id="expired: the targets are deleted"),
+        pytest.param(gone(active() | {"phase": "Expired"}), False, Action.RETAIN, id="revoked: retained as a record"),
+        pytest.param(gone(active() | {"phase": "Expired"}), True, Action.DELETE, id="not retained in a terminating namespace"),
+        pytest.param(active(), True, Action.EXPIRE, id="revoked first in a terminating namespace"),
     ],
 )
 def test_terminating_permit_revokes_its_targets_first(status: Manifest, terminating: bool, action: Action) -> None:
@@ -166,9 +166,9 @@ def test_action_is_unchanged_until_the_returned_time(status: Manifest, minutes: 
         pytest.param({}, NOW, False, id="new"),
         pytest.param(active() | {"processedItems": [ITEM]}, at(35) - SECOND, False, id="before its end"),
         pytest.param(active() | {"processedItems": [ITEM]}, at(600), True, id="after its end"),
-        pytest.param(gone(active()), at(600), False, id="after its end, and gone"),
-        pytest.param(ended() | {"processedItems": [ITEM]}, NOW, True, id="ended by somebody"),
-        pytest.param(ended() | {"records": {"count": 3}}, NOW, True, id="ended, recorded elsewhere"),
+        pytest.param(gone(active()), at(600), False, id="after its end, and revoked"),
+        pytest.param(ended() | {"processedItems": [ITEM]}, NOW, True, id="ended early"),
+        pytest.param(ended() | {"records": {"count": 3}}, NOW, True, id="ended, with TargetRecords"),
         pytest.param(in_phase(Phase.FAILED) | {"processedItems": [ITEM]}, NOW, True, id="failed half way"),
         pytest.param({"phase": "Active", "active": {"until": "x"}, "processedItems": [ITEM]}, NOW, True, id="unreadable"),
     ],

@@ -124,21 +124,23 @@ def test_event_time_is_not_signed():
 @pytest.mark.parametrize(
     ("tamper", "found"),
     [
-        pytest.param(lambda t: t.pop(2), (2, Flaw.INDEX), id="one taken out"),
-        pytest.param(lambda t: t.insert(2, t[1]), (2, Flaw.INDEX), id="one put in twice"),
-        pytest.param(lambda t: t.reverse(), (0, Flaw.INDEX), id="turned round"),
-        pytest.param(lambda t: t[3].pop("previous"), (3, Flaw.PREVIOUS), id="a link that follows nobody"),
+        pytest.param(lambda t: t.pop(2), (2, Flaw.INDEX), id="an entry removed"),
+        pytest.param(lambda t: t.insert(2, t[1]), (2, Flaw.INDEX), id="an entry duplicated"),
+        pytest.param(lambda t: t.reverse(), (0, Flaw.INDEX), id="reversed"),
+        pytest.param(lambda t: t[3].pop("previous"), (3, Flaw.PREVIOUS), id="an entry without a previous hash"),
         pytest.param(lambda t: t[0].update(previous=None), (0, Flaw.PREVIOUS), id="null before the first"),
         pytest.param(lambda t: t[3].update(until="2027-01-01T00:00:00Z"), (3, Flaw.HASH), id="a later end"),
         pytest.param(lambda t: t[2]["actor"].update(name="bob"), (2, Flaw.HASH), id="another reviewer"),
-        pytest.param(lambda t: t[2].update(more=1), (2, Flaw.HASH), id="a field more"),
+        pytest.param(lambda t: t[2].update(more=1), (2, Flaw.HASH), id="an additional field"),
         pytest.param(lambda t: t[1].pop("signature"), (1, Flaw.UNSIGNED), id="no signature"),
-        pytest.param(lambda t: t[1].update(key=7), (1, Flaw.UNSIGNED), id="a key that is no id"),
-        pytest.param(lambda t: t[1].update(key="k3"), (1, Flaw.UNKNOWN_KEY), id="a key that nobody knows"),
+        pytest.param(lambda t: t[1].update(key=7), (1, Flaw.UNSIGNED), id="an invalid key ID"),
+        pytest.param(lambda t: t[1].update(key="k3"), (1, Flaw.UNKNOWN_KEY), id="an unknown key"),
         pytest.param(lambda t: t[1].update(key="k2"), (1, Flaw.SIGNATURE), id="a key that did not sign"),
-        pytest.param(lambda t: t[4].update(signature=t[3]["signature"]), (4, Flaw.SIGNATURE), id="a signature of another link"),
+        pytest.param(
+            lambda t: t[4].update(signature=t[3]["signature"]), (4, Flaw.SIGNATURE), id="the signature of another entry"
+        ),
         pytest.param(lambda t: t.__setitem__(1, "Approved"), (1, Flaw.SHAPE), id="no object"),
-        pytest.param(lambda t: (t.pop(3), resealed(t)), (3, Flaw.INDEX), id="taken out and hashed anew"),
+        pytest.param(lambda t: (t.pop(3), resealed(t)), (3, Flaw.INDEX), id="an entry removed and the hashes recomputed"),
     ],
 )
 def test_tampering_is_reported_at_the_first_broken_entry(tamper: Callable[[list[Manifest]], Any], found: tuple[int, Flaw]):

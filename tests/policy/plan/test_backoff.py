@@ -26,8 +26,8 @@ STALE = Stale("m")
         pytest.param(BLOCKED, [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0], "its event may be missed", id="blocked"),
         pytest.param(UNAVAILABLE, [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0], "a server that is down needs quiet", id="down"),
         pytest.param(Expired("m"), [0.25, 0.5, 1.0], "the list starts anew", id="expired"),
-        pytest.param(TOLD, [7.0, 7.0, 7.0], "a server that named a time is obeyed", id="told"),
-        pytest.param(Unavailable("m", retry_after=0.0), [0.25, 0.5], "but never into a hot loop", id="told now"),
+        pytest.param(TOLD, [7.0, 7.0, 7.0], "a server that named a time is obeyed", id="Retry-After"),
+        pytest.param(Unavailable("m", retry_after=0.0), [0.25, 0.5], "but never into a hot loop", id="Retry-After of zero"),
         pytest.param(STALE, [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 6.4], "the world moved: look again soon", id="stale"),
     ],
 )

@@ -25,9 +25,9 @@ def check(name: str, graph: Graph, ready: Mapping[str, bool] | None = None) -> N
         pytest.param({"a": []}, {}, id="nothing"),
         pytest.param({"a": ["b"], "b": []}, {"b": True}, id="one that is ready"),
         pytest.param({"a": ["b"], "b": ["c"], "c": []}, {"b": True, "c": False}, id="only the direct ones count"),
-        pytest.param({"a": ["b", "c"], "b": ["d"], "c": ["d"], "d": []}, {"b": True, "c": True}, id="a diamond is no circle"),
-        pytest.param({"a": ["b"], "b": [], "x": ["y"], "y": ["x"]}, {"b": True}, id="a circle of others"),
-        pytest.param({"a": ["b"], "b": ["c"], "c": ["b"]}, {"b": True}, id="a circle behind it holds those in it"),
+        pytest.param({"a": ["b", "c"], "b": ["d"], "c": ["d"], "d": []}, {"b": True, "c": True}, id="a diamond is not a cycle"),
+        pytest.param({"a": ["b"], "b": [], "x": ["y"], "y": ["x"]}, {"b": True}, id="a cycle of other parents"),
+        pytest.param({"a": ["b"], "b": ["c"], "c": ["b"]}, {"b": True}, id="a cycle among its dependencies"),
         pytest.param({}, {}, id="not seen by the watch yet"),
     ],
 )

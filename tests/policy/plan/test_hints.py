@@ -97,7 +97,9 @@ def test_a_tenant_learns_nothing_about_other_namespaces(group: Group) -> None:
         pytest.param(hints(ALL, named(exclude=("kube-*", "copyhold-*"))), [], [], id="excluded"),
         pytest.param(hints(ALL, named("kube-system")), [], [], id="served"),
         pytest.param(hints(ALL, named("kube-*")), ["kube-system"], ["kube-system"], id="a wildcard"),
-        pytest.param(hints(ALL, named("copyhold-system")), ["copyhold-system"], ["copyhold-system"], id="the controller's"),
+        pytest.param(
+            hints(ALL, named("copyhold-system")), ["copyhold-system"], ["copyhold-system"], id="the controller's namespace"
+        ),
         pytest.param(hints(ALL, PLAIN, world=MONITORED), ["kube-prometheus"], ["kube-prometheus"], id="not built in"),
         pytest.param(hints(TENANTS, PLAIN, world=MONITORED), ["kube-prometheus"], ["kube-prometheus"], id="in a tenant"),
         pytest.param(hints(LOCAL, named("kube-*"), world=MONITORED), ["kube-prometheus"], ["kube-prometheus"], id="local"),

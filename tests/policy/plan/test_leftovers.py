@@ -34,9 +34,11 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
         pytest.param(BARE, [ADOPTED], Verb.CONFLICT, id="adopted, without managedFields"),
         pytest.param(PROVEN, [ORPHAN], Verb.ORPHAN, id="Orphan"),
         pytest.param(PROVEN, [ORPHAN, replace(ENDED, uid="q")], Verb.SKIP, id="Orphan, and another permit comes first"),
-        pytest.param(replace(PROVEN, successor=True), [ENDED], Verb.RELEASE, id="continued"),
-        pytest.param(replace(BARE, successor=True), [ENDED], Verb.ORPHAN, id="continued, without managedFields"),
-        pytest.param(replace(PROVEN, key=Key("", "ServiceAccount", "shop", "default")), [ENDED], Verb.RELEASE, id="needed"),
+        pytest.param(replace(PROVEN, successor=True), [ENDED], Verb.RELEASE, id="continued by a successor"),
+        pytest.param(replace(BARE, successor=True), [ENDED], Verb.ORPHAN, id="continued by a successor, without managedFields"),
+        pytest.param(
+            replace(PROVEN, key=Key("", "ServiceAccount", "shop", "default")), [ENDED], Verb.RELEASE, id="needed by the cluster"
+        ),
         pytest.param(BARE, [OLD], Verb.REMOVE, id="a binding of an earlier release"),
         pytest.param(replace(PROVEN, key=Key("", "Secret", "shop", "x")), [OLD], Verb.CONFLICT, id="it may have been Orphan"),
     ],

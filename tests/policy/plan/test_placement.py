@@ -50,17 +50,25 @@ def test_non_string_in_string_data_is_a_spec_error(value: Any) -> None:
 @pytest.mark.parametrize(
     ("manifest", "served", "spot", "namespace"),
     [
-        pytest.param(document(), CONFIG_MAPS, where(), "solar-dev", id="the namespace is implied"),
-        pytest.param(document(namespace="solar-dev"), CONFIG_MAPS, where(), "solar-dev", id="or said"),
-        pytest.param(document(namespace=""), CONFIG_MAPS, where(), "solar-dev", id="an empty word says nothing"),
+        pytest.param(document(), CONFIG_MAPS, where(), "solar-dev", id="the namespace is omitted"),
+        pytest.param(document(namespace="solar-dev"), CONFIG_MAPS, where(), "solar-dev", id="the namespace is set"),
+        pytest.param(document(namespace=""), CONFIG_MAPS, where(), "solar-dev", id="an empty namespace counts as omitted"),
         pytest.param(document(), CONFIG_MAPS, where(ScopeKind.ALL_NAMESPACES), "solar-dev", id="all namespaces"),
         pytest.param(document(namespace="a"), CONFIG_MAPS, where(ScopeKind.TENANT, unit=Unit("solar")), "a", id="tenant"),
         pytest.param(document(namespace="a"), CONFIG_MAPS, where(ScopeKind.NONE, unit=Unit("")), "a", id="once"),
         pytest.param(
-            document(namespace="a"), CONFIG_MAPS, where(ScopeKind.ALL_NAMESPACES, elsewhere=True), "a", id="elsewhere, if it may"
+            document(namespace="a"),
+            CONFIG_MAPS,
+            where(ScopeKind.ALL_NAMESPACES, elsewhere=True),
+            "a",
+            id="another namespace, if allowed",
         ),
         pytest.param(
-            document(), CONFIG_MAPS, where(ScopeKind.ALL_NAMESPACES, elsewhere=True), "solar-dev", id="elsewhere, not said"
+            document(),
+            CONFIG_MAPS,
+            where(ScopeKind.ALL_NAMESPACES, elsewhere=True),
+            "solar-dev",
+            id="omitted, with other namespaces allowed",
         ),
         pytest.param(
             document("ClusterRole"),
@@ -70,7 +78,9 @@ def test_non_string_in_string_data_is_a_spec_error(value: Any) -> None:
             id="a cluster-scoped kind of a Template",
         ),
         pytest.param(document("ClusterRole"), ROLES, where(), "", id="a cluster-scoped kind"),
-        pytest.param(document("ClusterRole", namespace="x"), ROLES, where(), "", id="a namespace means nothing to it"),
+        pytest.param(
+            document("ClusterRole", namespace="x"), ROLES, where(), "", id="a cluster-scoped kind ignores the namespace"
+        ),
     ],
 )
 def test_reference_and_payload_get_the_same_namespace(manifest: Manifest, served: KindInfo, spot: Place, namespace: str) -> None:
@@ -268,7 +278,7 @@ def _digest(**changes: Any) -> str:
             {"write_options": WriteOptions(retain=True), "data": {"a": "1", "b": None}},
             False,
             "a null removes",
-            id="a null that counts",
+            id="a null with retain",
         ),
         pytest.param({"write_options": WriteOptions(salt="2/1")}, False, "the Template was edited", id="salt"),
         pytest.param({"write_options": WriteOptions(owner={"uid": "x"})}, False, "another owner", id="owner"),

@@ -62,7 +62,9 @@ def test_a_confirmation_in_advance_is_stored_in_the_records() -> None:
     assert (len(result.plan.removals), {each.seen for each in result.records.values()}) == (16, {DIGEST})
 
 
-@pytest.mark.parametrize("known", [{"reason": Reason.TERMINATING}, {"gone": "2026-01-01T00:00:00Z"}], ids=["terminating", "gone"])
+@pytest.mark.parametrize(
+    "known", [{"reason": Reason.TERMINATING}, {"gone": "2026-01-01T00:00:00Z"}], ids=["terminating", "deleted"]
+)
 def test_targets_that_were_removed_already_do_not_widen_the_budget(known: dict[str, Any]) -> None:
     """Ten of twenty were removed, and their records still exist."""
     result = limited(inventory(5), inventory(5, "kept") | inventory(10, "old", **known), recent=[Pruned(NOW, 10)])

@@ -37,8 +37,8 @@ def settled(of: Item, problem: Problem | None = None) -> Record | None:
     [
         pytest.param(item(WANT), "a create may land without an answer", id="create"),
         pytest.param(item(want(creation="Merge"), THEIRS), "so may an adoption", id="adopt"),
-        pytest.param(item(WANT, MINE), "and an apply by proof alone, after memory was lost", id="apply without memory"),
-        pytest.param(item(WANT, live(hold("uid-kin")), kin=True), "joining kin makes us a holder", id="kin"),
+        pytest.param(item(WANT, MINE), "and an apply by proof alone, after memory was lost", id="apply without an inventory"),
+        pytest.param(item(WANT, live(hold("uid-kin")), kin=True), "joining kin makes us a holder", id="joining another parent"),
         pytest.param(item(WANT, None, record(WANT, uid="", reason=Reason.FORBIDDEN)), "it was never made", id="failed before"),
     ],
 )
@@ -53,7 +53,7 @@ def test_unrecorded_target_is_recorded_before_the_write(of: Item, why: str) -> N
     [
         pytest.param(item(WANT, MINE, record(WANT, payload="old")), "memory knows its UID", id="apply"),
         pytest.param(item(WANT, None, record(WANT)), "memory is wide enough: it is recorded", id="recreate"),
-        pytest.param(item(WANT, None, record(WANT, uid="", pending=True)), "it was announced already", id="announced"),
+        pytest.param(item(WANT, None, record(WANT, uid="", pending=True)), "it was announced already", id="already pending"),
         pytest.param(item(None, MINE, record()), "a removal makes nothing", id="remove"),
         pytest.param(item(WANT, MINE, record(WANT)), "nothing is sent", id="skip"),
         pytest.param(item(WANT, THEIRS), "nothing is sent either", id="conflict"),
@@ -88,31 +88,31 @@ KEPT = [
         item(WANT, THEIRS),
         {"uid": "", "created": False, "ok": False, "reason": Reason.FOREIGN, "seen": conflict_basis(WANT, THEIRS)},
         "it is shown, and nothing of it is ours",
-        id="foreign, never ours",
+        id="unmanaged, never owned",
     ),
     pytest.param(
         item(WANT, live(uid="u2"), record(WANT)),
         {"uid": "", "created": False, "pending": False, "ok": False, "reason": Reason.FOREIGN},
         "ours is gone, the name is theirs: nothing is remembered that could remove it",
-        id="foreign, ours replaced",
+        id="unmanaged, replaces an owned target",
     ),
     pytest.param(
         item(WANT, None, condition=False),
         {"uid": "", "ok": True, "reason": Reason.CONDITION_NOT_MET, "message": "ConditionNotMet: apply skipped"},
         "a condition that does not hold is no failure",
-        id="condition false, nothing there",
+        id="condition false, absent",
     ),
     pytest.param(
         item(want(deletion="Orphan"), MINE, record(WANT), condition=False),
         {"uid": "u1", "created": True, "policy": ORPHAN},
         "our marks follow the policy, so memory does",
-        id="condition false, ours",
+        id="condition false, owned",
     ),
     pytest.param(
         item(WANT, MINE, record(WANT, uid="", created=False, fields="", pending=True), condition=False),
         {"uid": "u1", "created": True, "fields": MINE.holdings[0].fields, "pending": False, "ok": True},
         "the answer to its create was lost, and the proof says who made it",
-        id="condition false, ours by proof",
+        id="condition false, owned by proof",
     ),
     pytest.param(
         item(WANT, live(uid="u2"), record(WANT), condition=False),
@@ -130,7 +130,7 @@ KEPT = [
         item(WANT, MINE, record(WANT), namespace_terminating=True),
         {"uid": "u1", "ok": True, "reason": Reason.TERMINATING, "message": ""},
         "the namespace takes it along: no failure, and remembered until it is gone",
-        id="namespace terminating, ours",
+        id="namespace terminating, owned",
     ),
     pytest.param(
         item(WANT, live(hold(), terminating=True), record(WANT)),
@@ -159,7 +159,7 @@ def test_record_of_a_wanted_target_is_kept(of: Item, expected: dict[str, Any], w
     [
         pytest.param(item(None, None, record()), "it is gone", id="absent"),
         pytest.param(item(None, live(uid="u2"), record()), "the name is another object's", id="replaced"),
-        pytest.param(item(WANT, None, namespace_terminating=True), "it was never made and cannot be", id="never made"),
+        pytest.param(item(WANT, None, namespace_terminating=True), "it was never made and cannot be", id="never created"),
     ],
 )
 def test_record_of_a_deleted_target_is_dropped(of: Item, why: str) -> None:
@@ -170,8 +170,10 @@ def test_record_of_a_deleted_target_is_dropped(of: Item, why: str) -> None:
     ("of", "ok", "reason"),
     [
         pytest.param(item(None, live(hold(), terminating=True), record()), True, Reason.TERMINATING, id="being deleted"),
-        pytest.param(item(None, MINE, record(), namespace_terminating=True), True, Reason.TERMINATING, id="namespace going"),
-        pytest.param(item(None, MINE, record(), known=False), True, Reason.SUCCEEDED, id="unresolved: as it was"),
+        pytest.param(
+            item(None, MINE, record(), namespace_terminating=True), True, Reason.TERMINATING, id="namespace terminating"
+        ),
+        pytest.param(item(None, MINE, record(), known=False), True, Reason.SUCCEEDED, id="unresolved: unchanged"),
     ],
 )
 def test_record_is_kept_until_the_target_is_deleted(of: Item, ok: bool, reason: Reason) -> None:
@@ -205,14 +207,16 @@ def test_failed_change_keeps_the_deletion_policy_of_the_last_success() -> None:
 @pytest.mark.parametrize(
     ("of", "problem", "pending"),
     [
-        pytest.param(item(WANT), LOST, True, id="create, answer lost"),
-        pytest.param(item(WANT, None, record(WANT)), LOST, True, id="made again, answer lost: the UID is the former object's"),
+        pytest.param(item(WANT), LOST, True, id="create, response lost"),
+        pytest.param(item(WANT, None, record(WANT)), LOST, True, id="recreate, response lost"),
         pytest.param(item(WANT), NEVER_SENT, False, id="create, never arrived"),
-        pytest.param(item(WANT), Stale("somebody was first"), False, id="create, somebody was first"),
+        pytest.param(item(WANT), Stale("somebody was first"), False, id="create, already exists"),
         pytest.param(item(WANT), Forbidden("may not create"), False, id="create, refused"),
-        pytest.param(item(WANT, None, record(WANT, uid="", pending=True)), NEVER_SENT, True, id="an answer is still owed"),
-        pytest.param(item(want(creation="Merge"), THEIRS), LOST, True, id="adopt, answer lost"),
-        pytest.param(item(WANT, MINE, record(WANT, payload="old")), LOST, False, id="apply: the UID is proof enough"),
+        pytest.param(
+            item(WANT, None, record(WANT, uid="", pending=True)), NEVER_SENT, True, id="an earlier write is still pending"
+        ),
+        pytest.param(item(want(creation="Merge"), THEIRS), LOST, True, id="adopt, response lost"),
+        pytest.param(item(WANT, MINE, record(WANT, payload="old")), LOST, False, id="apply, with a recorded UID"),
     ],
 )
 def test_write_with_an_unknown_result_stays_pending(of: Item, problem: Problem, pending: bool) -> None:

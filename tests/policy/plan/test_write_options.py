@@ -49,7 +49,7 @@ def content(writing: PreparedApply) -> Manifest:
         ),
         pytest.param({"data": {"a": "1"}}, {"data": {"b": "2"}}, {"data": {"a": "1", "b": "2"}}, "both", id="added"),
         pytest.param({"data": {"a": "1", "b": "2"}}, {"data": {"a": None}}, {"data": {"b": "2"}}, "null removes", id="null"),
-        pytest.param({"data": {"a": "1"}}, {"data": None}, {}, "null removes all that is below", id="null on a parent"),
+        pytest.param({"data": {"a": "1"}}, {"data": None}, {}, "null removes all that is below", id="null on a map"),
         pytest.param({"list": [1, 2]}, {"list": [2]}, {"list": [2]}, "lists are replaced", id="list"),
         pytest.param({"a": {"b": 1}}, {"a": 2}, {"a": 2}, "what is no map is replaced", id="a scalar over a map"),
     ],
@@ -130,9 +130,15 @@ def test_retaining_is_a_merge_patch_over_the_owned_fields(owned: Manifest, patch
 @pytest.mark.parametrize(
     ("entries", "body", "paths", "reason"),
     [
-        pytest.param([entry("kubectl", {"f:data": {"f:a": {}}})], {"a": "1"}, ["/data/a"], "somebody else's", id="foreign"),
-        pytest.param([applied(ME, f_data={"f:a": {}})], {"a": "1"}, [], "not sending it removes it", id="ours alone"),
-        pytest.param([applied(ME, f_data={})], {"a": "1"}, [], "a whole that is ours", id="within what is ours as a whole"),
+        pytest.param(
+            [entry("kubectl", {"f:data": {"f:a": {}}})],
+            {"a": "1"},
+            ["/data/a"],
+            "somebody else's",
+            id="owned by another field manager",
+        ),
+        pytest.param([applied(ME, f_data={"f:a": {}})], {"a": "1"}, [], "not sending it removes it", id="owned only by Copyhold"),
+        pytest.param([applied(ME, f_data={})], {"a": "1"}, [], "a whole that is ours", id="inside an atomic value of Copyhold"),
         pytest.param(
             [applied(ME, f_data={"f:a": {}}), entry("kubectl", {"f:data": {"f:a": {}}})],
             {"a": "1"},
@@ -141,7 +147,11 @@ def test_retaining_is_a_merge_patch_over_the_owned_fields(owned: Manifest, patch
             id="shared",
         ),
         pytest.param(
-            [applied(ME), entry("kubectl", {"f:data": {}})], {"a": "1"}, ["/data/a"], "in a whole", id="within a foreign whole"
+            [applied(ME), entry("kubectl", {"f:data": {}})],
+            {"a": "1"},
+            ["/data/a"],
+            "in a whole",
+            id="inside an atomic value of another field manager",
         ),
         pytest.param([], {"a": "1"}, ["/data/a"], "a default, or somebody who is forgotten", id="nobody's"),
         pytest.param([], {"b": "1"}, [], "it is not there", id="absent"),
@@ -173,7 +183,7 @@ def test_null_for_all_labels_keeps_the_labels_of_other_parents() -> None:
         pytest.param({"metadata": {"creationTimestamp": None, "name": "a", "managedFields": None}}, id="what the server sets"),
         pytest.param({"status": None}, id="status"),
         pytest.param({"metadata": {"namespace": None}}, id="the identity"),
-        pytest.param({"metadata": {"labels": {MANAGED: None, f"{PARENT_PREFIX}{ME}": None}}}, id="our marks"),
+        pytest.param({"metadata": {"labels": {MANAGED: None, f"{PARENT_PREFIX}{ME}": None}}}, id="Copyhold's labels"),
         pytest.param({"spec": {"list": [None, {"a": None}]}}, id="within a list"),
     ],
 )
@@ -271,7 +281,7 @@ def test_ownership_metadata_is_written_although_its_path_is_ignored() -> None:
     ("write_options", "verb", "there", "needed"),
     [
         pytest.param(WriteOptions(), Verb.APPLY, True, False, id="plain"),
-        pytest.param(RETAIN, Verb.CREATE, False, False, id="nothing is there"),
+        pytest.param(RETAIN, Verb.CREATE, False, False, id="the object does not exist"),
         pytest.param(RETAIN, Verb.APPLY, True, True, id="retain"),
         pytest.param(RETAIN, Verb.ADOPT, True, True, id="retain, adopted: nulls"),
         pytest.param(WriteOptions(take=True), Verb.APPLY, True, False, id="version 2"),

@@ -31,7 +31,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_replicas={}, f_paused={}),
             rendered(replicas=2, paused=True),
             "nobody has touched it: leaving it out would reset it",
-            id="ours still",
+            id="still owned",
         ),
         pytest.param(
             "spec.replicas",
@@ -40,7 +40,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_replicas={}),
             rendered(replicas=2),
             "the Template was edited after the first apply, and the path is ignored",
-            id="ours, and rendered anew",
+            id="owned, and rendered with a new value",
         ),
         pytest.param(
             "spec.replicas",
@@ -49,7 +49,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_paused={}),
             rendered(paused=True),
             "an autoscaler has set it: it is its own",
-            id="taken",
+            id="taken by another field manager",
         ),
         pytest.param(
             "spec.replicas",
@@ -85,7 +85,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_paused={}),
             rendered(selector={}),
             "the first apply is over, and there is nothing",
-            id="a map that is not there",
+            id="a missing map",
         ),
         pytest.param(
             "spec.containers[*].env",
@@ -126,7 +126,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_rules={}),
             rendered(rules=[{"host": "x", "port": 2}, {"host": "b", "port": 2}]),
             "a list that is replaced as a whole loses what is not sent",
-            id="a whole list that is ours",
+            id="an owned atomic list",
         ),
         pytest.param(
             "spec.rules[*].host",
@@ -135,7 +135,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_paused={}),
             rendered(rules=[{"host": "x", "port": 2}]),
             "we take the list back, without what is ignored in it",
-            id="a whole list that was taken",
+            id="an atomic list taken by another field manager",
         ),
         pytest.param(
             "spec.rules[*].host",
@@ -144,7 +144,7 @@ def owned(**spec: Any) -> Manifest:
             owned(f_rules={}),
             rendered(rules=[{"port": 2}]),
             "nothing where there is nothing",
-            id="a whole list, without the field",
+            id="an atomic list without the field",
         ),
         pytest.param(
             "spec.rules",

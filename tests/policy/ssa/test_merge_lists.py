@@ -21,7 +21,7 @@ def recording(entries: str) -> str:
     [
         pytest.param("", {}, "ab", "ab", "ab", id="no list yet"),
         pytest.param("t", {}, "aa", "ta", "a", id="an entry is added once"),
-        pytest.param("at", {}, "a", "at", "", id="an entry that was there is not recorded"),
+        pytest.param("at", {}, "a", "at", "", id="an existing entry is not recorded"),
         pytest.param("bta", {ME: recording("ab")}, "ab", "bta", "ab", id="the order stays"),
         pytest.param("tab", {ME: recording("ab")}, "bc", "tbc", "bc", id="an entry is replaced"),
         pytest.param("ta", {ME: recording("a")}, "", "t", "", id="an empty list removes only the parent's entries"),

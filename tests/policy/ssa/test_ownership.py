@@ -59,17 +59,19 @@ PLAIN: Manifest = {"f:metadata": {"f:labels": {f"f:{MARK}": {}}}}
             id="a status entry",
         ),
         pytest.param(
-            stored(entry("kubectl", PLAIN), labels={MARK: "created"}), "another manager owns the label", id="another manager"
+            stored(entry("kubectl", PLAIN), labels={MARK: "created"}),
+            "another manager owns the label",
+            id="another field manager",
         ),
         pytest.param(
             stored(entry(f"copyhold.dev/{ME}", PLAIN), labels={MARK: "created"}),
             "the manager's name has three parts",
-            id="not a manager of a parent",
+            id="not the field manager of a parent",
         ),
         pytest.param(
             stored(entry(f"copyhold.dev/globaltenantresource/{OTHER}", PLAIN), labels={MARK: "created"}),
             "each parent proves itself by its own label",
-            id="another parent's entry over our label",
+            id="another parent's entry owns the label",
         ),
         pytest.param(stored(entry(MANAGER, {}), labels={MARK: "created"}), "it owns nothing", id="an empty entry"),
     ],
@@ -364,10 +366,12 @@ DEPLOYMENT = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a", "uid":
     [
         pytest.param((ME,), (ME,), [DEPLOYMENT, OURS], [DEPLOYMENT], "what is let go outlives its parent", id="the parent"),
         pytest.param((ME,), (ME,), [TEMPLATE], [], "the Template owns it for the parent", id="a Template"),
-        pytest.param((ME, OTHER), (ME, OTHER), [TEMPLATE], [TEMPLATE], "another parent needs it", id="a Template of others"),
-        pytest.param((ME, OTHER), (ME,), [TEMPLATE], [], "the dead need nothing", id="a Template of the dead"),
-        pytest.param((ME,), (ME,), [DEPLOYMENT], [DEPLOYMENT], "others collect what is theirs", id="a stranger"),
-        pytest.param((ME,), (ME,), [], [], "nobody owns it", id="nobody"),
+        pytest.param(
+            (ME, OTHER), (ME, OTHER), [TEMPLATE], [TEMPLATE], "another parent needs it", id="a Template that another parent needs"
+        ),
+        pytest.param((ME, OTHER), (ME,), [TEMPLATE], [], "the dead need nothing", id="a Template of a deleted parent"),
+        pytest.param((ME,), (ME,), [DEPLOYMENT], [DEPLOYMENT], "others collect what is theirs", id="an unrelated owner"),
+        pytest.param((ME,), (ME,), [], [], "nobody owns it", id="no owner"),
     ],
 )
 def test_orphaning_removes_the_owner_references_to_copyhold_objects(

@@ -13,10 +13,10 @@ PARSED = [
     pytest.param("spec.containers[*].env", ("spec", "containers", None, "env"), id="every element"),
     pytest.param("spec.containers[12].env", ("spec", "containers", 12, "env"), id="one element"),
     pytest.param("spec.args[0][*]", ("spec", "args", 0, None), id="lists of lists"),
-    pytest.param("metadata.annotations.a/b", ("metadata", "annotations", "a/b"), id="a slash is a letter"),
+    pytest.param("metadata.annotations.a/b", ("metadata", "annotations", "a/b"), id="a slash in a key"),
     pytest.param('metadata.annotations["example.com/x"]', ("metadata", "annotations", "example.com/x"), id="a quoted key"),
-    pytest.param("spec.{x}", ("spec", "{x}"), id="braces are letters"),
-    pytest.param("metadata.annotations['a[0]'].b", ("metadata", "annotations", "a[0]", "b"), id="another quote"),
+    pytest.param("spec.{x}", ("spec", "{x}"), id="braces in a key"),
+    pytest.param("metadata.annotations['a[0]'].b", ("metadata", "annotations", "a[0]", "b"), id="single quotes"),
 ]
 
 
@@ -58,10 +58,10 @@ def test_unparsable_path_is_a_spec_error(text: str, at: int | None) -> None:
     ("text", "place", "covered"),
     [
         pytest.param("spec.replicas", ("spec", "replicas"), True, id="itself"),
-        pytest.param("metadata.labels", ("metadata", "labels", "a"), True, id="what is below"),
-        pytest.param("metadata.labels.a", ("metadata", "labels"), False, id="not what is above"),
+        pytest.param("metadata.labels", ("metadata", "labels", "a"), True, id="a child"),
+        pytest.param("metadata.labels.a", ("metadata", "labels"), False, id="not its parent"),
         pytest.param("a[*].b", ("a", 3, "b", "c"), True, id="every element"),
-        pytest.param("a[*]", ("a", "3"), False, id="a key is no element"),
+        pytest.param("a[*]", ("a", "3"), False, id="a wildcard does not match a map key"),
         pytest.param("a[3]", ("a", 3), True, id="one element"),
         pytest.param("a[3]", ("a", 2), False, id="another element"),
         pytest.param("a.b", ("a", "c"), False, id="another field"),

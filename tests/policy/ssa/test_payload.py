@@ -76,13 +76,13 @@ def _b64(text: str) -> str:
             config_map(spec={"selector": None, "replicas": 1}),
             config_map(spec={"replicas": 1}),
             "an explicit null looks like a change for ever (case 014)",
-            id="nulls go",
+            id="nulls are removed",
         ),
         pytest.param(
             config_map(spec={"ports": [{"name": None, "port": 80}]}),
             config_map(spec={"ports": [{"port": 80}]}),
             "in lists of maps too",
-            id="nulls in lists go",
+            id="nulls in lists are removed",
         ),
         pytest.param(
             config_map(spec={"ingress": [{}], "podSelector": {}, "egress": []}),
@@ -90,12 +90,12 @@ def _b64(text: str) -> str:
             "an empty selector selects everything: without it the policy means something else",
             id="empty maps and lists stay",
         ),
-        pytest.param(config_map(status={"phase": "x"}), config_map(), "status is the server's", id="status goes"),
+        pytest.param(config_map(status={"phase": "x"}), config_map(), "status is the server's", id="status is removed"),
         pytest.param(
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", **dict.fromkeys(SERVER_SET, "x")}},
             config_map(),
             "a copied object brings them along",
-            id="server-set metadata goes",
+            id="server-set metadata is removed",
         ),
         pytest.param(
             {
@@ -118,7 +118,7 @@ def _b64(text: str) -> str:
             },
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "annotations": {"note": "x"}}},
             "a copied object would tell kubectl a story about its source",
-            id="last-applied goes",
+            id="last-applied is removed",
         ),
         pytest.param(
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "finalizers": ["example.com/x"]}},
@@ -236,13 +236,13 @@ def test_release_sends_only_the_identity(namespace: str, expected: dict[str, str
 @pytest.mark.parametrize(
     ("first", "second", "expected", "clash"),
     [
-        pytest.param({"a": 1}, {"b": 2}, {"a": 1, "b": 2}, "", id="beside each other"),
+        pytest.param({"a": 1}, {"b": 2}, {"a": 1, "b": 2}, "", id="different keys"),
         pytest.param({"a": {"b": 1}}, {"a": {"c": 2}}, {"a": {"b": 1, "c": 2}}, "", id="maps are merged"),
         pytest.param({"a": {"b": 1}}, {"a": {"b": 1}}, {"a": {"b": 1}}, "", id="the same"),
         pytest.param({"a": {"b": 1}}, {"a": {"b": 2}}, {"a": {"b": 1}}, "a.b", id="two values"),
         pytest.param({"a": [1]}, {"a": [1, 2]}, {"a": [1]}, "a", id="lists are values"),
         pytest.param({"a": True}, {"a": 1}, {"a": True}, "a", id="true is not 1"),
-        pytest.param({"a": [True]}, {"a": [1]}, {"a": [True]}, "a", id="not in a list either"),
+        pytest.param({"a": [True]}, {"a": [1]}, {"a": [True]}, "a", id="true is not 1 in a list"),
         pytest.param({"a": {}}, {"a": "x"}, {"a": {}}, "a", id="a map and a text"),
         pytest.param(1, 2, 1, "the object", id="not maps at all"),
     ],

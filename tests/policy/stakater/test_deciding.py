@@ -98,11 +98,9 @@ def test_only_an_object_with_proven_ownership_is_removed(case: tuple[Item, Owner
 @pytest.mark.parametrize(
     ("there", "verb", "reason"),
     [
-        pytest.param(live(finalizers=()), Verb.SKIP, Reason.REPLACED, id="neither proof nor finalizer: it was given to somebody"),
-        pytest.param(
-            live(finalizers=(OUTPUT_FINALIZER,)), Verb.REMOVE, Reason.NOT_WANTED, id="the finalizer: nobody else takes it off"
-        ),
-        pytest.param(live(hold(house=SHARED_MANAGER)), Verb.REMOVE, Reason.NOT_WANTED, id="the proof: we hold it"),
+        pytest.param(live(finalizers=()), Verb.SKIP, Reason.REPLACED, id="neither ownership proof nor finalizer"),
+        pytest.param(live(finalizers=(OUTPUT_FINALIZER,)), Verb.REMOVE, Reason.NOT_WANTED, id="only the finalizer"),
+        pytest.param(live(hold(house=SHARED_MANAGER)), Verb.REMOVE, Reason.NOT_WANTED, id="only the ownership proof"),
     ],
 )
 def test_orphan_without_ownership_metadata_is_left_alone(there: Live, verb: Verb, reason: Reason) -> None:

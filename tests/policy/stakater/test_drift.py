@@ -47,8 +47,8 @@ UPDATE = RequestedChange("alice", output(), EDIT)
     [
         pytest.param(UPDATE, instance(), template(), False, id="an edit"),
         pytest.param(DELETE, instance(), template(), False, id="a deletion"),
-        pytest.param(RequestedChange(ACCOUNT, output(), EDIT), instance(), template(), True, id="an edit by the account"),
-        pytest.param(RequestedChange(ACCOUNT, output()), instance(), template(), True, id="a deletion by the account"),
+        pytest.param(RequestedChange(ACCOUNT, output(), EDIT), instance(), template(), True, id="an edit by the ServiceAccount"),
+        pytest.param(RequestedChange(ACCOUNT, output()), instance(), template(), True, id="a deletion by the ServiceAccount"),
         pytest.param(UPDATE, None, template(), True, id="the instance is missing"),
         pytest.param(UPDATE, instance(uid="other"), template(), True, id="another instance has the name"),
         pytest.param(UPDATE, instance(), None, True, id="the Template is missing"),
@@ -57,7 +57,11 @@ UPDATE = RequestedChange("alice", output(), EDIT)
         pytest.param(DELETE, instance(deletionTimestamp="now"), template(), True, id="a deletion while the instance is deleted"),
         pytest.param(UPDATE, instance(deletionTimestamp="now"), template(), False, id="an edit while the instance is deleted"),
         pytest.param(
-            RequestedChange("alice", output(), None, ending=True), instance(), template(), True, id="with its namespace"
+            RequestedChange("alice", output(), None, ending=True),
+            instance(),
+            template(),
+            True,
+            id="a deletion in a terminating namespace",
         ),
         pytest.param(
             RequestedChange("kubelet", output(metadata__deletionTimestamp="now")),
@@ -74,7 +78,7 @@ UPDATE = RequestedChange("alice", output(), EDIT)
             instance(),
             template(),
             True,
-            id="no entry of ours",
+            id="no managedFields entry of Copyhold",
         ),
     ],
 )
@@ -95,21 +99,29 @@ def test_request_gets_the_decision_in_the_table(
         pytest.param(EDIT, ("data.a",), "", id="an ignored field"),
         pytest.param(EDIT, ("data",), "", id="below an ignored field"),
         pytest.param(output(data__a="2", data__b="3"), ("data.a",), "data.b", id="an ignored field and another"),
-        pytest.param(output(data__a=None), ("data.a",), "", id="an ignored field goes"),
-        pytest.param(output(more__new="1"), ("more.new",), "", id="an ignored field comes, with what holds it"),
-        pytest.param(output(more__new="1"), ("more.other",), "more.new", id="another one comes"),
+        pytest.param(output(data__a=None), ("data.a",), "", id="an ignored field is removed"),
+        pytest.param(output(more__new="1"), ("more.new",), "", id="an ignored field is added with its map"),
+        pytest.param(output(more__new="1"), ("more.other",), "more.new", id="another field is added"),
         pytest.param(output(list=[{"name": "x", "env": [2]}]), ("list[*].env",), "", id="in every element"),
         pytest.param(output(list=[{"name": "x", "env": [2]}]), ("list[1].env",), "list[0].env[0]", id="in another element"),
-        pytest.param(output(list=[{"name": "x", "env": [1]}, {"name": "y"}]), ("list[*].env",), "list[1].name", id="one more"),
+        pytest.param(
+            output(list=[{"name": "x", "env": [1]}, {"name": "y"}]), ("list[*].env",), "list[1].name", id="an additional element"
+        ),
         pytest.param(output(metadata__labels__mine="1"), (), "metadata.labels.mine", id="a label"),
         pytest.param(output(metadata__labels__mine="1"), ("metadata.labels",), "", id="an ignored label"),
         pytest.param(output(metadata__ownerReferences=[{"uid": "x"}]), (), "metadata.ownerReferences[0].uid", id="an owner"),
         pytest.param(output(metadata__finalizers=[OUTPUT_FINALIZER, "x/y"]), (), "metadata.finalizers[1]", id="a finalizer"),
-        pytest.param(output(metadata__finalizers=[OUTPUT_FINALIZER, "x/y"]), ("metadata.finalizers",), "", id="an ignored one"),
-        pytest.param(output(metadata__finalizers=None), ("metadata.finalizers",), "metadata.finalizers", id="our finalizer"),
-        pytest.param(output(metadata__managedFields=[]), ("metadata",), "metadata.managedFields", id="our entry"),
-        pytest.param(EDIT, ("data..a",), "data.a", id="a path that cannot be read frees nothing"),
-        pytest.param(output(data__a=1), (), "data.a", id="the same, but a number"),
+        pytest.param(
+            output(metadata__finalizers=[OUTPUT_FINALIZER, "x/y"]), ("metadata.finalizers",), "", id="an ignored finalizer"
+        ),
+        pytest.param(
+            output(metadata__finalizers=None), ("metadata.finalizers",), "metadata.finalizers", id="Copyhold's finalizer"
+        ),
+        pytest.param(
+            output(metadata__managedFields=[]), ("metadata",), "metadata.managedFields", id="Copyhold's managedFields entry"
+        ),
+        pytest.param(EDIT, ("data..a",), "data.a", id="an invalid path ignores nothing"),
+        pytest.param(output(data__a=1), (), "data.a", id="the same value as a number"),
     ],
 )
 def test_edit_may_change_ignored_and_server_set_fields(new: Manifest, ignored: tuple[str, ...], named: str) -> None:

@@ -88,9 +88,9 @@ def test_copyhold_parents_are_never_frozen() -> None:
 @pytest.mark.parametrize(
     ("told", "live", "still"),
     [
-        pytest.param("one", "one", {"a"}, id="the namespace of then"),
-        pytest.param("one", "two", set(), id="another of its name"),
-        pytest.param("one", None, {"a"}, id="none is there: the selection says so"),
+        pytest.param("one", "one", {"a"}, id="the same namespace"),
+        pytest.param("one", "two", set(), id="a recreated namespace"),
+        pytest.param("one", None, {"a"}, id="the namespace is missing"),
         pytest.param(None, "two", {"a"}, id="an entry that another operator wrote"),
     ],
 )

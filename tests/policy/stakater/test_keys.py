@@ -18,8 +18,8 @@ def test_the_value_of_a_secret_is_decoded_and_that_of_a_config_map_is_not() -> N
 @pytest.mark.parametrize(
     ("key", "says"),
     [
-        pytest.param("other", "there is no key other: add it", id="not there"),
-        pytest.param("bytes", "key bytes is not UTF-8 text: correct it", id="no text"),
+        pytest.param("other", "there is no key other: add it", id="a missing key"),
+        pytest.param("bytes", "key bytes is not UTF-8 text: correct it", id="not UTF-8"),
         pytest.param("wrong", "key wrong is not valid base64: correct it", id="not base64"),
     ],
 )

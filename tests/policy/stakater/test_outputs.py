@@ -55,14 +55,18 @@ def extract(wanted: dict[str, Any], objects: list[dict[str, Any]], looks: int = 
 @pytest.mark.parametrize(
     ("wanted", "found"),
     [
-        pytest.param({"from": source(name="web")}, [SERVICE], id="one by name, at home"),
+        pytest.param({"from": source(name="web")}, [SERVICE], id="one by name, in the instance's namespace"),
         pytest.param({"from": source(name="{.parameters.name}")}, [SERVICE], id="named by a parameter"),
         pytest.param({"from": source(name="{.parameters.name}", namespace="team-b")}, [ELSEWHERE], id="in another namespace"),
         pytest.param({"from": source("Namespace", name="team-c")}, [NAMESPACE], id="cluster-scoped"),
         pytest.param({"from": source("Namespace", name="team-c", namespace=HOME)}, [NAMESPACE], id="namespace is ignored"),
         pytest.param({"fromAll": source("Namespace", namespace=HOME)}, [NAMESPACE], id="fromAll ignores it too"),
         pytest.param({"fromAll": source()}, [OTHER, SERVICE, ELSEWHERE], id="all of a kind, everywhere"),
-        pytest.param({"fromAll": source(namespace="{.instance.namespace}")}, [OTHER, SERVICE], id="all of a kind, at home"),
+        pytest.param(
+            {"fromAll": source(namespace="{.instance.namespace}")},
+            [OTHER, SERVICE],
+            id="all of a kind, in the instance's namespace",
+        ),
         pytest.param({"fromAll": source("Pod")}, [], id="none of a kind"),
     ],
 )

@@ -39,20 +39,20 @@ def test_value_of_the_instance_overrides_the_default(overrides: Any, expected: d
     ("declared", "overrides", "said"),
     [
         pytest.param([CPU], {"CIDR_IP": "x"}, "^parameter CIDR_IP does not exist in template limits$", id="undeclared"),
-        pytest.param([CPU], {"cpu": "x"}, "^parameter cpu does not exist", id="declared in another case of letters"),
+        pytest.param([CPU], {"cpu": "x"}, "^parameter cpu does not exist", id="declared in another letter case"),
         pytest.param([IMAGE], {}, "parameter IMAGE is required by template limits: set it in spec.parameters", id="required"),
         pytest.param([IMAGE], {"IMAGE": None}, "parameter IMAGE is required", id="required, and an entry without a value"),
         pytest.param(
             [REQUESTS], {"REQUESTS": "abc"}, "the value of parameter REQUESTS does not match validation", id="validation"
         ),
-        pytest.param([REQUESTS], {"REQUESTS": ""}, "does not match validation", id="an empty value is judged too"),
+        pytest.param([REQUESTS], {"REQUESTS": ""}, "does not match validation", id="an empty value is validated too"),
         pytest.param(
             [Declared(name="A", validation="(")],
             {"A": "x"},
             r"validation '\(' of parameter A in template limits: the regular expression is malformed .* correct it there",
-            id="a pattern that is none is the Template's mistake",
+            id="a malformed pattern is the Template's error",
         ),
-        pytest.param([Declared(name="A", validation="(?=x)")], {"A": "x"}, "malformed", id="RE2 knows no look-ahead"),
+        pytest.param([Declared(name="A", validation="(?=x)")], {"A": "x"}, "malformed", id="RE2 has no look-ahead"),
         pytest.param([CPU, Declared(name="CPU", value="2")], {}, "template limits declares parameter CPU twice", id="twice"),
         pytest.param([Declared(value="2")], {}, "a parameter without a name", id="without a name"),
     ],

@@ -36,9 +36,9 @@ def test_tenant_comes_from_the_label_and_otherwise_from_copyhold_tenants(namespa
         pytest.param("n1", "n2", True, id="no tenant on either side"),
         pytest.param("a1", "b1", False, id="another tenant"),
         pytest.param("n1", "a1", False, id="from the platform into a tenant"),
-        pytest.param("a1", "n1", False, id="from a tenant to nobody's"),
-        pytest.param("g1", "a1", False, id="a Tenant of ours and a label"),
-        pytest.param("g1", "g1", True, id="one of our own Tenants"),
+        pytest.param("a1", "n1", False, id="from a tenant to a namespace without one"),
+        pytest.param("g1", "a1", False, id="a Copyhold Tenant and a tenant label"),
+        pytest.param("g1", "g1", True, id="one Copyhold Tenant"),
     ],
 )
 def test_an_instance_in_a_namespace_maps_only_within_its_tenant(source: str, target: str, allowed: bool) -> None:

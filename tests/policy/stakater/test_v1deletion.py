@@ -40,9 +40,11 @@ def _decided(parent: Parent, there: Live | None, remembered: Record) -> Decision
         pytest.param(
             ONE, _live(ONE, "template"), _remembered(cluster=True), Verb.ORPHAN, "it goes with the Template", id="cluster-scoped"
         ),
-        pytest.param(MANY, _live(MANY, MANY.uid), _remembered(cluster=True), None, "all of it is its own", id="of many"),
+        pytest.param(
+            MANY, _live(MANY, MANY.uid), _remembered(cluster=True), None, "all of it is its own", id="a cluster-wide instance"
+        ),
         pytest.param(ONE, _live(ONE, "other"), _remembered(), Verb.ORPHAN, "it is another's now", id="controlled by another"),
-        pytest.param(ONE, _live(ONE), _remembered(), Verb.ORPHAN, "somebody took the owner off", id="controlled by nobody"),
+        pytest.param(ONE, _live(ONE), _remembered(), Verb.ORPHAN, "somebody took the owner off", id="no controller reference"),
         pytest.param(
             ONE, _live(ONE, "other", OTHER), _remembered(), Verb.ORPHAN, "its content is the other's", id="taken over by another"
         ),
@@ -56,14 +58,14 @@ def _decided(parent: Parent, there: Live | None, remembered: Record) -> Decision
             ORPHANING, _live(ONE, ONE.uid), _remembered(), Verb.ORPHAN, "that was asked for", id="orphaning its dependents"
         ),
         pytest.param(ONE, None, _remembered(), Verb.SKIP, "nothing is there", id="absent"),
-        pytest.param(ONE, _live(ONE, ONE.uid, terminating=True), _remembered(), None, "it goes", id="going"),
+        pytest.param(ONE, _live(ONE, ONE.uid, terminating=True), _remembered(), None, "it goes", id="terminating"),
         pytest.param(
             ONE,
             _live(ONE, mark="adopted", terminating=True),
             _remembered(created=False),
             Verb.SKIP,
             "it is waited for",
-            id="adopted and going",
+            id="adopted and terminating",
         ),
     ],
 )

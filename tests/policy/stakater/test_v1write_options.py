@@ -34,9 +34,18 @@ def document(kind: str = "ConfigMap", **metadata: Any) -> Manifest:
         pytest.param(V1, "TemplateInstance", False, "TemplateInstance", "TemplateInstance", id="namespaced: the instance"),
         pytest.param(V1, "TemplateInstance", True, "Template", "Template", id="cluster-scoped: the Template"),
         pytest.param(V1, "ClusterTemplateInstance", False, "ClusterTemplateInstance", "TemplateGroupInstance", id="of a CTI"),
-        pytest.param(V1, "ClusterTemplateInstance", True, "ClusterTemplateInstance", "TemplateGroupInstance", id="all of it"),
-        pytest.param(LEGACY, "TemplateInstance", False, "TemplateInstance", None, id="nobody gives way to the legacy group"),
-        pytest.param(LEGACY, "TemplateInstance", True, "Template", None, id="its Template"),
+        pytest.param(
+            V1,
+            "ClusterTemplateInstance",
+            True,
+            "ClusterTemplateInstance",
+            "TemplateGroupInstance",
+            id="a cluster-scoped target of a CTI",
+        ),
+        pytest.param(
+            LEGACY, "TemplateInstance", False, "TemplateInstance", None, id="a legacy instance takes over from no other kind"
+        ),
+        pytest.param(LEGACY, "TemplateInstance", True, "Template", None, id="a cluster-scoped target of a legacy instance"),
         pytest.param(LEGACY, "TemplateGroupInstance", True, "TemplateGroupInstance", None, id="of a TGI"),
     ],
 )
@@ -61,7 +70,7 @@ def test_the_owner_is_the_instance_or_its_template(
 @pytest.mark.parametrize(
     ("manifest", "repair", "salt"),
     [
-        pytest.param(document(), True, "", id="anything"),
+        pytest.param(document(), True, "", id="an ordinary object"),
         pytest.param(document(labels={IGNORED: ""}), False, "4/2", id="with the label"),
         pytest.param(document("ServiceAccount"), False, "", id="a ServiceAccount"),
         pytest.param({**document("ServiceAccount"), "apiVersion": "example.com/v1"}, True, "", id="a kind of the same name"),

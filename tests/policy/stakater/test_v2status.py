@@ -187,9 +187,9 @@ def test_a_kind_that_was_ever_rendered_is_never_forgotten() -> None:
             record(reason=Reason.DELETING),
             ("example.com/hold",),
             "ConfigMap team-a/settings: finalizers block its deletion: example.com/hold",
-            id="a finalizer of somebody else",
+            id="another controller's finalizer",
         ),
-        pytest.param(record(reason=Reason.TERMINATING), (), "", id="a Pod that ends in peace"),
+        pytest.param(record(reason=Reason.TERMINATING), (), "", id="a Pod that terminates normally"),
     ],
 )
 def test_a_refusal_and_another_finalizer_are_reported(one: Record, finalizers: tuple[str, ...], line: str) -> None:

@@ -19,8 +19,8 @@ LISTED = {"explicit": {"allow": {"literal": ["shared-platform"]}}}
 @pytest.mark.parametrize(
     ("targets", "namespace", "labels", "allowed"),
     [
-        pytest.param(None, "foo", {}, True, id="omitted: the Template's own"),
-        pytest.param(None, "team-a", {}, False, id="omitted: no other"),
+        pytest.param(None, "foo", {}, True, id="omitted: the Template's namespace is allowed"),
+        pytest.param(None, "team-a", {}, False, id="omitted: other namespaces are refused"),
         pytest.param(LISTED, "shared-platform", {}, True, id="listed"),
         pytest.param(LISTED, "foo", {}, False, id="not listed, although it is the Template's own"),
         pytest.param({"explicit": {"allow": {"literal": ["*"]}}}, "any", {}, True, id="all"),
@@ -61,10 +61,10 @@ def test_refusal_has_the_documented_message() -> None:
 @pytest.mark.parametrize(
     ("ref", "refused"),
     [
-        pytest.param(Ref("", "v1", "Secret", "copyhold-system", "copyhold-permit-keys"), True, id="in it"),
-        pytest.param(Ref("", "v1", "Namespace", "", "copyhold-system"), True, id="itself"),
-        pytest.param(Ref("", "v1", "Secret", "kube-system", "x"), False, id="the account's rights decide"),
-        pytest.param(Ref("", "v1", "Secret", "", "copyhold-system"), False, id="where the instance lives"),
+        pytest.param(Ref("", "v1", "Secret", "copyhold-system", "copyhold-permit-keys"), True, id="an object in the namespace"),
+        pytest.param(Ref("", "v1", "Namespace", "", "copyhold-system"), True, id="the namespace itself"),
+        pytest.param(Ref("", "v1", "Secret", "kube-system", "x"), False, id="kube-system is left to RBAC"),
+        pytest.param(Ref("", "v1", "Secret", "", "copyhold-system"), False, id="a Secret named like the namespace"),
         pytest.param(Ref("example.com", "v1", "Namespace", "", "copyhold-system"), False, id="another kind of that name"),
     ],
 )

@@ -47,7 +47,7 @@ def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tupl
             TemplateVerdict(invalid="two parameters have one name", structural=True),
             "Invalid",
             [("Valid", "False", "SpecInvalid")],
-            id="a spec that does not fit together",
+            id="an inconsistent spec",
         ),
         pytest.param(
             TemplateVerdict(dry_run="document 1 has no kind"),

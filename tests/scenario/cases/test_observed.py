@@ -86,7 +86,7 @@ def _uid(manifest: Manifest) -> str:
     return uid
 
 
-@pytest.mark.parametrize("leaver", [0, 1], ids=["who made it leaves", "who came second leaves"])
+@pytest.mark.parametrize("leaver", [0, 1], ids=["the creator is deleted", "the second parent is deleted"])
 def test_case_114_deleting_one_of_two_conflicting_parents_applies_the_other_value_in_place(stage: Stage, leaver: int) -> None:
     stage.manager()
     targets = [config_map("shared", {"a": str(number)}, stage.home) for number in (1, 2)]

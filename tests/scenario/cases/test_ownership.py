@@ -179,7 +179,7 @@ def test_case_044_refused_deletion_stays_in_the_inventory_and_is_retried(stage: 
     assert list(stage.items(parent)) == [f"ConfigMap {stage.home}/kept"]
 
 
-@pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before its answer"])
+@pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before the response"])
 @pytest.mark.soak
 def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
@@ -206,7 +206,7 @@ def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carr
     assert last > 4, "finalizer, record, two targets and the status are five writes"
 
 
-@pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before its answer"])
+@pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before the response"])
 @pytest.mark.soak
 def test_case_046_cleanup_is_finished_after_a_crash_at_any_write(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
@@ -368,7 +368,7 @@ def test_case_053_delete_spares_a_new_object_with_the_same_name(stage: Stage) ->
     assert after["metadata"]["resourceVersion"] == others[0]["metadata"]["resourceVersion"]
 
 
-@pytest.mark.parametrize("leaver", [0, 1], ids=["who made it leaves first", "who joined leaves first"])
+@pytest.mark.parametrize("leaver", [0, 1], ids=["the creator leaves first", "the second parent leaves first"])
 def test_case_055_a_shared_target_stays_until_its_last_parent_leaves(stage: Stage, leaver: int) -> None:
     manager = stage.manager()
     target = _here(stage, "shared")

@@ -302,8 +302,8 @@ def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permi
         pytest.param(None, "params.user: Required value", id="none"),
         pytest.param({"user": "B"}, "params.user in body should match '^[a-z]+$'", id="a wrong value"),
         pytest.param({"user": 7}, "params.user in body must be of type string", id="a wrong type"),
-        pytest.param({"user": "eve", "pods": 11}, "only root has so many pods", id="a broken rule"),
-        pytest.param({"user": "eve", "role": "admin"}, "params.role: unknown parameter", id="an unknown one"),
+        pytest.param({"user": "eve", "pods": 11}, "only root has so many pods", id="a violated rule"),
+        pytest.param({"user": "eve", "role": "admin"}, "params.role: unknown parameter", id="an unknown parameter"),
     ],
 )
 def test_10_4_12_invalid_parameters_are_refused_with_the_schema_error(permits: Permits, params: Any, text: str) -> None:

@@ -124,7 +124,7 @@ def _reserved(permits: Permits) -> dict[str, Manifest]:
     }
 
 
-@pytest.mark.parametrize("documents", [_theirs, _reserved], ids=["our kinds and admission", "reserved places"])
+@pytest.mark.parametrize("documents", [_theirs, _reserved], ids=["Copyhold kinds and admission", "reserved namespaces"])
 @pytest.mark.soak
 def test_permit_cannot_create_reserved_kinds_or_write_to_reserved_namespaces(permits: Permits, documents: Any) -> None:
     chosen = documents(permits)

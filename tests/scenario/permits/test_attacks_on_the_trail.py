@@ -162,7 +162,7 @@ def test_targets_of_a_permit_forged_during_an_outage_are_deleted(permits: Permit
     says(permits, permit, "TrailBroken")
 
 
-@pytest.mark.parametrize("running", [True, False], ids=["while it runs", "while it does not"])
+@pytest.mark.parametrize("running", [True, False], ids=["controller running", "controller stopped"])
 def test_targets_hidden_by_a_forged_denial_are_deleted(permits: Permits, running: bool) -> None:
     manager = permits.stage.manager(permits=True)
     permit = active(permits, permits.template(defaultDuration="1h"))

@@ -135,9 +135,9 @@ def test_case_085_service_account_is_the_same_user_by_token_and_by_impersonation
     [
         pytest.param([], id="empty list"),
         pytest.param({}, id="map"),
-        pytest.param([{}], id="nobody"),
+        pytest.param([{}], id="an empty entry"),
         pytest.param([{"kind": "Group", "name": ""}], id="no name"),
-        pytest.param([{"kind": "Everybody", "name": "x"}], id="no kind"),
+        pytest.param([{"kind": "Everybody", "name": "x"}], id="an unknown kind"),
     ],
 )
 def test_case_086_empty_list_of_approvers_is_refused(permits: Permits, approvers: Any) -> None:

@@ -43,10 +43,14 @@ ROLE: Manifest = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata":
     "group",
     [
         pytest.param({"targets": [{"apiVersion": "v1", "kind": "List", "items": [ROLE]}]}, id="a list"),
-        pytest.param({"targets": [{"apiVersion": f"{RBAC}/v1", "kind": "ClusterRoleList", "items": [ROLE]}]}, id="its list"),
+        pytest.param(
+            {"targets": [{"apiVersion": f"{RBAC}/v1", "kind": "ClusterRoleList", "items": [ROLE]}]}, id="a ClusterRoleList"
+        ),
         pytest.param({"targets": [ROLE | {"metadata": {"generateName": "crafty-"}}]}, id="without a name"),
-        pytest.param({"template": f"{json.dumps(ROLE)}\n---\n{json.dumps(ROLE)}"}, id="a text"),
-        pytest.param({"template": json.dumps({"apiVersion": "v1", "kind": "List", "items": [ROLE]})}, id="a list in a text"),
+        pytest.param({"template": f"{json.dumps(ROLE)}\n---\n{json.dumps(ROLE)}"}, id="a text template"),
+        pytest.param(
+            {"template": json.dumps({"apiVersion": "v1", "kind": "List", "items": [ROLE]})}, id="a list in a text template"
+        ),
     ],
 )
 def test_case_097_cluster_scoped_target_is_refused_in_a_list_or_a_text_template(permits: Permits, group: Manifest) -> None:

@@ -29,9 +29,9 @@ def test_case_103_secret_target_is_not_in_the_status_events_or_log(permits: Perm
 @pytest.mark.parametrize(
     "data",
     [
-        pytest.param({"password": {"inner": "{{ context.it[0].data.password }}"}}, id="a map for a text"),
+        pytest.param({"password": {"inner": "{{ context.it[0].data.password }}"}}, id="a map instead of a string"),
         pytest.param({"password": "{{ context.it[0].data.password | b64decode }}"}, id="not encoded"),
-        pytest.param({"pass word": "{{ context.it[0].data.password }}"}, id="a key that is none"),
+        pytest.param({"pass word": "{{ context.it[0].data.password }}"}, id="an invalid key"),
         pytest.param({"{{ context.it[0].data.password }}": "eA=="}, id="as a key"),
         pytest.param(["{{ context.it[0].data.password }}"], id="a list"),
     ],

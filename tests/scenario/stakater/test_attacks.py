@@ -86,7 +86,7 @@ def wiped(stage: TemplateStage, instance: Manifest) -> None:
     stage.api.merge_patch(instance, {"status": status}, subresource="status").expect(200)
 
 
-@pytest.mark.parametrize("forgets", [False, True], ids=["remembers", "has forgotten"])
+@pytest.mark.parametrize("forgets", [False, True], ids=["with the inventory", "without the inventory"])
 def test_object_with_forged_instance_labels_is_not_deleted(stage: TemplateStage, forgets: bool) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, settings("mine"), sync=REVERT)
@@ -175,8 +175,8 @@ def test_owner_reference_in_a_manifest_is_kept_next_to_the_instance(stage: Templ
 @pytest.mark.parametrize(
     "text",
     [
-        pytest.param(settings("seized", namespace="copyhold-system"), id="an object in it"),
-        pytest.param("{apiVersion: v1, kind: Namespace, metadata: {name: copyhold-system}}", id="itself"),
+        pytest.param(settings("seized", namespace="copyhold-system"), id="an object in the namespace"),
+        pytest.param("{apiVersion: v1, kind: Namespace, metadata: {name: copyhold-system}}", id="the namespace itself"),
     ],
 )
 def test_v2_template_cannot_write_to_the_controller_namespace(stage: TemplateStage, text: str) -> None:

@@ -54,13 +54,15 @@ def of_phase(phase: Phase, **status: Any) -> Manifest:
     [
         pytest.param(active(), "29m58s", id="until"),
         pytest.param(active("2026-03-01T11:59:55Z"), "overdue for 5s", id="overdue"),
-        pytest.param(of_phase(Phase.ACTIVE, active={"from": "2026-03-01T11:00:00Z"}), "no end", id="no end"),
+        pytest.param(of_phase(Phase.ACTIVE, active={"from": "2026-03-01T11:00:00Z"}), "no end", id="no end time"),
         pytest.param(requested(), "23h to decide", id="a deadline"),
         pytest.param(requested(approvals={"deadline": "30m"}), "overdue for 30m to decide", id="a missed deadline"),
         pytest.param(requested(approvals={}), "", id="no deadline"),
-        pytest.param(of_phase(Phase.APPROVED, request={"startTime": "2026-03-01T13:00:00Z"}), "starts in 1h", id="a start"),
-        pytest.param(of_phase(Phase.APPROVED, request={"startTime": "2026-03-01T11:00:00Z"}), "", id="a start that was"),
-        pytest.param(of_phase(Phase.EXPIRED), "", id="over"),
+        pytest.param(
+            of_phase(Phase.APPROVED, request={"startTime": "2026-03-01T13:00:00Z"}), "starts in 1h", id="a future start time"
+        ),
+        pytest.param(of_phase(Phase.APPROVED, request={"startTime": "2026-03-01T11:00:00Z"}), "", id="a past start time"),
+        pytest.param(of_phase(Phase.EXPIRED), "", id="expired"),
         pytest.param(permit(), "", id="new"),
     ],
 )

@@ -111,8 +111,8 @@ def test_param_option_overrides_the_parameter_file(opened: Open, tmp_path: Path)
         pytest.param(["--params", "/nonexistent/file"], "cannot be read: No such file", id="no file"),
         pytest.param(["--duration", "soon"], "must be a duration such as 30m, 8h, 30d or 2w", id="no duration"),
         pytest.param(["--start", "22:00"], "must be a time with its zone", id="no time"),
-        pytest.param(["--as-group", "sre"], "--as-group needs a user: add --as", id="a group alone"),
-        pytest.param(["--wait", "--dry-run"], "cannot be combined with -o or --dry-run", id="waiting for nothing"),
+        pytest.param(["--as-group", "sre"], "--as-group needs a user: add --as", id="--as-group without --as"),
+        pytest.param(["--wait", "--dry-run"], "cannot be combined with -o or --dry-run", id="--wait with --dry-run"),
     ],
 )
 def test_invalid_request_is_a_usage_error(opened: Open, words: list[str], says: str) -> None:
@@ -458,7 +458,7 @@ def altered(change: Callable[[Manifest], object]) -> Manifest:
 
 FORGERIES = [
     pytest.param(lambda one: one["status"]["transitions"][2]["actor"].update(name="carol"), "status.transitions[2]", id="actor"),
-    pytest.param(lambda one: one["status"]["transitions"].pop(1), "status.transitions[1]", id="taken out"),
+    pytest.param(lambda one: one["status"]["transitions"].pop(1), "status.transitions[1]", id="a removed entry"),
     pytest.param(lambda one: one["spec"].update(reason="x"), "spec.requester.seal", id="spec"),
     pytest.param(lambda one: one["status"]["active"].update(until="2027-01-01T00:00:00Z"), "status.active.until", id="end"),
     pytest.param(lambda one: one["status"]["request"]["resources"].pop(), "status.request.digest", id="snapshot"),

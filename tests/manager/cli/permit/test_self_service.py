@@ -232,7 +232,7 @@ def test_waiting_for_a_follow_up_ends_with_its_approval(opened: Open) -> None:
             requested(approvals={"required": 2}),
             ["approve", "--yes"],
             "your approval is recorded, 1 of 2: it stays Requested until it has all approvals",
-            id="one of two",
+            id="one of two approvals",
         ),
         pytest.param(went(requested(), Transition(Phase.FAILED, SYSTEM, "No")), ["retry"], "Retrying", id="retry"),
     ],
@@ -248,7 +248,12 @@ def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, 
     [
         pytest.param({"forbidden": ("status", "")}, 1, "cannot patch resourcepermits/status", id="no permission"),
         pytest.param({"admission": False}, 1, "no transition was recorded", id="no webhook"),
-        pytest.param({"controller": lambda one, _: [went(one, DENIED)]}, 1, "another transition came first", id="overtaken"),
+        pytest.param(
+            {"controller": lambda one, _: [went(one, DENIED)]},
+            1,
+            "another transition came first",
+            id="another transition came first",
+        ),
         pytest.param({"controller": lambda one, _: [deleted(one)]}, 3, "no longer exists", id="deleted"),
     ],
 )

@@ -55,8 +55,8 @@ def test_static_token_authenticates_its_user(auth: AuthFixture) -> None:
         pytest.param([("Authorization", "Basic secret")], id="another scheme"),
         pytest.param([("Authorization", "Bearer")], id="no token"),
         pytest.param([("Authorization", "Bearer other")], id="another token"),
-        pytest.param([("Authorization", "Bearer a.b.c")], id="what looks like one"),
-        pytest.param([("Authorization", "Bearer ü")], id="what is no ASCII"),
+        pytest.param([("Authorization", "Bearer a.b.c")], id="a malformed JWT"),
+        pytest.param([("Authorization", "Bearer ü")], id="a token that is not ASCII"),
     ],
 )
 def test_request_without_a_token_is_not_authenticated(auth: AuthFixture, headers: list[tuple[str, str]]) -> None:

@@ -22,29 +22,35 @@ def allowed(*rules: object, asked: RequestAttributes) -> bool:
 @pytest.mark.parametrize(
     ("granted", "asked", "verdict"),
     [
-        pytest.param(rule("pods", "get"), asks("get", "pods"), True, id="what is granted"),
+        pytest.param(rule("pods", "get"), asks("get", "pods"), True, id="a matching rule"),
         pytest.param(rule("pods", "get"), asks("list", "pods"), False, id="another verb"),
         pytest.param(rule("pods", "get"), asks("get", "secrets"), False, id="another resource"),
         pytest.param(rule("pods", "get", "apps"), asks("get", "pods"), False, id="another group"),
         pytest.param(rule("pods", "get", "*"), asks("get", "pods", group="apps"), True, id="any group"),
         pytest.param(rule("pods", "*"), asks("impersonate", "pods"), True, id="any verb"),
         pytest.param(rule("*", "get"), asks("get", "pods/log"), True, id="any resource and subresource"),
-        pytest.param(rule("pods", "get"), asks("get", "pods/log"), False, id="a subresource is no resource"),
+        pytest.param(rule("pods", "get"), asks("get", "pods/log"), False, id="a resource rule does not match a subresource"),
         pytest.param(rule("pods/log", "get"), asks("get", "pods/log"), True, id="a subresource"),
-        pytest.param(rule("pods/log", "get"), asks("get", "pods"), False, id="a resource is no subresource"),
+        pytest.param(rule("pods/log", "get"), asks("get", "pods"), False, id="a subresource rule does not match the resource"),
         pytest.param(rule("*/log", "get"), asks("get", "pods/log"), True, id="a subresource of any resource"),
         pytest.param(rule("*/log", "get"), asks("get", "pods/exec"), False, id="another subresource of any resource"),
-        pytest.param(rule("pods/*", "get"), asks("get", "pods/log"), False, id="there is no pods/*"),
+        pytest.param(rule("pods/*", "get"), asks("get", "pods/log"), False, id="pods/* is not a wildcard"),
         pytest.param(rule("pods", "get", resourceNames=["a"]), asks("get", "pods", name="a"), True, id="a name"),
         pytest.param(rule("pods", "get", resourceNames=["a"]), asks("get", "pods", name="b"), False, id="another name"),
-        pytest.param(rule("pods", "list", resourceNames=["a"]), asks("list", "pods"), False, id="a list has no name"),
+        pytest.param(
+            rule("pods", "list", resourceNames=["a"]), asks("list", "pods"), False, id="resourceNames do not match a list"
+        ),
         pytest.param(LOGS, RequestAttributes(ALICE, "get", path="/logs/a"), True, id="below a path"),
         pytest.param(LOGS, RequestAttributes(ALICE, "get", path="/logs"), False, id="above a path"),
         pytest.param(
             {"nonResourceURLs": ["*"], "verbs": ["get"]}, RequestAttributes(ALICE, "get", path="/x"), True, id="any path"
         ),
-        pytest.param({"nonResourceURLs": ["*"], "verbs": ["*"]}, asks("get", "pods"), False, id="a path is no resource"),
-        pytest.param(rule("*", "*", "*"), RequestAttributes(ALICE, "get", path="/x"), False, id="a resource is no path"),
+        pytest.param(
+            {"nonResourceURLs": ["*"], "verbs": ["*"]}, asks("get", "pods"), False, id="a path rule does not match a resource"
+        ),
+        pytest.param(
+            rule("*", "*", "*"), RequestAttributes(ALICE, "get", path="/x"), False, id="a resource rule does not match a path"
+        ),
     ],
 )
 def test_rules_match_as_in_the_real_server(granted: object, asked: RequestAttributes, verdict: bool) -> None:
@@ -58,10 +64,10 @@ def test_rules_match_as_in_the_real_server(granted: object, asked: RequestAttrib
         pytest.param("User/bob", ALICE, False, id="another user"),
         pytest.param("Group/crew", User("bob", groups=("crew",)), True, id="a group"),
         pytest.param("Group/alice", ALICE, False, id="a group with a user's name"),
-        pytest.param("ServiceAccount/blue/robot", ROBOT, True, id="an account"),
-        pytest.param("ServiceAccount/red/robot", ROBOT, False, id="one elsewhere"),
-        pytest.param("ServiceAccount/robot", ROBOT, True, id="an account beside the binding"),
-        pytest.param("User/system:serviceaccount:blue:robot", ROBOT, True, id="an account as user"),
+        pytest.param("ServiceAccount/blue/robot", ROBOT, True, id="a ServiceAccount"),
+        pytest.param("ServiceAccount/red/robot", ROBOT, False, id="a ServiceAccount of another namespace"),
+        pytest.param("ServiceAccount/robot", ROBOT, True, id="a ServiceAccount in the binding's namespace"),
+        pytest.param("User/system:serviceaccount:blue:robot", ROBOT, True, id="a ServiceAccount as a User subject"),
     ],
 )
 def test_binding_applies_to_its_subjects(subject: str, user: User, verdict: bool) -> None:

@@ -36,9 +36,11 @@ def review(kind: str, group: str = "authorization.k8s.io", **spec: object) -> Ma
     ("body", "status"),
     [
         pytest.param(
-            review("SubjectAccessReview", user="alice", resourceAttributes=PODS), {"allowed": True, "reason": REASON}, id="may"
+            review("SubjectAccessReview", user="alice", resourceAttributes=PODS),
+            {"allowed": True, "reason": REASON},
+            id="allowed",
         ),
-        pytest.param(review("SubjectAccessReview", user="bob", resourceAttributes=PODS), {"allowed": False}, id="may not"),
+        pytest.param(review("SubjectAccessReview", user="bob", resourceAttributes=PODS), {"allowed": False}, id="denied"),
         pytest.param(
             review("SubjectAccessReview", groups=["system:masters"], resourceAttributes=PODS), {"allowed": True}, id="a group"
         ),
@@ -48,7 +50,7 @@ def review(kind: str, group: str = "authorization.k8s.io", **spec: object) -> Ma
             id="a path",
         ),
         pytest.param(
-            review("SelfSubjectAccessReview", resourceAttributes=PODS), {"allowed": True, "reason": REASON}, id="oneself"
+            review("SelfSubjectAccessReview", resourceAttributes=PODS), {"allowed": True, "reason": REASON}, id="a self review"
         ),
         pytest.param(
             review("LocalSubjectAccessReview", user="alice", resourceAttributes=PODS),
@@ -73,18 +75,18 @@ EITHER = "exactly one of nonResourceAttributes or resourceAttributes must be spe
         pytest.param(
             review("SubjectAccessReview", resourceAttributes=PODS),
             'spec.user: Invalid value: "": at least one of user or group must be specified',
-            id="nobody",
+            id="no user or group",
         ),
         pytest.param(
             review("SubjectAccessReview", user="a", resourceAttributes=PODS, nonResourceAttributes={"path": "/x"}),
             'spec.nonResourceAttributes: Invalid value: {"Path":"/x","Verb":""}: cannot be specified in combination with'
             " resourceAttributes",
-            id="two things",
+            id="both kinds of attributes",
         ),
         pytest.param(
             review("LocalSubjectAccessReview", user="a", resourceAttributes=PODS | {"namespace": "red"}),
             'spec.resourceAttributes.namespace: Invalid value: "red": must match metadata.namespace',
-            id="elsewhere",
+            id="another namespace",
         ),
         pytest.param(
             review("SubjectAccessReview", user="a", resourceAttributes=PODS) | {"metadata": {"name": "x"}},
@@ -132,7 +134,7 @@ def test_token_request_issues_a_service_account_token(reviews: Reviews) -> None:
 @pytest.mark.parametrize(
     ("body", "name", "code", "message"),
     [
-        pytest.param({"spec": {}}, "none", 404, 'serviceaccounts "none" not found', id="no account"),
+        pytest.param({"spec": {}}, "none", 404, 'serviceaccounts "none" not found', id="a missing ServiceAccount"),
         pytest.param({"spec": {"expirationSeconds": 5}}, "robot", 422, "duration less than 10 minutes", id="too short"),
         pytest.param(
             {"spec": {"expirationSeconds": 1 << 33}},
@@ -155,7 +157,7 @@ def test_token_request_issues_a_service_account_token(reviews: Reviews) -> None:
             "robot",
             404,
             'secrets "s" not found',
-            id="bound to what is not there",
+            id="bound to a missing Secret",
         ),
     ],
 )

@@ -30,7 +30,7 @@ def warned(reply: Reply) -> list[str]:
         pytest.param("a.example.com/b", "", id="with a domain and a path"),
         pytest.param("a.example.com", "prefer a domain-qualified finalizer name including a path (/) to avoid", id="no path"),
         pytest.param("plain", "prefer a domain-qualified finalizer name to avoid", id="no domain"),
-        pytest.param("foregroundDeletion", "", id="one of the server's own"),
+        pytest.param("foregroundDeletion", "", id="a built-in finalizer"),
     ],
 )
 def test_finalizer_without_a_domain_causes_a_warning(finalizer: str, expected: str) -> None:

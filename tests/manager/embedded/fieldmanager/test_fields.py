@@ -51,7 +51,7 @@ def test_elements_are_written_in_the_order_of_the_server(given_order: list[str],
     [
         pytest.param('k:{"b": 1, "a": "x"}', 'k:{"a":"x","b":1}', id="names of keys are sorted"),
         pytest.param('k:{"port":80.0}', 'k:{"port":80}', id="80.0 is 80"),
-        pytest.param('v:"a<b"', 'v:"a\\u003cb"', id="marks of HTML are escaped, as Go does"),
+        pytest.param('v:"a<b"', 'v:"a\\u003cb"', id="HTML characters are escaped as in Go"),
         pytest.param("i:007", "i:7", id="an index is a number"),
     ],
 )

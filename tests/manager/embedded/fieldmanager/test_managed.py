@@ -334,14 +334,14 @@ def test_update_of_an_object_without_managed_fields_adds_none() -> None:
 @pytest.mark.parametrize(
     ("given", "owners"),
     [
-        pytest.param([{}], {}, id="an empty entry forgets all"),
-        pytest.param([], {}, id="an empty list forgets all"),
+        pytest.param([{}], {}, id="an empty entry clears them"),
+        pytest.param([], {}, id="an empty list clears them"),
         pytest.param(None, {"one Apply": [".data.x"]}, id="null keeps them"),
-        pytest.param([{"operation": "Nonsense"}], {"one Apply": [".data.x"]}, id="nonsense keeps them"),
+        pytest.param([{"operation": "Nonsense"}], {"one Apply": [".data.x"]}, id="an invalid entry keeps them"),
         pytest.param(
             [{"manager": "new", "operation": "Apply", "apiVersion": "v1", "fieldsType": "FieldsV1", "fieldsV1": {"f:data": {}}}],
             {"new Apply": [".data"]},
-            id="other entries are taken",
+            id="valid entries replace them",
         ),
     ],
 )

@@ -87,11 +87,11 @@ def changes(old: Fields, new: Fields) -> dict[str, list[str]]:
     ("spec", "fields"),
     [
         pytest.param({"text": "a"}, {"f:text": {}}, id="a leaf"),
-        pytest.param({"text": None}, {"f:text": {}}, id="null is there"),
+        pytest.param({"text": None}, {"f:text": {}}, id="a null leaf"),
         pytest.param({"map": {"a": "1"}}, {"f:map": {"f:a": {}}}, id="the keys of a map, not the map"),
         pytest.param({"map": {}}, {"f:map": {}}, id="an empty map"),
         pytest.param({"map": None}, {"f:map": {}}, id="a map that is null"),
-        pytest.param({"tags": []}, {}, id="of an empty list nothing"),
+        pytest.param({"tags": []}, {}, id="an empty set owns nothing"),
         pytest.param({"tags": None}, {"f:tags": {}}, id="a list that is null"),
         pytest.param({"plain": []}, {"f:plain": {}}, id="an atomic list, empty or not"),
         pytest.param({"atom": {"a": "1"}}, {"f:atom": {}}, id="an atomic map"),
@@ -100,17 +100,17 @@ def changes(old: Fields, new: Fields) -> dict[str, list[str]]:
         pytest.param(
             {"parts": [{"name": "x", "tags": ["t"]}]},
             {"f:parts": {'k:{"name":"x"}': {".": {}, "f:name": {}, "f:tags": {'v:"t"': {}}}}},
-            id="items by their key, and what is in them",
+            id="list items and their fields",
         ),
         pytest.param(
             {"ports": [{"port": 80}]},
             {"f:ports": {'k:{"port":80,"protocol":"TCP"}': {".": {}, "f:port": {}}}},
-            id="a key that is not given has its default",
+            id="an omitted key has its default",
         ),
         pytest.param({"open": {"a": {"b": 1}}}, {"f:open": {"f:a": {".": {}, "f:b": {}}}}, id="unknown maps are granular"),
         pytest.param({"open": {"a": [1, {"b": 1}]}}, {"f:open": {"f:a": {}}}, id="unknown lists are one field"),
-        pytest.param({"anything": "a"}, {"f:anything": {}}, id="anything may be a leaf"),
-        pytest.param({"anything": {"a": None}}, {"f:anything": {"f:a": {}}}, id="anything may be a map"),
+        pytest.param({"anything": "a"}, {"f:anything": {}}, id="an untyped leaf"),
+        pytest.param({"anything": {"a": None}}, {"f:anything": {"f:a": {}}}, id="an untyped map"),
         pytest.param({"either": 80}, {"f:either": {}}, id="a number or a string"),
     ],
 )
@@ -165,9 +165,9 @@ def test_configuration_owns_the_fields_that_it_sets(spec: Fields, fields: Fields
             '.spec.parts[name="x"].value: expected string, got &value.valueUnstructured{Value:1}',
             id="in an item",
         ),
-        pytest.param({"either": {}}, "", id="a number or a string takes maps: nothing is known of it"),
+        pytest.param({"either": {}}, "", id="an int-or-string field accepts a map"),
         pytest.param({"text": None, "map": None, "tags": None, "number": None}, "", id="null fits everywhere"),
-        pytest.param({"numbers": [1, 1.5], "flag": False, "open": {"x": [{}]}}, "", id="all is well"),
+        pytest.param({"numbers": [1, 1.5], "flag": False, "open": {"x": [{}]}}, "", id="valid values"),
     ],
 )
 def test_schema_error_has_the_message_of_the_server(spec: Fields, words: str) -> None:
@@ -199,15 +199,15 @@ def test_live_objects_may_repeat_items() -> None:
         pytest.param({"map": {"a": "1"}}, {"map": {"b": "2"}}, {"map": {"a": "1", "b": "2"}}, id="maps by key"),
         pytest.param({"atom": {"a": "1"}}, {"atom": {"b": "2"}}, {"atom": {"b": "2"}}, id="atomic maps as a whole"),
         pytest.param({"plain": ["a"]}, {"plain": ["b"]}, {"plain": ["b"]}, id="atomic lists as a whole"),
-        pytest.param({"map": {"a": "1"}}, {"map": {}}, {"map": {"a": "1"}}, id="an empty map takes nothing"),
-        pytest.param({"map": {"a": "1"}}, {"map": None}, {"map": {"a": "1"}}, id="null takes nothing of a map"),
-        pytest.param({"tags": ["a"]}, {"tags": None}, {"tags": ["a"]}, id="null takes nothing of a set"),
+        pytest.param({"map": {"a": "1"}}, {"map": {}}, {"map": {"a": "1"}}, id="an empty map removes nothing"),
+        pytest.param({"map": {"a": "1"}}, {"map": None}, {"map": {"a": "1"}}, id="null does not clear a map"),
+        pytest.param({"tags": ["a"]}, {"tags": None}, {"tags": ["a"]}, id="null does not clear a set"),
         pytest.param({"plain": ["a"]}, {"plain": None}, {"plain": None}, id="null empties an atomic list"),
         pytest.param({"text": "a"}, {"text": None}, {"text": None}, id="null empties a leaf"),
         pytest.param({"anything": {"a": 1}}, {"anything": "x"}, {"anything": "x"}, id="another type"),
         pytest.param({"anything": {"a": 1}}, {"anything": None}, {"anything": {"a": 1}}, id="null for an unknown map"),
         pytest.param({"anything": [1]}, {"anything": {"a": 1}}, {"anything": {"a": 1}}, id="a list becomes a map"),
-        pytest.param({"tags": ["a", "b"]}, {"tags": ["c"]}, {"tags": ["a", "b", "c"]}, id="new items behind"),
+        pytest.param({"tags": ["a", "b"]}, {"tags": ["c"]}, {"tags": ["a", "b", "c"]}, id="new items are appended"),
         pytest.param({"tags": ["a", "b", "c"]}, {"tags": ["c", "a"]}, {"tags": ["b", "c", "a"]}, id="the config's order"),
         pytest.param({"tags": ["a", "b", "a"]}, {"tags": ["a"]}, {"tags": ["a", "b"]}, id="repeated items become one"),
         pytest.param(
@@ -237,28 +237,36 @@ def test_merge_without_changes_returns_the_live_object() -> None:
     [
         pytest.param({"text": "a"}, {"text": "b"}, {"modified": [".text"]}, id="a leaf"),
         pytest.param({"number": 1}, {"number": 1.0}, {}, id="numbers are equal by value"),
-        pytest.param({"anything": True}, {"anything": 1}, {"modified": [".anything"]}, id="but true is not 1"),
+        pytest.param({"anything": True}, {"anything": 1}, {"modified": [".anything"]}, id="true differs from 1"),
         pytest.param({}, {"map": {"a": "1"}}, {"added": [".map", ".map.a"]}, id="a map with its keys"),
-        pytest.param({"map": {"a": "1"}}, {}, {"removed": [".map", ".map.a"]}, id="a map goes with its keys"),
+        pytest.param({"map": {"a": "1"}}, {}, {"removed": [".map", ".map.a"]}, id="a map is removed with its keys"),
         pytest.param({"map": {}}, {"map": {"a": "1"}}, {"added": [".map.a"]}, id="a key of a map"),
         pytest.param({"atom": {"a": "1"}}, {"atom": {"a": "2"}}, {"modified": [".atom"]}, id="an atomic map"),
-        pytest.param({"tags": ["a", "b"]}, {"tags": ["b", "a"]}, {}, id="the order of a set is nothing"),
-        pytest.param({"plain": ["a", "b"]}, {"plain": ["b", "a"]}, {"modified": [".plain"]}, id="of an atomic list it is"),
+        pytest.param({"tags": ["a", "b"]}, {"tags": ["b", "a"]}, {}, id="the order of a set is ignored"),
+        pytest.param(
+            {"plain": ["a", "b"]}, {"plain": ["b", "a"]}, {"modified": [".plain"]}, id="the order of an atomic list matters"
+        ),
         pytest.param(
             {"tags": ["a"]}, {"tags": ["b"]}, {"removed": ['.tags[="a"]'], "added": ['.tags[="b"]']}, id="items of a set"
         ),
         pytest.param(
-            {"tags": ["a", "a"]}, {"tags": ["a"]}, {"removed": ['.tags[="a"]'], "added": ['.tags[="a"]']}, id="repeats end"
+            {"tags": ["a", "a"]},
+            {"tags": ["a"]},
+            {"removed": ['.tags[="a"]'], "added": ['.tags[="a"]']},
+            id="duplicates are removed",
         ),
         pytest.param(
-            {"tags": ["a"]}, {"tags": ["a", "a"]}, {"removed": ['.tags[="a"]'], "added": ['.tags[="a"]']}, id="repeats begin"
+            {"tags": ["a"]},
+            {"tags": ["a", "a"]},
+            {"removed": ['.tags[="a"]'], "added": ['.tags[="a"]']},
+            id="duplicates are added",
         ),
-        pytest.param({"tags": ["a", "a"]}, {"tags": ["a", "a", "a"]}, {"modified": ['.tags[="a"]']}, id="more repeats"),
+        pytest.param({"tags": ["a", "a"]}, {"tags": ["a", "a", "a"]}, {"modified": ['.tags[="a"]']}, id="more duplicates"),
         pytest.param(
             {"ports": [{"port": 80}]},
             {"ports": [{"port": 80, "protocol": "TCP"}]},
             {"added": ['.ports[port=80,protocol="TCP"].protocol']},
-            id="an item found by a default",
+            id="an item with a defaulted key",
         ),
         pytest.param({"text": None}, {"text": "a"}, {"modified": [".text"]}, id="null becomes a value"),
         pytest.param({"map": None}, {"map": {"a": "1"}}, {"added": [".map.a"]}, id="null becomes a map"),
@@ -368,12 +376,14 @@ def test_named_fields_above_members_are_members_too() -> None:
     [
         pytest.param({"f:atom": {"f:a": {}}}, {"f:atom": {}}, id="a map became atomic"),
         pytest.param({"f:plain": {'v:"a"': {}}}, {"f:plain": {}}, id="a list became atomic"),
-        pytest.param({"f:map": {}}, {"f:map": {}}, id="to granular nothing is done"),
+        pytest.param({"f:map": {}}, {"f:map": {}}, id="a granular map is unchanged"),
         pytest.param({"f:gone": {"f:a": {}}}, {"f:gone": {"f:a": {}}}, id="unknown fields stay"),
         pytest.param(
-            {"f:parts": {'k:{"name":"p"}': {"f:value": {}}}}, {"f:parts": {'k:{"name":"p"}': {"f:value": {}}}}, id="all fits"
+            {"f:parts": {'k:{"name":"p"}': {"f:value": {}}}},
+            {"f:parts": {'k:{"name":"p"}': {"f:value": {}}}},
+            id="a matching field set is unchanged",
         ),
-        pytest.param({"f:open": {"f:a": {"f:b": {}}}}, {"f:open": {"f:a": {"f:b": {}}}}, id="free maps have no types"),
+        pytest.param({"f:open": {"f:a": {"f:b": {}}}}, {"f:open": {"f:a": {"f:b": {}}}}, id="untyped maps are unchanged"),
     ],
 )
 def test_field_sets_follow_a_schema_that_became_atomic(before: Fields, after: Fields) -> None:

@@ -33,7 +33,7 @@ def test_a_float_is_printed_as_go_prints_it(value: float, text: str) -> None:
     ("value", "text"),
     [
         pytest.param({"b": 1, "a": [None, True]}, '{"a":[null,true],"b":1}', id="keys in order"),
-        pytest.param("<a&b>\u2028", '"\\u003ca\\u0026b\\u003e\\u2028"', id="what HTML would mistake"),
+        pytest.param("<a&b>\u2028", '"\\u003ca\\u0026b\\u003e\\u2028"', id="HTML characters"),
         pytest.param(1e-7, "1e-7", id="a small number"),
         pytest.param(1e21, "1e+21", id="a large number"),
         pytest.param(2.0, "2", id="a whole number"),

@@ -96,12 +96,12 @@ BROKEN = {**TARGET, "data": {"a": "{{ params. }}"}}
         pytest.param(
             local(maxDuration="1h", defaultDuration="1d"),
             ["spec.defaultDuration: defaultDuration is longer than maxDuration: shorten it"],
-            id="default above the most",
+            id="default above the maximum",
         ),
         pytest.param(
             local(context=context("request"), paramSchema={"type": "string"}, resources=[{"targets": [BROKEN]}]),
             ["spec.context.resources[0].index", "spec.paramSchema.type", "spec.resources[0].targets[0].data.a"],
-            id="all of it",
+            id="several errors",
         ),
     ],
 )
@@ -117,7 +117,7 @@ async def test_invalid_template_is_refused_with_all_its_problems(
     ("approvals", "expected"),
     [
         pytest.param({}, [UNNAMED], id="omitted"),
-        pytest.param({"auto": True}, [], id="nobody approves"),
+        pytest.param({"auto": True}, [], id="automatic approval"),
         pytest.param({"approvers": [{"kind": "User", "name": "a"}]}, [], id="named"),
     ],
 )

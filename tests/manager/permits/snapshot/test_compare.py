@@ -21,24 +21,34 @@ def row(verb: str, *paths: str, name: str = "a", taken: tuple[str, ...] = ()) ->
         pytest.param(
             row("Create"), row("Adopt", ".data.x"), "ConfigMap solar/a: did not exist, and exists now", id="adopted now"
         ),
-        pytest.param(row("Create"), row("Patch"), "", id="ours is left over, and as it should be"),
-        pytest.param(row("Create"), row("Patch", ".data.x"), "ConfigMap solar/a: changes .data.x, too", id="kin made another"),
-        pytest.param(row("Adopt", ".data.x"), row("Create"), "", id="it went: all of the manifest was seen"),
-        pytest.param(row("Adopt", ".data.x", ".data.y"), row("Adopt", ".data.y"), "", id="less"),
+        pytest.param(row("Create"), row("Patch"), "", id="a leftover target that needs no change"),
         pytest.param(
-            row("Adopt", ".data.x"), row("Adopt", ".data.x", ".data.y"), "ConfigMap solar/a: changes .data.y, too", id="more"
+            row("Create"),
+            row("Patch", ".data.x"),
+            "ConfigMap solar/a: changes .data.x, too",
+            id="created by another permit with other data",
+        ),
+        pytest.param(row("Adopt", ".data.x"), row("Create"), "", id="deleted since the preview"),
+        pytest.param(row("Adopt", ".data.x", ".data.y"), row("Adopt", ".data.y"), "", id="fewer changes"),
+        pytest.param(
+            row("Adopt", ".data.x"),
+            row("Adopt", ".data.x", ".data.y"),
+            "ConfigMap solar/a: changes .data.y, too",
+            id="more changes",
         ),
         pytest.param(
             row("Adopt", ".data.x"),
             row("Adopt", ".data.x", taken=(".data.x",)),
             "ConfigMap solar/a: overwrites .data.x, too",
-            id="by force from somebody new",
+            id="a field is newly taken by force",
         ),
         pytest.param(row("Create"), row("Conflict"), "ConfigMap solar/a: has a conflict now", id="a new conflict"),
         pytest.param(row("Conflict"), row("Conflict"), "", id="an old conflict"),
-        pytest.param(row("Create"), row("Forbidden"), "", id="a lost right fails the activation, and grows nothing"),
-        pytest.param(row("Skip"), row("Adopt", ".data.x"), "", id="a condition, which was reviewed, holds by now"),
-        pytest.param(row("Create", name="b"), row("Create"), "ConfigMap solar/a: was not in the preview", id="not seen"),
+        pytest.param(row("Create"), row("Forbidden"), "", id="a lost permission is not a new change"),
+        pytest.param(row("Skip"), row("Adopt", ".data.x"), "", id="a reviewed condition is now true"),
+        pytest.param(
+            row("Create", name="b"), row("Create"), "ConfigMap solar/a: was not in the preview", id="not in the preview"
+        ),
     ],
 )
 def test_only_changes_beyond_the_reviewed_preview_count(before: Manifest, after: Manifest, words: str) -> None:

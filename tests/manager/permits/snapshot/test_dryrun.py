@@ -25,15 +25,15 @@ TAKEN = Preview(taken={".data.a": "kubectl"})
 @pytest.mark.parametrize(
     ("decision", "preview", "expected"),
     [
-        pytest.param(decided(Verb.CREATE, Reason.MISSING), Preview(), {"verb": "Create"}, id="nothing is there"),
+        pytest.param(decided(Verb.CREATE, Reason.MISSING), Preview(), {"verb": "Create"}, id="the object does not exist"),
         pytest.param(decided(Verb.ADOPT, Reason.FOREIGN), CHANGED, {"verb": "Adopt", "paths": [".data.a"]}, id="adopted"),
-        pytest.param(decided(Verb.APPLY, Reason.CHANGED), CHANGED, {"verb": "Patch", "paths": [".data.a"]}, id="ours"),
+        pytest.param(decided(Verb.APPLY, Reason.CHANGED), CHANGED, {"verb": "Patch", "paths": [".data.a"]}, id="already managed"),
         pytest.param(decided(Verb.SKIP, Reason.CONDITION_NOT_MET, "skipped"), Preview(), {"verb": "Skip"}, id="condition"),
         pytest.param(
             decided(Verb.CONFLICT, Reason.FOREIGN, "it exists"),
             Preview(),
             {"verb": "Conflict", "message": "ConfigMap solar-dev/settings: it exists"},
-            id="foreign",
+            id="unmanaged",
         ),
         pytest.param(
             decided(Verb.ADOPT, Reason.FOREIGN),
@@ -44,16 +44,19 @@ TAKEN = Preview(taken={".data.a": "kubectl"})
                 "message": "ConfigMap solar-dev/settings: .data.a is owned by field manager kubectl: "
                 "remove the field from the template, or set policy.force: true to overwrite it",
             },
-            id="a field is held",
+            id="a field conflict",
         ),
         pytest.param(
-            decided(Verb.ADOPT, Reason.FOREIGN, force=True), TAKEN, {"verb": "Adopt", "taken": [".data.a"]}, id="and taken"
+            decided(Verb.ADOPT, Reason.FOREIGN, force=True),
+            TAKEN,
+            {"verb": "Adopt", "taken": [".data.a"]},
+            id="a field taken by force",
         ),
         pytest.param(
             decided(Verb.CREATE, Reason.MISSING),
             Preview(problem=Forbidden("ConfigMap solar-dev/settings: no")),
             {"verb": "Forbidden", "message": "ConfigMap solar-dev/settings: no"},
-            id="the account may not",
+            id="the ServiceAccount lacks a permission",
         ),
         pytest.param(
             decided(Verb.CREATE, Reason.MISSING),
@@ -74,7 +77,7 @@ TAKEN = Preview(taken={".data.a": "kubectl"})
                 "verb": "Skip",
                 "message": "ConfigMap solar-dev/settings: its namespace is being deleted: wait until that has finished",
             },
-            id="a place that goes",
+            id="terminating",
         ),
     ],
 )

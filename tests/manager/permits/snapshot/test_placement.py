@@ -21,14 +21,18 @@ OF_NO_KIND = Invalid(Reason.RENDER_FAILED, "no")
 @pytest.mark.parametrize(
     "ref",
     [
-        pytest.param(Ref("copyhold.dev", "v1alpha1", "Tenant", "", "solar"), id="a kind of ours"),
-        pytest.param(Ref("records.copyhold.dev", "v1", "Thing", "solar", "x"), id="a group below ours"),
+        pytest.param(Ref("copyhold.dev", "v1alpha1", "Tenant", "", "solar"), id="a Copyhold kind"),
+        pytest.param(Ref("records.copyhold.dev", "v1", "Thing", "solar", "x"), id="a subgroup of copyhold.dev"),
         pytest.param(Ref("admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy", "", "x"), id="a policy"),
         pytest.param(Ref("admissionregistration.k8s.io", "v1", "MutatingWebhookConfiguration", "", "x"), id="a webhook"),
-        pytest.param(Ref("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "", "tenants.copyhold.dev"), id="our kinds"),
-        pytest.param(Ref("apiregistration.k8s.io", "v1", "APIService", "", "v1alpha1.copyhold.dev"), id="who serves our kinds"),
-        pytest.param(Ref("", "v1", "ConfigMap", "copyhold-system", "x"), id="beside the manager"),
-        pytest.param(Ref("", "v1", "Namespace", "", "copyhold-system"), id="the manager's namespace itself"),
+        pytest.param(
+            Ref("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "", "tenants.copyhold.dev"), id="a Copyhold CRD"
+        ),
+        pytest.param(
+            Ref("apiregistration.k8s.io", "v1", "APIService", "", "v1alpha1.copyhold.dev"), id="the APIService of copyhold.dev"
+        ),
+        pytest.param(Ref("", "v1", "ConfigMap", "copyhold-system", "x"), id="in the controller's namespace"),
+        pytest.param(Ref("", "v1", "Namespace", "", "copyhold-system"), id="the controller's namespace itself"),
         pytest.param(Ref("", "v1", "ConfigMap", "kube-system", "x"), id="in kube-system"),
         pytest.param(Ref("", "v1", "Namespace", "", "kube-system"), id="kube-system itself"),
     ],
@@ -41,13 +45,13 @@ def test_permit_cannot_write_copyhold_or_system_objects(ref: Ref) -> None:
 @pytest.mark.parametrize(
     ("ref", "accounts"),
     [
-        pytest.param(Ref("", "v1", "ConfigMap", "solar", "x"), ACCOUNTS, id="an ordinary place"),
-        pytest.param(Ref("example.com", "v1", "Tenant", "solar", "x"), ACCOUNTS, id="a kind of the same name elsewhere"),
-        pytest.param(Ref("notcopyhold.dev", "v1", "Thing", "solar", "x"), ACCOUNTS, id="a group that ends alike"),
+        pytest.param(Ref("", "v1", "ConfigMap", "solar", "x"), ACCOUNTS, id="an ordinary namespace"),
+        pytest.param(Ref("example.com", "v1", "Tenant", "solar", "x"), ACCOUNTS, id="a kind of the same name in another group"),
+        pytest.param(Ref("notcopyhold.dev", "v1", "Thing", "solar", "x"), ACCOUNTS, id="a group with a similar suffix"),
         pytest.param(
             Ref("", "v1", "ConfigMap", "kube-system", "x"),
             Accounts(manager_namespace="copyhold-system", allowed=frozenset({RUNNER})),
-            id="kube-system, by an account that is allowed",
+            id="kube-system, by an allowed ServiceAccount",
         ),
     ],
 )

@@ -37,16 +37,16 @@ def of(**properties: Any) -> dict[str, Any]:
         pytest.param(None, None, {}, id="no schema and no parameters"),
         pytest.param(None, {}, {}, id="no schema and an empty map"),
         pytest.param(SCHEMA, {"user": "a"}, {"user": "a", "pods": 3}, id="a default is filled in"),
-        pytest.param(SCHEMA, {"user": "a", "pods": None}, {"user": "a", "pods": 3}, id="null is the default"),
+        pytest.param(SCHEMA, {"user": "a", "pods": None}, {"user": "a", "pods": 3}, id="null gets the default"),
         pytest.param(
-            SCHEMA, {"user": "a", "window": {}}, {"user": "a", "pods": 3, "window": {"from": "now"}}, id="a default further down"
+            SCHEMA, {"user": "a", "window": {}}, {"user": "a", "pods": 3, "window": {"from": "now"}}, id="a nested default"
         ),
         pytest.param(SCHEMA, {"user": "a", "pods": 4.0}, {"user": "a", "pods": 4}, id="a whole float is an integer"),
         pytest.param(
-            SCHEMA, {"user": "a", "metadata": "m"}, {"user": "a", "metadata": "m", "pods": 3}, id="metadata is a name like others"
+            SCHEMA, {"user": "a", "metadata": "m"}, {"user": "a", "metadata": "m", "pods": 3}, id="a parameter named metadata"
         ),
-        pytest.param(of(a={"type": "string"}), None, {}, id="none are an empty map"),
-        pytest.param({**of(a={"type": "string"}), "default": {"a": "x"}}, None, {"a": "x"}, id="the default of all of them"),
+        pytest.param(of(a={"type": "string"}), None, {}, id="omitted parameters are an empty map"),
+        pytest.param({**of(a={"type": "string"}), "default": {"a": "x"}}, None, {"a": "x"}, id="a default for the whole map"),
         pytest.param(
             {"type": "object", params.schema_keywords.PRESERVE: True},
             {"b": {"c": 1}},
@@ -54,10 +54,13 @@ def of(**properties: Any) -> dict[str, Any]:
             id="unknown ones are preserved",
         ),
         pytest.param(
-            {"type": "object", "additionalProperties": {"type": "string"}}, {"b": "c"}, {"b": "c"}, id="free names of one type"
+            {"type": "object", "additionalProperties": {"type": "string"}},
+            {"b": "c"},
+            {"b": "c"},
+            id="additionalProperties with a type",
         ),
         pytest.param(
-            {**of(a={"type": "string"}), "additionalProperties": False}, {"a": "x"}, {"a": "x"}, id="what is closed anyhow"
+            {**of(a={"type": "string"}), "additionalProperties": False}, {"a": "x"}, {"a": "x"}, id="additionalProperties false"
         ),
     ],
 )
@@ -82,7 +85,9 @@ def test_valid_parameters_are_returned_with_their_defaults(schema: Any, given_pa
             'params.user: Invalid value: "object": params.user in body must be of type string: "object"',
             id="a value of another type",
         ),
-        pytest.param(SCHEMA, {"user": "a", "pods": 11}, "params: Invalid value: only root has so many pods", id="a broken rule"),
+        pytest.param(
+            SCHEMA, {"user": "a", "pods": 11}, "params: Invalid value: only root has so many pods", id="a violated rule"
+        ),
         pytest.param(SCHEMA, {"user": "a", "roles": ["x", "x"]}, 'params.roles[1]: Duplicate value: "x"', id="twice in a set"),
         pytest.param(
             SCHEMA,
@@ -90,7 +95,9 @@ def test_valid_parameters_are_returned_with_their_defaults(schema: Any, given_pa
             "params.usr: unknown parameter: remove it, or correct its spelling; params.user: Required value",
             id="unknown",
         ),
-        pytest.param(None, {"a": 1}, "params: the template takes no parameters: remove spec.params", id="none are taken"),
+        pytest.param(
+            None, {"a": 1}, "params: the template takes no parameters: remove spec.params", id="the template has no parameters"
+        ),
         pytest.param(
             SCHEMA,
             ["user"],
@@ -127,10 +134,10 @@ FORM = {"widget": "kubernetes-resource", "source": {"apiVersion": "v1", "kind": 
 @pytest.mark.parametrize(
     "schema",
     [
-        pytest.param(SCHEMA, id="words of structural schemas"),
-        pytest.param({"$schema": "https://json-schema.org/draft/2020-12/schema", **SCHEMA}, id="with its dialect"),
-        pytest.param(of(a={"type": "string", "x-capsule-form": FORM}), id="hints at a property"),
-        pytest.param(of(a={"type": "array", "items": {"type": "string", "x-capsule-form": FORM}}), id="hints at the items"),
+        pytest.param(SCHEMA, id="structural schema keywords"),
+        pytest.param({"$schema": "https://json-schema.org/draft/2020-12/schema", **SCHEMA}, id="with $schema"),
+        pytest.param(of(a={"type": "string", "x-capsule-form": FORM}), id="form hints on a property"),
+        pytest.param(of(a={"type": "array", "items": {"type": "string", "x-capsule-form": FORM}}), id="form hints on the items"),
         pytest.param(of(a={"x-kubernetes-int-or-string": True}), id="int or string"),
         pytest.param({**of(a={"type": "string"}), "anyOf": [{"required": ["a"]}, {"maxProperties": 0}]}, id="alternatives"),
     ],
@@ -166,7 +173,7 @@ def test_structural_schema_is_accepted(schema: Any) -> None:
         pytest.param(
             of(a={"type": "string", "maxlength": 3}),
             "spec.paramSchema.properties[a].maxlength: unknown keyword: remove it, or correct its spelling",
-            id="a word of no dialect",
+            id="an unknown keyword",
         ),
         pytest.param(
             of(a={"type": ["string", "null"]}),
@@ -177,7 +184,7 @@ def test_structural_schema_is_accepted(schema: Any) -> None:
         pytest.param(
             of(a={"type": "integer", "exclusiveMinimum": 3}),
             "spec.paramSchema.properties[a].exclusiveMinimum: must be true or false: write the limit as minimum or maximum",
-            id="a bound of the newer dialect",
+            id="a numeric exclusiveMinimum",
         ),
         pytest.param(
             of(a={"type": "string", "maxLength": "3"}),
@@ -205,18 +212,18 @@ def test_structural_schema_is_accepted(schema: Any) -> None:
             {**of(a={"type": "string"}), "x-kubernetes-validations": [{"rule": "self.a == oldSelf.a"}]},
             "spec.paramSchema.x-kubernetes-validations[0].rule: parameters are immutable, so there is no oldSelf: "
             "write the rule over self",
-            id="a rule about a change",
+            id="a rule with oldSelf",
         ),
         pytest.param(
             {**of(a={"type": "string"}), "x-kubernetes-validations": [{"rule": "true", "optionalOldSelf": True}]},
             "spec.paramSchema.x-kubernetes-validations[0].optionalOldSelf: parameters are immutable, so there is no oldSelf: "
             "remove it",
-            id="a rule about what may have been",
+            id="a rule with optionalOldSelf",
         ),
         pytest.param(
             {"type": "object", "additionalProperties": False, params.schema_keywords.PRESERVE: True},
             "spec.paramSchema.x-kubernetes-preserve-unknown-fields: contradicts additionalProperties: remove one of them",
-            id="open and closed",
+            id="preserved unknown fields with additionalProperties false",
         ),
         pytest.param(
             of(a={"type": "string", "x-capsule-form": {**FORM, "colour": "red"}}),
@@ -231,7 +238,7 @@ def test_structural_schema_is_accepted(schema: Any) -> None:
         pytest.param(
             {"type": "object", "x-capsule-form": FORM},
             "spec.paramSchema.x-capsule-form: describes one parameter: move it to a property",
-            id="hints at no property",
+            id="form hints on the root",
         ),
     ],
 )

@@ -127,9 +127,9 @@ async def test_authenticated_user_is_recorded_and_signed_as_the_requester() -> N
     "forged",
     [
         pytest.param({"name": "bob", "type": "User", "uid": "u-bob", "groups": ["sre"]}, id="another person"),
-        pytest.param({"name": "copyhold", "type": "System"}, id="the manager"),
-        pytest.param({"name": "alice", "type": "User", "seal": {"key": "k", "signature": "s"}}, id="a seal"),
-        pytest.param("alice", id="no actor at all"),
+        pytest.param({"name": "copyhold", "type": "System"}, id="the type System"),
+        pytest.param({"name": "alice", "type": "User", "seal": {"key": "k", "signature": "s"}}, id="a signature"),
+        pytest.param("alice", id="a string instead of an object"),
     ],
 )
 async def test_a_forged_requester_is_overwritten(forged: Any) -> None:
@@ -156,25 +156,33 @@ NAMED_GLOBAL = {"template": {"kind": GLOBAL.kind, "name": "reader"}}
     ("templates", "wanted", "refused"),
     [
         pytest.param(
-            [], {}, (422, "template reader not found: there is no such ResourcePermitTemplate in namespace prod"), id="none"
+            [],
+            {},
+            (422, "template reader not found: there is no such ResourcePermitTemplate in namespace prod"),
+            id="no template",
         ),
         pytest.param(
             [ready(everywhere(), "*")],
             {},
             (422, "no such ResourcePermitTemplate in namespace prod"),
-            id="a global one is another",
+            id="only a global template has the name",
         ),
-        pytest.param([], NAMED_GLOBAL, (422, "there is no such GlobalResourcePermitTemplate"), id="no global one"),
+        pytest.param([], NAMED_GLOBAL, (422, "there is no such GlobalResourcePermitTemplate"), id="no global template"),
         pytest.param(
             [ready(local())], {"template": {"kind": "Secret", "name": "reader"}}, (422, "spec.template.kind"), id="kind"
         ),
-        pytest.param([ready(local())], {"template": None}, (422, "spec.template"), id="names none"),
-        pytest.param([local()], {}, (409, "template reader is not ready: the template has just been written"), id="unreported"),
+        pytest.param([ready(local())], {"template": None}, (422, "spec.template"), id="no template is named"),
+        pytest.param(
+            [local()],
+            {},
+            (409, "template reader is not ready: the template has just been written"),
+            id="a template without a status",
+        ),
         pytest.param(
             [{**ready(local()), "metadata": {**local()["metadata"], "generation": 4}}],
             {},
             (409, "template reader is not ready: the template has just been written"),
-            id="edited since",
+            id="a template with an outdated status",
         ),
         pytest.param(
             [
@@ -189,7 +197,7 @@ NAMED_GLOBAL = {"template": {"kind": GLOBAL.kind, "name": "reader"}}
             [{**ready(local()), "metadata": {**local()["metadata"], "deletionTimestamp": LATER}}],
             {},
             (409, "template reader is being deleted"),
-            id="going away",
+            id="a terminating template",
         ),
         pytest.param(
             [everywhere(**SELECTED)],
@@ -222,23 +230,26 @@ NAMED_GLOBAL = {"template": {"kind": GLOBAL.kind, "name": "reader"}}
             [ready(local(maxDuration="8h"))],
             {"duration": "0s"},
             (422, "requested duration 0s exceeds template maxDuration 8h"),
-            id="no end where there must be one",
+            id="an unlimited duration above maxDuration",
         ),
-        pytest.param([ready(local())], {"duration": "tomorrow"}, (422, "spec.duration"), id="no duration"),
+        pytest.param([ready(local())], {"duration": "tomorrow"}, (422, "spec.duration"), id="an invalid duration"),
         pytest.param(
             [ready(local())],
             {"startTime": "2026-08-31T10:00:00Z"},
             (422, "start time 2026-08-31T10:00:00Z must be in the future"),
-            id="now",
+            id="a start time that is not in the future",
         ),
         pytest.param(
-            [ready(local())], {"startTime": "tomorrow"}, (422, "spec.startTime: must be a time with its zone"), id="no time"
+            [ready(local())],
+            {"startTime": "tomorrow"},
+            (422, "spec.startTime: must be a time with its zone"),
+            id="an invalid start time",
         ),
         pytest.param(
             [ready(local(approvals={"auto": True, "conditions": ["requester.name == 'bob'", "'sre' in requester.groups"]}))],
             {},
             (403, "approval conditions not satisfied for template reader: none of the approval conditions were met"),
-            id="auto, and no condition holds",
+            id="auto, and no condition is true",
         ),
         pytest.param(
             [ready(local(approvals={"auto": True, "conditions": ["reviewer.name == 'bob'"]}))],
@@ -258,14 +269,14 @@ async def test_invalid_permit_is_refused(templates: list[Manifest], wanted: Mani
     [
         pytest.param([ready(everywhere(), "*")], NAMED_GLOBAL, id="global, everywhere"),
         pytest.param([ready(everywhere(**SELECTED), "dev", "prod")], NAMED_GLOBAL, id="global, selected"),
-        pytest.param([ready(local(maxDuration="8h"))], {"duration": "8h"}, id="as long as it may be"),
+        pytest.param([ready(local(maxDuration="8h"))], {"duration": "8h"}, id="the maximum duration"),
         pytest.param([ready(local(maxDuration="8h"))], {}, id="no duration named"),
-        pytest.param([ready(local())], {"duration": "52w", "startTime": LATER}, id="later"),
+        pytest.param([ready(local())], {"duration": "52w", "startTime": LATER}, id="a future start time"),
         pytest.param([ready(local(approvals={"auto": True}))], {}, id="auto"),
         pytest.param(
             [ready(local(approvals={"auto": True, "conditions": ["false", "'dev' in requester.groups"]}))],
             {},
-            id="auto, one holds",
+            id="auto, and one condition is true",
         ),
         pytest.param(
             [ready(local(approvals={"auto": True, "conditions": ["false", "!grants.allow('get', '', 'secrets')"]}))],
@@ -369,12 +380,14 @@ async def test_first_of_two_approvals_returns_a_warning() -> None:
 @pytest.mark.parametrize(
     ("reviewer", "required"),
     [
-        pytest.param(ALICE | {"groups": ["sre"]}, 1, id="who asked"),
-        pytest.param({"username": "alice@example.org", "uid": "u-alice", "groups": ["sre"]}, 1, id="who asked, by another name"),
-        pytest.param({"username": "alice", "groups": ["sre"]}, 1, id="who asked, without a UID"),
-        pytest.param(BOT, 1, id="an account in a group of approvers"),
-        pytest.param(BOB | {"groups": ["dev"]}, 1, id="somebody else"),
-        pytest.param({"username": "copyhold", "groups": []}, 1, id="a user who is called as the manager is"),
+        pytest.param(ALICE | {"groups": ["sre"]}, 1, id="the requester"),
+        pytest.param(
+            {"username": "alice@example.org", "uid": "u-alice", "groups": ["sre"]}, 1, id="the requester under another name"
+        ),
+        pytest.param({"username": "alice", "groups": ["sre"]}, 1, id="the requester without a UID"),
+        pytest.param(BOT, 1, id="a ServiceAccount in a group of approvers"),
+        pytest.param(BOB | {"groups": ["dev"]}, 1, id="an unlisted user"),
+        pytest.param({"username": "copyhold", "groups": []}, 1, id="a user named copyhold"),
     ],
 )
 async def test_requester_and_unlisted_users_cannot_approve(reviewer: Manifest, required: int) -> None:

@@ -142,7 +142,7 @@ def team(
     [
         pytest.param({"user": "a"}, id="text"),
         pytest.param({"share": 1.0, "user": "é \U0001f511 \u2028"}, id="a whole float, and text beyond ASCII"),
-        pytest.param({"share": 0.1, "more": {"a": [1, 2.5, None, True, {"b": ""}], "c": {}}}, id="more"),
+        pytest.param({"share": 0.1, "more": {"a": [1, 2.5, None, True, {"b": ""}], "c": {}}}, id="nested values"),
         pytest.param({"share": 1e21, "more": {"n": 12345678901234567}}, id="large numbers"),
         pytest.param({}, id="none"),
     ],

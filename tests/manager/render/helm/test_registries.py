@@ -46,7 +46,9 @@ async def test_wrong_login_for_a_registry_is_reported(charts: Charts, registry_h
     "challenge",
     [
         pytest.param('bearer Realm="{realm}",service=registry', id="without quotes"),
-        pytest.param('Bearer realm="{realm}",service="registry"\r\nWWW-Authenticate: Basic realm="registry"', id="two of them"),
+        pytest.param(
+            'Bearer realm="{realm}",service="registry"\r\nWWW-Authenticate: Basic realm="registry"', id="two challenges"
+        ),
     ],
 )
 async def test_authentication_challenge_is_parsed_in_every_form(charts: Charts, registry_host: Serve, challenge: str) -> None:

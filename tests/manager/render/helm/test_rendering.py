@@ -229,8 +229,8 @@ MANY = chart(files={f"f/{number}": "" for number in range(60)})
         pytest.param(BOMB, "unpacks to more than 2097152 bytes", id="large"),
         pytest.param(NESTED, "unpacks to more than 2097152 bytes", id="large inside"),
         pytest.param(MANY, "more than 50 files", id="many"),
-        pytest.param(b"<html>not found</html>", "not a chart archive", id="a page"),
-        pytest.param(chart()[:-20], "not a chart archive", id="cut"),
+        pytest.param(b"<html>not found</html>", "not a chart archive", id="an HTML page"),
+        pytest.param(chart()[:-20], "not a chart archive", id="truncated"),
     ],
 )
 async def test_archive_is_checked_before_helm_gets_it(

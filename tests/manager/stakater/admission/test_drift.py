@@ -30,7 +30,7 @@ def world(named: Manifest, home: str) -> Objects:
     ("named", "home"),
     [
         pytest.param({"name": "app", "namespace": "platform"}, "platform", id="another namespace"),
-        pytest.param({"name": "app"}, "team-a", id="none: that of the instance"),
+        pytest.param({"name": "app"}, "team-a", id="the instance's namespace by default"),
     ],
 )
 async def test_template_is_read_from_the_namespace_in_the_reference(named: Manifest, home: str) -> None:

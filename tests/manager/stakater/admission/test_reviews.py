@@ -53,15 +53,15 @@ GOING = {"deletionTimestamp": "now"}
 @pytest.mark.parametrize(
     ("old", "new", "says"),
     [
-        pytest.param(None, ("there", {}), "", id="its Template is there"),
-        pytest.param(None, ("missing", {}), "there is no Template missing", id="it is not"),
-        pytest.param(None, ("going", {}), "Template going is being deleted: name another one", id="it is going"),
-        pytest.param(None, (None, {}), "spec.template is missing", id="none is named"),
-        pytest.param(("there", {}), ("other", {}), "spec.template is immutable, and is there", id="another one"),
-        pytest.param(("there", {}), (None, {}), "spec.template is immutable, and is there", id="none any more"),
-        pytest.param((None, {}), ("there", {}), "", id="one, where none was named"),
-        pytest.param(("missing", {}), ("missing", {"labels": {}}), "", id="its metadata, whatever became of the Template"),
-        pytest.param(("missing", {}), ("other", GOING), "", id="it is being deleted itself"),
+        pytest.param(None, ("there", {}), "", id="the Template exists"),
+        pytest.param(None, ("missing", {}), "there is no Template missing", id="the Template is missing"),
+        pytest.param(None, ("going", {}), "Template going is being deleted: name another one", id="the Template is terminating"),
+        pytest.param(None, (None, {}), "spec.template is missing", id="no Template is named"),
+        pytest.param(("there", {}), ("other", {}), "spec.template is immutable, and is there", id="the Template is changed"),
+        pytest.param(("there", {}), (None, {}), "spec.template is immutable, and is there", id="the Template name is removed"),
+        pytest.param((None, {}), ("there", {}), "", id="the Template name is added"),
+        pytest.param(("missing", {}), ("missing", {"labels": {}}), "", id="a metadata change with a missing Template"),
+        pytest.param(("missing", {}), ("other", GOING), "", id="the instance is terminating"),
     ],
 )
 async def test_instance_is_validated_against_its_template(

@@ -45,7 +45,7 @@ async def test_copy_has_the_name_type_and_content_of_its_source(bench: Bench) ->
 @pytest.mark.parametrize(
     ("kept", "kind", "said"),
     [
-        pytest.param(None, Blocked, "does not exist: create it", id="not there"),
+        pytest.param(None, Blocked, "does not exist: create it", id="the source is missing"),
         pytest.param(Forbidden("may not get secrets: ask for it"), Forbidden, "may not get secrets: ask for it", id="forbidden"),
         pytest.param(Unavailable("timeout", retry_after=3), Unavailable, "timeout", id="no answer"),
     ],

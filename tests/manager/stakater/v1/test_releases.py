@@ -98,7 +98,7 @@ async def test_an_instance_does_not_choose_the_secret_that_is_read(bench: Bench)
             Reason.HELM_FAILED,
             "chart.repository.password: Secret copyhold-system/keys is in the controller's namespace, which Templates "
             "cannot read: move it to another namespace",
-            id="the manager's own namespace",
+            id="the controller's namespace",
         ),
     ],
 )

@@ -71,7 +71,7 @@ data:
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        pytest.param("a: {{ .Nope }}", Reason.GOTEMPLATE_FAILED, id="a field that nobody declares"),
+        pytest.param("a: {{ .Nope }}", Reason.GOTEMPLATE_FAILED, id="an undeclared field"),
         pytest.param("a: {{ .TENANT }}", Reason.GOTEMPLATE_FAILED, id="the tenant of a namespace without one"),
         pytest.param("a: {{", Reason.GOTEMPLATE_FAILED, id="no template"),
         pytest.param('{{ env "HOME" }}', Reason.GOTEMPLATE_FAILED, id="the environment"),

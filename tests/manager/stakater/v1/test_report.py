@@ -75,7 +75,7 @@ HOME = frozenset({"build"})
     [
         pytest.param(stand(single(), target(), units=HOME), ("Deployed", ""), id="applied"),
         pytest.param(stand(single(), units=HOME), ("Deployed", ""), id="nothing to apply"),
-        pytest.param(stand(single(), target(), units=HOME, working=True), ("", ""), id="the first pass works"),
+        pytest.param(stand(single(), target(), units=HOME, working=True), ("", ""), id="the first reconcile is running"),
         pytest.param(
             stand(single(), units=HOME, problems=(UnitProblem("build", UNRESOLVED),)),
             ("Failed", "ErrorReplaceParameters"),
@@ -108,7 +108,7 @@ HOME = frozenset({"build"})
         pytest.param(
             stand(single(), ill(), units=HOME, leaving=frozenset({ill().key})), ("Failed", "DisposalFailed"), id="a removal"
         ),
-        pytest.param(stand(single(), hold=HELD), ("Failed", "AccountMissing"), id="held"),
+        pytest.param(stand(single(), hold=HELD), ("Failed", "AccountMissing"), id="blocked"),
     ],
 )
 def test_instance_is_deployed_failed_or_without_a_state(standing: StatusInput, expected: tuple[str, str]) -> None:
@@ -137,10 +137,10 @@ DEPLOYED: Manifest = {
 @pytest.mark.parametrize(
     "trouble",
     [
-        pytest.param({"hold": HELD}, id="no account"),
-        pytest.param({"hold": Unavailable("timeout")}, id="nobody's fault"),
-        pytest.param({"working": True}, id="working"),
-        pytest.param({"units": frozenset[str]()}, id="its namespace is going away"),
+        pytest.param({"hold": HELD}, id="no ServiceAccount"),
+        pytest.param({"hold": Unavailable("timeout")}, id="a transient error"),
+        pytest.param({"working": True}, id="reconciling"),
+        pytest.param({"units": frozenset[str]()}, id="its namespace is terminating"),
     ],
 )
 def test_deployed_instance_without_sync_stays_deployed(trouble: dict[str, Any]) -> None:
@@ -315,7 +315,7 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
     [
         pytest.param({}, id="success"),
         pytest.param({"problems": (UnitProblem("build", UNMAPPED),)}, id="failure"),
-        pytest.param({"hold": HELD}, id="held"),
+        pytest.param({"hold": HELD}, id="blocked"),
     ],
 )
 def test_second_reconcile_produces_the_same_status(parent: Parent, rest: dict[str, Any]) -> None:

@@ -36,11 +36,11 @@ def leaving(group: str = V1, *finalizers: str) -> Manifest:
     ("found", "used", "expected"),
     [
         pytest.param(template(), False, ["f"], id="new"),
-        pytest.param(template(), True, ["f"], id="new and named"),
-        pytest.param(leaving(V1, "f"), True, None, id="going and named"),
-        pytest.param(leaving(V1, "f"), False, [], id="going"),
-        pytest.param(leaving(V1, "other", "f"), False, ["other"], id="going, and kept by another"),
-        pytest.param(leaving(V1, "other"), False, None, id="going, and ours is off"),
+        pytest.param(template(), True, ["f"], id="new and in use"),
+        pytest.param(leaving(V1, "f"), True, None, id="terminating and in use"),
+        pytest.param(leaving(V1, "f"), False, [], id="terminating"),
+        pytest.param(leaving(V1, "other", "f"), False, ["other"], id="terminating, with another finalizer"),
+        pytest.param(leaving(V1, "other"), False, None, id="terminating, without Copyhold's finalizer"),
     ],
 )
 def test_finalizer_stays_until_no_instance_uses_the_template(found: Manifest, used: bool, expected: list[str] | None) -> None:

@@ -80,10 +80,10 @@ async def test_values_that_are_not_a_mapping_fail_before_the_pull(
     ("data", "expected"),
     [
         pytest.param({"username": "u", "password": "p"}, ("u", "p", b""), id="user and password"),
-        pytest.param({"username": "u\n", "password": "p\n"}, ("u", "p", b""), id="with an end of line"),
-        pytest.param({"username": "u", "token": "t"}, ("u", "t", b""), id="a token is a password"),
-        pytest.param({"username": "u", "password": "p", "token": "t"}, ("u", "p", b""), id="a password is none"),
-        pytest.param({"_dockerconfigjson": "{}"}, ("", "", b"{}"), id="a login of docker"),
+        pytest.param({"username": "u\n", "password": "p\n"}, ("u", "p", b""), id="with a trailing newline"),
+        pytest.param({"username": "u", "token": "t"}, ("u", "t", b""), id="a token is used as the password"),
+        pytest.param({"username": "u", "password": "p", "token": "t"}, ("u", "p", b""), id="the password wins over a token"),
+        pytest.param({"_dockerconfigjson": "{}"}, ("", "", b"{}"), id="a Docker config"),
         pytest.param({"username": "u", "password": "p", "_dockerconfigjson": "{}"}, ("u", "p", b"{}"), id="both"),
     ],
 )

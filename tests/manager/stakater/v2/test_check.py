@@ -32,7 +32,9 @@ async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
     [
         pytest.param(template(POD, NAME), TemplateVerdict(dry_run=""), id="it renders (B1)"),
         pytest.param(
-            template(POD, OPEN, {"name": "port", "value": 1}), TemplateVerdict(open_parameters=("name",)), id="one is open (B4)"
+            template(POD, OPEN, {"name": "port", "value": 1}),
+            TemplateVerdict(open_parameters=("name",)),
+            id="a parameter has no value (B4)",
         ),
         pytest.param(
             template("{{ if }}", OPEN),
@@ -122,7 +124,7 @@ VALUES = "name: {{ .parameters.name }}"
                 invalid="helm.valuesTemplate: must be a YAML mapping, but is a list: write `name: value` pairs", bad_values=True
             ),
             (0, []),
-            id="values that are no mapping: not even pulled",
+            id="values that are not a mapping prevent the pull",
         ),
         pytest.param(
             template(None, OPEN, helm=helm(valuesTemplate="{{ if }}")),
@@ -136,14 +138,14 @@ VALUES = "name: {{ .parameters.name }}"
             Recorder(problem=RepositoryUnreachable("failed to pull chart nginx 18.1.0: no answer")),
             TemplateVerdict(source="source access failed: failed to pull chart nginx 18.1.0: no answer"),
             (1, []),
-            id="nobody answers",
+            id="the repository is unreachable",
         ),
         pytest.param(
             template(None, helm=helm()),
             Recorder(text="a: 1"),
             TemplateVerdict(source="", dry_run="helm, line 1: apiVersion and kind must be strings that are not empty"),
             (1, [""]),
-            id="what it renders are no manifests",
+            id="the output is not a manifest",
         ),
     ],
 )

@@ -72,7 +72,7 @@ async def test_plan_is_accepted_if_all_dry_runs_pass() -> None:
         pytest.param(Invalid(Reason.INVALID, "data.a: must be a string"), Invalid, id="a schema error"),
         pytest.param(Blocked(Reason.REFUSED, "a webhook says no"), Blocked, id="a policy"),
         pytest.param(Unavailable("busy"), Unavailable, id="a server that is busy"),
-        pytest.param(Gone("namespaces x not found", what="namespace"), Blocked, id="a namespace that nobody has made"),
+        pytest.param(Gone("namespaces x not found", what="namespace"), Blocked, id="a missing namespace"),
     ],
 )
 async def test_one_refusal_fails_the_whole_plan(problem: Problem, class_: type[Problem]) -> None:

@@ -87,7 +87,7 @@ async def test_resolved_parameter_has_its_source(bench: Make) -> None:
             instance(),
             Reason.NAMESPACE_NOT_PERMITTED,
             "Namespace team-a is not permitted to instantiate Template foo/app. Check Template's targetNamespaces configuration",
-            id="not allowed here",
+            id="the namespace is not allowed",
         ),
         pytest.param(
             template("{{ nonsense", {"name": "a", "required": True}),
@@ -115,7 +115,7 @@ async def test_resolved_parameter_has_its_source(bench: Make) -> None:
             instance(),
             Reason.TEMPLATE_EXECUTION_FAILED,
             'template: gotemplate:1:17: executing "gotemplate" at <.parameters.nope>: map has no entry for key "nope"',
-            id="nobody declares it",
+            id="an undeclared parameter",
         ),
         pytest.param(
             template("just words"),
@@ -195,10 +195,12 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
     ("objects", "parameter", "expected"),
     [
         pytest.param([secret("db", password="p")], reference(secretKeyRef=KEY), "p", id="a Secret, decoded (B8)"),
-        pytest.param([secret("db", password="")], reference(secretKeyRef=KEY, default="changeme"), "", id="empty is found (B11)"),
+        pytest.param(
+            [secret("db", password="")], reference(secretKeyRef=KEY, default="changeme"), "", id="an empty value is used (B11)"
+        ),
         pytest.param([], reference(secretKeyRef=KEY, default="changeme"), "changeme", id="no Secret (B11)"),
         pytest.param([secret("db")], reference(secretKeyRef=KEY, default="changeme"), "changeme", id="no such key (B11)"),
-        pytest.param([secret("db", password=b"\xff")], reference(secretKeyRef=KEY, default="d"), "d", id="no text"),
+        pytest.param([secret("db", password=b"\xff")], reference(secretKeyRef=KEY, default="d"), "d", id="not UTF-8"),
         pytest.param([config_map("db", password="p")], reference(configMapKeyRef=KEY), "p", id="a ConfigMap"),
         pytest.param(
             [config_map("db", "team-b", password="b")],
@@ -222,12 +224,12 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
             [INGRESS],
             reference(objectFieldRef={**WEB, "jsonPath": ".status.loadBalancer.ingress[0].ports"}),
             [{"port": 80}],
-            id="a list is one",
+            id="a list stays a list",
         ),
         pytest.param(
             [INGRESS], reference(objectFieldRef={**WEB, "jsonPath": ".status.none"}, default="d"), "d", id="no such field"
         ),
-        pytest.param([config_map("a")], reference(objectFieldRef=NAMES), ["a"], id="one object is a list (B10)"),
+        pytest.param([config_map("a")], reference(objectFieldRef=NAMES), ["a"], id="a single match is still a list (B10)"),
         pytest.param(
             [config_map("b"), config_map("c", "team-b"), config_map("a")],
             reference(objectFieldRef=NAMES),
@@ -271,7 +273,7 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
             [],
             reference(objectFieldRef={"apiVersion": "acme.dev/v1", "kind": "Widget", "jsonPath": ".items"}, default="d"),
             "d",
-            id="a kind that nobody knows",
+            id="an unknown kind",
         ),
     ],
 )

@@ -91,7 +91,7 @@ def test_deployed_namespace_is_frozen_before_the_watch_event_arrives(stage: Temp
 
 
 @GROUPS
-@pytest.mark.parametrize("running", [True, False], ids=["while it runs", "while it does not"])
+@pytest.mark.parametrize("running", [True, False], ids=["controller running", "controller stopped"])
 def test_recreated_namespace_gets_its_objects_again(stage: TemplateStage, group: str, running: bool) -> None:
     manager = stage.manager()
     place = stage.namespace("again", mark=stage.mark)

@@ -8,7 +8,7 @@ from tests.support.api import ref
 from tests.support.interleaving import Interleaved
 from tests.support.templates import TemplateStage, labelled
 
-SHARING = pytest.mark.parametrize("shared", [False, True], ids=["each its own", "and what all have"])
+SHARING = pytest.mark.parametrize("shared", [False, True], ids=["namespaced targets", "with a shared target"])
 
 
 @SHARING

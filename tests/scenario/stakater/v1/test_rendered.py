@@ -100,7 +100,7 @@ data:
     ("text", "reason"),
     [
         pytest.param("a: {{ .Nope }}", "ErrorRenderingGoTemplate", id="does not execute"),
-        pytest.param("a: [", "ErrorParsingGoTemplate", id="executes to no YAML"),
+        pytest.param("a: [", "ErrorParsingGoTemplate", id="renders invalid YAML"),
     ],
 )
 def test_failed_go_template_reports_the_stage(stage: TemplateStage, text: str, reason: str) -> None:

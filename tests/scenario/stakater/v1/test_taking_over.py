@@ -45,7 +45,7 @@ def test_object_is_managed_once_sync_is_on_and_deleted_when_its_namespace_leaves
     stage.gone(target)
 
 
-@pytest.mark.parametrize("running", [True, False], ids=["while we run", "before we ran"])
+@pytest.mark.parametrize("running", [True, False], ids=["after the takeover", "before the takeover"])
 def test_frozen_object_is_deleted_when_its_namespace_leaves(stage: TemplateStage, running: bool) -> None:
     many, target, space = made_by_the_original(stage)
     owner = target["metadata"]["ownerReferences"][0]

@@ -45,7 +45,7 @@ def test_keep_leaves_the_objects_of_an_instance(server: Access, stage: TemplateS
     assert not holders(live)
 
 
-@pytest.mark.parametrize("many", [False, True], ids=["of one namespace", "of many"])
+@pytest.mark.parametrize("many", [False, True], ids=["a namespaced instance", "a cluster-wide instance"])
 def test_keep_leaves_the_objects_that_template_operator_created(server: Access, stage: TemplateStage, many: bool) -> None:
     """Frozen objects are in no inventory, but they still have the instance as their controller."""
     template = stage.template("settings", config_map("settings", {"a": "1"}))

@@ -24,7 +24,9 @@ def _nothing(_resource: Resource, _event: Event) -> bool:
     return False
 
 
-@pytest.mark.parametrize("unseen", [_nothing, _a_namespace_that_was_made], ids=["that is seen", "that no watch has shown yet"])
+@pytest.mark.parametrize(
+    "unseen", [_nothing, _a_namespace_that_was_made], ids=["namespace in the cache", "namespace not in the cache yet"]
+)
 def test_namespace_and_its_content_are_created_and_deleted_together(stage: TemplateStage, unseen: Unseen) -> None:
     """A dry run is impossible in a namespace that does not exist, so the namespace is created first."""
     stage.wrapped_manager(partial(LaggingWatches, unseen=unseen))

@@ -209,7 +209,9 @@ def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None
 @pytest.mark.parametrize(
     ("text", "parameters", "reason"),
     [
-        pytest.param(TEXT + "{{ fail .parameters.a }}", PARAMETERS, "TemplateExecutionFailed", id="words of the template"),
+        pytest.param(
+            TEXT + "{{ fail .parameters.a }}", PARAMETERS, "TemplateExecutionFailed", id="a fail message of the template"
+        ),
         pytest.param(TEXT + "{{ atoi .parameters.a | add1 | fail }}", PARAMETERS, "TemplateExecutionFailed", id="an argument"),
         pytest.param("a: {\n{{ .parameters.a }}", PARAMETERS, "TemplateExecutionFailed", id="YAML that cannot be read"),
         pytest.param(TEXT, [{"name": "a", "type": "number"}], "InvalidParameter", id="another type"),
@@ -217,7 +219,10 @@ def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None
         pytest.param(REFUSED, PARAMETERS, "ApplyFailed", id="a value that the API server refuses"),
         pytest.param(settings("'{{ .parameters.a }}!'"), PARAMETERS, "ApplyFailed", id="a name"),
         pytest.param(
-            settings("'{{ .parameters.a }}'", namespace="copyhold-system"), PARAMETERS, "TemplateExecutionFailed", id="a place"
+            settings("'{{ .parameters.a }}'", namespace="copyhold-system"),
+            PARAMETERS,
+            "TemplateExecutionFailed",
+            id="a forbidden namespace",
         ),
     ],
 )

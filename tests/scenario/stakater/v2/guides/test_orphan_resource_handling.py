@@ -70,11 +70,9 @@ def test_case_b27_a_dropped_object_is_deleted_after_the_others_are_applied(stage
         pytest.param(
             documents(settings("two"), "apiVersion: example.com/v1\nkind: Nothing\nmetadata: {name: bad}\n"),
             {"Applied": ("False", "ApplyFailed")},
-            id="a kind that nobody serves",
+            id="an unknown kind",
         ),
-        pytest.param(
-            documents(settings("two"), settings("UPPER")), {"Applied": ("False", "ApplyFailed")}, id="a name that is none"
-        ),
+        pytest.param(documents(settings("two"), settings("UPPER")), {"Applied": ("False", "ApplyFailed")}, id="an invalid name"),
     ],
 )
 def test_case_b28_a_broken_template_changes_no_object(
