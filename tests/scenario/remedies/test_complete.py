@@ -24,7 +24,7 @@ FOLLOWED = {
     "remedies/test_blocked.py::test_a_target_without_server_side_apply_is_removed": "ApplyUnsupported",
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
     "permits/test_acceptance_c.py::test_10_4_18_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
-    "permits/test_attacks_meanwhile.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
+    "permits/test_attacks_after_approval.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
     "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
     "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": "TemplateContextFailed",
     "permits/test_runners.py::test_created_permit_reports_a_missing_runner_and_continues_after_the_fix": "ImpersonationFailed",
@@ -38,8 +38,8 @@ FOLLOWED = {
     "stakater/test_remedies.py::test_the_advice_to_an_instance_works": (
         "InvalidParameter OverrideNotAllowed ParameterResolutionFailed InvalidDeletionPolicy NamespaceSelectorMatchedZero"
     ),
-    "stakater/v1/test_mapped.py::test_missing_source_is_copied_once_it_is_created": "ErrorMappingResources",
-    "stakater/v1/test_rendered.py::test_instance_recovers_when_a_missing_namespace_label_is_added": "ErrorReplaceParameters",
+    "stakater/v1/test_mappings.py::test_missing_source_is_copied_once_it_is_created": "ErrorMappingResources",
+    "stakater/v1/test_rendering.py::test_instance_recovers_when_a_missing_namespace_label_is_added": "ErrorReplaceParameters",
     "stakater/v1/test_statuses.py::test_instance_waits_for_a_template_that_is_created_later": "TemplateNotFound",
     "stakater/v2/guides/test_deploying_private_helm_charts.py::"
     "test_the_advice_for_a_chart_that_cannot_be_pulled_works": "RepositoryUnreachable",
@@ -50,7 +50,9 @@ FOLLOWED = {
     "test_lifecycle_page_a_template_stays_while_three_instances_refer_to_it": "DeletionBlocked",
     "stakater/v2/test_parameters.py::"
     "test_a_refused_instance_is_admitted_when_its_namespace_gets_the_label": "NamespaceNotPermitted",
-    "stakater/v2/test_reading.py::test_named_service_account_reads_the_sources": "ServiceAccountNotFound ParameterAccessDenied",
+    "stakater/v2/test_parameter_sources.py::test_named_service_account_reads_the_sources": (
+        "ServiceAccountNotFound ParameterAccessDenied"
+    ),
 }
 """Tests below `tests/scenario`. Each follows at least one alternative."""
 

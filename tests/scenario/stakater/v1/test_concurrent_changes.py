@@ -3,7 +3,7 @@
 import pytest
 
 from policy.stakater.v1status import V1State
-from tests.scenario.stakater.v1.test_leaving import SETTINGS, at, role
+from tests.scenario.stakater.v1.test_cleanup import SETTINGS, at, role
 from tests.support.api import ref
 from tests.support.interleaving import Interleaved
 from tests.support.templates import TemplateStage, labelled

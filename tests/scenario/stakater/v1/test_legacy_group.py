@@ -1,4 +1,4 @@
-"""The legacy API group tenantoperator.stakater.com, as documented (cases L1 to L3; L4 is in test_leaving)."""
+"""The legacy API group tenantoperator.stakater.com, as documented (cases L1 to L3; L4 is in test_cleanup)."""
 
 from apis.stakater import VERSION
 from tests.scenario.stakater.v1.published import CIDR, CIDR_PARAMETER, deny_cross_traffic, pull_secret
