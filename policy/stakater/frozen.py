@@ -16,8 +16,8 @@ def frozen_namespaces(
 ) -> frozenset[str]:
     """The units whose targets are left unchanged. Nothing is rendered, planned or repaired in them.
 
-    A v1 or legacy instance without `sync` is frozen in each namespace that is Deployed (specification, 2.4 and 2.5). A v2
-    instance is frozen after one successful apply, while its Template's drift mode is off (4.10). If the Template is missing, the
+    A v1 or legacy instance without `sync` is frozen in each namespace that is Deployed. A v2
+    instance is frozen after one successful apply, while its Template's drift mode is off. If the Template is missing, the
     mode is unknown, so nothing is frozen and nothing is rendered.
 
     The caller must exclude the units that are no longer selected, because their targets are pruned. `spaces` has the existing

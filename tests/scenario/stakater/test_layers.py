@@ -1,5 +1,6 @@
 """The layering also applies at run time, to callbacks and registered reconcilers that import contracts cannot check."""
 
+import gc
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -45,6 +46,7 @@ def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operato
 
     async def trace(controller: Controller) -> None:
         await controller.idle()
+        gc.collect()  # closing an unfinished generator of an earlier test would count as a call
         sys.setprofile(note)
 
     async def stop_tracing(_controller: Controller) -> None:
