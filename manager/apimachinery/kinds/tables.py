@@ -29,10 +29,6 @@ def custom(columns: Sequence[TableColumn], obj: Manifest, now: datetime) -> list
     ]
 
 
-def _found(column: TableColumn, obj: Manifest, now: datetime) -> Any:
-    return _cell(column, jsonpath.parse(column.path).find(obj), now)
-
-
 def _cell(column: TableColumn, found: list[Any], now: datetime) -> Any:
     if not found:
         return None
