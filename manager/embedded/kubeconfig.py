@@ -52,7 +52,7 @@ def write(path: Path, config: Manifest) -> None:
 def check(path: Path) -> None:
     """Raise Invalid if the path exists and is not the kubeconfig of an embedded cluster."""
     if path.exists() and not _is_embedded_kubeconfig(path):
-        why = "holds something else than a kubeconfig of an embedded cluster, and would be overwritten"
+        why = "is not the kubeconfig of an embedded cluster, and would be overwritten"
         raise _invalid(f"{path}: {why}: name another place with --kubeconfig FILE")
 
 

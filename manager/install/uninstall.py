@@ -222,7 +222,7 @@ def _stuck_problem(parent: Parent) -> Problem:
 def _state(parent: Parent) -> str:
     finalizers = ", ".join(parent.finalizers) or "none"
     ready = [one.get("message") for one in parent.status.get("conditions") or () if one.get("type") == "Ready"]
-    return f"{parent} says: {(ready or [''])[0] or 'nothing'} (finalizers: {finalizers})"
+    return f"{parent} reports: {(ready or [''])[0] or 'no Ready message'} (finalizers: {finalizers})"
 
 
 # --keep

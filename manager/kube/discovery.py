@@ -67,7 +67,7 @@ def _groups(document: bytes) -> list[dict[str, Any]]:
     try:
         found = orjson.loads(document)
     except orjson.JSONDecodeError as error:
-        raise Unavailable("discovery: the answer is not JSON") from error
+        raise Unavailable("discovery: the response is not JSON") from error
     if not isinstance(found, dict) or found.get("kind") != "APIGroupDiscoveryList":
         raise Unavailable("discovery: the server does not support aggregated discovery (Kubernetes 1.26 and later do)")
     groups: list[dict[str, Any]] = found.get("items") or []

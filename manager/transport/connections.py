@@ -151,13 +151,15 @@ class Connection(asyncio.Protocol):
         try:
             self._parser.feed_data(data)
         except (HttpParserError, HttpParserUpgrade) as error:
-            self._fail(self._broken(f"the answer is not HTTP/1.1: {error}"))
+            self._fail(self._broken(f"the response is not HTTP/1.1: {error}"))
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.alive = False
         self._parser = None  # break the reference cycle with the parser
         if self._answered:
-            self._fail(Interrupted(f"{self._label}: the connection was cut in the middle of the answer", maybe_done=self._write))
+            self._fail(
+                Interrupted(f"{self._label}: the connection was cut in the middle of the response", maybe_done=self._write)
+            )
         else:
             self._fail(Dropped(str(exc) if exc else "closed by the server"))
         self._pool.lost(self)
@@ -263,7 +265,7 @@ class Lines(asyncio.Protocol):
         try:
             self._parser.feed_data(data)
         except (HttpParserError, HttpParserUpgrade) as error:
-            self._end(Unavailable(f"{self.what}: the answer is not HTTP/1.1: {error}"))
+            self._end(Unavailable(f"{self.what}: the response is not HTTP/1.1: {error}"))
         self._ahead = min(
             max(self._ahead - (self._last_data_at - before) * BUSY_RATE, 0) + len(self.lines) - lines, 2 * BUSY_LINES
         )

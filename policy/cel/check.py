@@ -218,7 +218,7 @@ def _plain_or_optional(checker: Checker, node: Node, *, optional: bool) -> Type:
         return kind
     inner = checker.variable()
     if not checker.matches(kind, types.optional_of(inner)):
-        return checker.refuse(f"after `?` stands an optional value, and this is of type {checker.resolved(kind)}", node.at)
+        return checker.refuse(f"the value after `?` must be optional, but this is of type {checker.resolved(kind)}", node.at)
     return checker.resolved(inner)
 
 
@@ -239,7 +239,9 @@ def _map(checker: Checker, node: MapOf) -> Type:
     for entry in node.entries:
         key = checker.visit(entry.key)
         if checker.resolved(key) not in (*KEYS, DYN, types.ERROR) and not checker.resolved(key).variable:
-            checker.refuse(f"a key is a bool, int, uint or string, and this is of type {checker.resolved(key)}", entry.key.at)
+            checker.refuse(
+                f"a key must be a bool, int, uint or string, but this is of type {checker.resolved(key)}", entry.key.at
+            )
         keys = _common_type(checker, keys, key)
         value = _plain_or_optional(checker, entry.value, optional=entry.optional)
         values = _common_type(checker, values, value)
@@ -266,7 +268,7 @@ def _loop(checker: Checker, node: Loop) -> Type:
             return types.map_of(key, body)
     entry = types.map_of(checker.variable(), checker.variable())
     if not checker.matches(body, entry):
-        return checker.refuse(f"`transformMapEntry` makes entries of maps, and this is of type {body}", node.body.at)
+        return checker.refuse(f"`transformMapEntry` must produce a map, but this is of type {body}", node.body.at)
     return checker.resolved(entry)
 
 
@@ -281,7 +283,7 @@ def _iteration_types(checker: Checker, over: Type, node: Loop) -> tuple[Type, Ty
         case Type("map", (key, value)):
             return key, value
     if over not in (DYN, types.ERROR):
-        checker.refuse(f"`{node.kind}` goes over a list or a map, and this is of type {over}", node.over.at)
+        checker.refuse(f"`{node.kind}` requires a list or a map, but this is of type {over}", node.over.at)
     return DYN, DYN
 
 
@@ -296,14 +298,14 @@ def _optional_map(checker: Checker, node: OptionalMap) -> Type:
     target = checker.visit(node.target)
     name = "optFlatMap" if node.flat else "optMap"
     if not checker.matches(target, types.optional_of(inner)):
-        checker.refuse(f"`{name}` is called on an optional value, and this is of type {checker.resolved(target)}", node.at)
+        checker.refuse(f"`{name}` must be called on an optional value, but this is of type {checker.resolved(target)}", node.at)
     with checker.scope(node, (node.variable, checker.resolved(inner))):
         body = checker.visit(node.body)
     if not node.flat:
         return types.optional_of(body)
     outcome = types.optional_of(checker.variable())
     if not checker.matches(body, outcome):
-        return checker.refuse(f"`optFlatMap` makes an optional value, and this is of type {body}", node.body.at)
+        return checker.refuse(f"`optFlatMap` must produce an optional value, but this is of type {body}", node.body.at)
     return checker.resolved(outcome)
 
 

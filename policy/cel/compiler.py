@@ -345,7 +345,7 @@ def _choice(compiler: Compiler, node: Choice) -> Closure:
     return run
 
 
-NO_OPTIONAL = "no such overload: what stands after `?` is not a valid optional value"
+NO_OPTIONAL = "no such overload: the value after `?` is not optional"
 
 
 def _list(compiler: Compiler, node: ListOf) -> Closure:
@@ -447,7 +447,7 @@ def _optional_map(compiler: Compiler, node: OptionalMap) -> Closure:
     def run(frame: Frame) -> Any:
         value = target(frame)
         if type(value) is not Optional:
-            raise source.error(f"no such overload: `{name}` is called on an optional value", at)
+            raise source.error(f"no such overload: `{name}` must be called on an optional value", at)
         if not value.present:
             return ABSENT
         frame[slot] = value.value
@@ -455,7 +455,7 @@ def _optional_map(compiler: Compiler, node: OptionalMap) -> Closure:
         if not flat:
             return Optional(True, result)
         if type(result) is not Optional:
-            raise source.error("no such overload: `optFlatMap` makes an optional value", at)
+            raise source.error("no such overload: `optFlatMap` must produce an optional value", at)
         return result
 
     return run

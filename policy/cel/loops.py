@@ -38,7 +38,7 @@ def ranged(parts: Parts) -> Range:
             if pairs:
                 return [(key_of(key), value[key]) for key in value]
             return [key_of(key) if type(key) is Key else key for key in value]
-        raise fail("no such overload: a comprehension goes over a list or a map")
+        raise fail("no such overload: a comprehension requires a list or a map")
 
     return run
 
@@ -180,7 +180,7 @@ def entered(parts: Parts) -> Closure:
         for _ in steps(frame):
             entries = body(frame)
             if not isinstance(entries, Mapping):
-                raise fail("no such overload: an entry is a map")
+                raise fail("no such overload: an entry must be a map")
             budget.charge(len(entries))
             for key in entries:
                 if key in made:

@@ -30,7 +30,7 @@ def _first_mismatch(column: Iterable[tuple[Node, Type]]) -> Iterator[ParseError]
     for node, kind in column:
         before = before or kind
         if kind != before:
-            message = f"this is of type {kind}, and what stands before it of type {before}: make all of them dyn()"
+            message = f"this is of type {kind}, but an earlier element is of type {before}: make all of them dyn()"
             yield ParseError(message, node.at)
             return
 

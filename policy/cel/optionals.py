@@ -37,7 +37,7 @@ def _require_value(value: Optional) -> Any:
 def _unwrap_all(budget: Budget, items: list[Any]) -> list[Any]:
     budget.charge(len(items))
     if not all(isinstance(item, Optional) for item in items):
-        raise CelError("no such overload: a list that is unwrapped holds optional values")
+        raise CelError("no such overload: only a list of optional values can be unwrapped")
     return [item.value for item in items if item.present]
 
 

@@ -262,7 +262,7 @@ class Parser:
             value, kind = LITERALS[token.text]
             return Constant(self.fresh(), token.at, value, kind)
         if token.text in RESERVED:
-            raise ParseError(f"`{token.text}` is a reserved word and no name", token.at)
+            raise ParseError(f"`{token.text}` is a reserved word and cannot be used as a name", token.at)
         if self._ahead.kind == "(":
             return self._call(token, None)
         return Name(self.fresh(), token.at, token.text)

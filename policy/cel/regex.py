@@ -45,7 +45,7 @@ def _compile(text: str, groups: bool) -> Any:
     import re2  # type: ignore[import-untyped]  # imported late, because most expressions have no pattern
 
     if _ANY_BYTE.search(text):
-        raise CelError(r"a regular expression has no \C: half a character is no text")
+        raise CelError(r"a regular expression cannot use \C, because it can match part of a character")
     if text.count(r"\p") + text.count(r"\P") > CLASSES:
         raise CelError(f"a regular expression has at most {CLASSES} classes of Unicode")
     options = re2.Options()

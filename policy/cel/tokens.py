@@ -50,7 +50,7 @@ def tokens(text: str, most: int) -> list[Token]:
             word = piece.group()
             found.append(Token(word if kind == "operator" or word == "in" else kind, word, at))
             if len(found) > most:
-                raise ParseError(f"the expression has more than {most} words and signs", at)
+                raise ParseError(f"the expression has more than {most} tokens", at)
         at = piece.end()
     found.append(Token(END, "", len(text)))
     return found
@@ -61,7 +61,7 @@ def _invalid_token_message(text: str, at: int) -> str:
         return "a string that begins here does not end, on this line or at all"
     if text[at] == "`":
         return "a quoted field holds letters, digits, `_`, `.`, `-`, `/` and spaces, and ends with a backtick"
-    return f"no word or sign begins with {text[at]!r}"
+    return f"unexpected character {text[at]!r}"
 
 
 def number(token: Token, *, negative: bool = False) -> int | UInt | float:
@@ -113,7 +113,7 @@ def _character(found: re.Match[str], at: int) -> str:
         return _SIMPLE[simple]
     code = int(octal, 8) if octal else int(hexadecimal or short or long, 16)
     if code > 0x10FFFF or 0xD800 <= code < 0xE000:
-        raise ParseError("an escape of a string stands for no character", at)
+        raise ParseError("an escape sequence in a string is not a valid character", at)
     return chr(code)
 
 

@@ -115,13 +115,13 @@ def parse_request_uri(raw: bytes) -> GoUrl:
 
 def _parse(raw: bytes, *, request: bool) -> GoUrl:
     if _CONTROL.search(raw):
-        raise UrlError("a URL has no control characters", "net/url: invalid control character in URL")
+        raise UrlError("a URL must not contain control characters", "net/url: invalid control character in URL")
     if not raw and request:
         raise UrlError("an empty string is not a URL", "empty url")
     if raw == b"*":
         return GoUrl(path="*")
     if raw.startswith(b":"):
-        raise UrlError("a URL begins with a scheme before its colon", "missing protocol scheme")
+        raise UrlError("a URL must have a scheme before the colon", "missing protocol scheme")
     found = _SCHEME.match(raw)
     scheme, rest = (found[0].decode().lower(), raw[found.end() + 1 :]) if found else ("", raw)
     rest, mark, query = rest.partition(b"?")
@@ -130,9 +130,11 @@ def _parse(raw: bytes, *, request: bool) -> GoUrl:
         if scheme:
             return GoUrl(scheme, _decode(rest), query=_decode(query), force_query=force_query)
         if request:
-            raise UrlError("a URL is absolute: it begins with a scheme or a slash", "invalid URI for request")
+            raise UrlError("a URL must be absolute: it must begin with a scheme or a slash", "invalid URI for request")
         if b":" in rest.partition(b"/")[0]:
-            raise UrlError("the first step of a relative path has no colon", "first path segment in URL cannot contain colon")
+            raise UrlError(
+                "the first segment of a relative path must not contain a colon", "first path segment in URL cannot contain colon"
+            )
     user, host, omit_host = None, "", bool(scheme)
     if rest.startswith(b"//") and (scheme or not (request or rest.startswith(b"///"))):
         authority, slash, rest = rest[2:].partition(b"/")
@@ -158,7 +160,7 @@ def _parse_authority(scheme: str, authority: bytes) -> tuple[str | None, str]:
 def _parse_host(scheme: str, host: bytes) -> bytes:
     bracket = host.rfind(b"[")
     if bracket > 0:
-        raise UrlError("brackets are around the whole host of a URL", "invalid IP-literal")
+        raise UrlError("brackets must enclose the whole host of a URL", "invalid IP-literal")
     if bracket == 0:
         name, closing, port = host[1:].rpartition(b"]")
         if not closing:
@@ -176,7 +178,7 @@ def _parse_host(scheme: str, host: bytes) -> bytes:
 
 def _check_port(port: bytes) -> None:
     if not _PORT.fullmatch(port):
-        raise UrlError("the port of a URL is a number behind a colon", "invalid port {} after host", port)
+        raise UrlError("the port of a URL must be a number after a colon", "invalid port {} after host", port)
 
 
 def _check_literal(literal: bytes) -> None:

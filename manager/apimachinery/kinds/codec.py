@@ -477,7 +477,7 @@ def _scalar(written: str, shown: str) -> Codec:
     """Return the codec for a basic type, or for a named basic, slice or map type."""
     underlying = facts().named.get(written, written)
     if underlying == CUSTOM:
-        raise LookupError(f"{written} reads itself, and nobody here knows how")
+        raise LookupError(f"{written} has a custom JSON decoder that is not implemented")
     if underlying.startswith(("[]", "map[")):
         of = codec(underlying)
         of = SliceType(of.of, shown, of.written) if isinstance(of, SliceType) else of

@@ -134,7 +134,7 @@ _COMPILED: tuple[tuple[re.Pattern[str], Callable[[re.Match[str], _Place], _Trans
         (r"(undefined field '.+')", _at_parenthesis("{}")),
         (r"a value of type (.+) has no fields", _at_parenthesis("type '{}' does not support field selection")),
         (
-            r"`\w+` goes over a list or a map, and this is of type (.+)",
+            r"`\w+` requires a list or a map, but this is of type (.+)",
             _fixed_translation("expression of type '{}' cannot be range of a comprehension (must be list, map, or dynamic)"),
         ),
         (
@@ -142,11 +142,11 @@ _COMPILED: tuple[tuple[re.Pattern[str], Callable[[re.Match[str], _Place], _Trans
             _fixed_translation("expected type 'bool' but found '{}'"),
         ),
         (
-            r"this is of type (.+), and what stands before it of type (.+): make .+ of them dyn\(\)",
+            r"this is of type (.+), but an earlier element is of type (.+): make .+ of them dyn\(\)",
             _fixed_translation("expected type '{1}' but found '{0}'"),
         ),
         (
-            r"after `\?` stands an optional value, and this is of type (.+)",
+            r"the value after `\?` must be optional, but this is of type (.+)",
             _fixed_translation("expected type 'optional_type({0})' but found '{0}'"),
         ),
         (r"the text is not a valid (duration|timestamp) .*|the (duration|timestamp) is out of range", _argument),

@@ -58,7 +58,7 @@ class Reviews:
                 return body | {"metadata": {"creationTimestamp": moment}, "status": {"userInfo": user_info(user)}}
             case "TokenReview":
                 return self._token(body)
-        raise bad_request(f"{body['kind']} is no review")
+        raise bad_request(f"{body['kind']} is not a review kind")
 
     def request_token(self, body: Manifest, namespace: str, name: str) -> Manifest:
         """Handle a TokenRequest for the ServiceAccount `namespace`/`name`.

@@ -73,7 +73,7 @@ def decode(entries: Iterable[Any]) -> Managed:
 def _check_objects(entries: Iterable[Any]) -> list[Mapping[str, Any]]:
     listed = list(entries)
     if not all(isinstance(entry, dict) for entry in listed):
-        raise BadEntry("an entry is no object")
+        raise BadEntry("an entry is not an object")
     return listed
 
 

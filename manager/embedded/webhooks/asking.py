@@ -78,6 +78,6 @@ async def ask(call: WebhookCall) -> CallResult:
 def _endpoint(hook: Hook) -> Endpoint:
     parts = urlsplit(hook.url)
     if parts.scheme != "https" or not parts.hostname:
-        raise ValueError(f"{quote(hook.url)} is no URL of HTTPS")
+        raise ValueError(f"{quote(hook.url)} is not an HTTPS URL")
     context = ssl.create_default_context(cadata=hook.ca or None)
     return Endpoint(parts.hostname, parts.port or 443, context)

@@ -336,7 +336,7 @@ class Expressions:
         if isinstance(error, MemoryError):
             return MemoryError()
         # Python's functions raise where Go's panic. The text of such an exception can quote a value.
-        message = error.message if isinstance(error, CallError) else f"it does not fit its arguments ({type(error).__name__})"
+        message = error.message if isinstance(error, CallError) else f"invalid arguments ({type(error).__name__})"
         return self.error(at, f"error calling {name}: {message}", f"error calling {name}")
 
     def _short_circuit(self, dot: int, name: Identifier, given: _Arguments, *, until: bool) -> Compiled:

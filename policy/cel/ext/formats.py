@@ -107,9 +107,9 @@ def is_datetime(text: str) -> bool:
 
 CHECKS: Final[Mapping[str, Check]] = MappingProxyType(
     {
-        "byte": _predicate_check(is_base64, "is no base64"),
-        "date": _predicate_check(is_date, "is no date"),
-        "datetime": _predicate_check(is_datetime, "is no date with a time"),
+        "byte": _predicate_check(is_base64, "is not valid base64"),
+        "date": _predicate_check(is_date, "is not a valid date"),
+        "datetime": _predicate_check(is_datetime, "is not a valid date and time"),
         "dns1035Label": _dns1035_label,
         "dns1035LabelPrefix": _prefix_check(_dns1035_label),
         "dns1123Label": _label,
@@ -119,7 +119,7 @@ CHECKS: Final[Mapping[str, Check]] = MappingProxyType(
         "labelValue": _label_value,
         "qualifiedName": _qualified_name,
         "uri": _uri,
-        "uuid": _predicate_check(lambda text: _UUID.fullmatch(text) is not None, "is no UUID"),
+        "uuid": _predicate_check(lambda text: _UUID.fullmatch(text) is not None, "is not a valid UUID"),
     }
 )
 """The check of each format, by name. A check returns the problems that it finds."""

@@ -31,7 +31,7 @@ def lesser(budget: Budget, a: Any, b: Any) -> Any:
 
 def _order(budget: Budget, a: Any, b: Any) -> int:
     if type(a) is bool or not all(isinstance(each, int | float) for each in (a, b)):
-        raise CelError("only numbers have a greatest and a least one")
+        raise CelError("only numbers have a maximum and a minimum")
     return compare(a, b, budget)
 
 

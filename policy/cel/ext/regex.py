@@ -99,11 +99,11 @@ def _parse_replacement(replacement: str, groups: int) -> list[str | int]:
             escaped = True
             pieces.append("\\")
         elif part[0] not in "0123456789" or int(part[0]) > groups:
-            raise CelError("in a replacement, a backslash stands before another one or before the number of a group")
+            raise CelError("in a replacement, a backslash must be followed by a backslash or a group number")
         else:
             pieces += [int(part[0]), part[1:]]
     if escaped:
-        raise CelError("a replacement does not end with a backslash")
+        raise CelError("a replacement must not end with a backslash")
     return pieces
 
 

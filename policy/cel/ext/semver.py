@@ -79,7 +79,7 @@ def _read(text: str) -> Semver:
     major, minor, last = (_number(part) for part in (*parts[:2], patch))
     tags = build.split(".") if plus else []
     if not all(_is_name(tag) for tag in tags):
-        raise _InvalidVersion("what follows the plus sign of a version is letters, digits and hyphens between dots")
+        raise _InvalidVersion("the build metadata of a version must be letters, digits and hyphens, separated by dots")
     return Semver((major, minor, last), tuple(map(_part, before.split("."))) if minus else (), tuple(tags))
 
 
@@ -96,7 +96,7 @@ def _part(text: str) -> Part:
         return 0, _number(text), ""
     if _is_name(text):
         return 1, 0, text
-    raise _InvalidVersion("a pre-release of a version is letters, digits and hyphens between dots")
+    raise _InvalidVersion("the pre-release of a version must be letters, digits and hyphens, separated by dots")
 
 
 def _is_name(text: str) -> bool:

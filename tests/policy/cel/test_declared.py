@@ -51,7 +51,7 @@ def test_a_field_has_the_type_that_is_declared(text: str, kind: str) -> None:
         pytest.param("old.nam", {4: "undefined field 'nam'"}, id="of an optional object"),
         pytest.param("self['name']", {5: r"`[]` takes"}, id="an object cannot be indexed"),
         pytest.param("'name' in self", {8: r"`in` takes"}, id="an object does not support in"),
-        pytest.param("self.all(k, true)", {1: "goes over a list or a map"}, id="an object cannot be iterated"),
+        pytest.param("self.all(k, true)", {1: "requires a list or a map"}, id="an object cannot be iterated"),
         pytest.param("self == other", {6: "`==` takes"}, id="two types of the same name"),
         pytest.param("self.part.size == 'a'", {16: "`==` takes"}, id="a wrong type"),
         pytest.param(

@@ -119,7 +119,7 @@ def test_expressions_have_the_results_of_the_language(text: str, value: Any, res
         pytest.param("timestamp(object.t) < now", {"t": "yesterday"}, "not a valid timestamp", id="a malformed time"),
         pytest.param("size(object)", 5, "`size` does not take", id="the size of a number"),
         pytest.param("object.startsWith('a')", None, "`startsWith` does not take", id="a method of null"),
-        pytest.param("object.map(x, x)", 5, "goes over", id="a loop over a number"),
+        pytest.param("object.map(x, x)", 5, "requires a list or a map", id="a loop over a number"),
         pytest.param("{dyn('a'): 1, object: 2}", "a", "is duplicated", id="the same key twice"),
         pytest.param("{object: 2}", 1.0, "no key of this type", id="a double as a key"),
         pytest.param("object.?a.value()", {}, "has no value", id="the value of an empty optional"),

@@ -68,9 +68,9 @@ def test_literals_precedence_and_optional_syntax_follow_the_grammar(text: str, r
         pytest.param("object.true", 1, 8, "expected a field or a method, found `true`", id="a literal as a field"),
         pytest.param("for", 1, 1, "`for` is a reserved word", id="a reserved word"),
         pytest.param("'abc", 1, 1, "a string that begins here does not end", id="an open string"),
-        pytest.param("1 # 2", 1, 3, "no word or sign begins with '#'", id="an unknown character"),
+        pytest.param("1 # 2", 1, 3, "unexpected character '#'", id="an unknown character"),
         pytest.param(r"'\q'", 1, 1, r"no escape `\\q`", id="an unknown escape"),
-        pytest.param(r"'\ud800'", 1, 1, "stands for no character", id="a lone surrogate"),
+        pytest.param(r"'\ud800'", 1, 1, "is not a valid character", id="a lone surrogate"),
         pytest.param("9223372036854775808", 1, 1, "does not fit in a signed integer", id="a number too large"),
         pytest.param("99999999999999999999u", 1, 1, "does not fit in an unsigned integer", id="an unsigned number too large"),
         pytest.param("-!true", 1, 2, "need parentheses between them", id="mixed unary operators"),
@@ -122,7 +122,7 @@ def test_deep_nesting_is_refused(text: str) -> None:
 def test_the_limits_are_those_of_the_environment() -> None:
     small = cel.Environment({}, default(), limits=cel.Limits(length=10, depth=3, words=7))
     cel.prepare("((1))", small)
-    for text, message in (("'1234567890'", "10 characters"), ("1+1+1+1+1", "7 words"), ("(((1)))", "nested")):
+    for text, message in (("'1234567890'", "10 characters"), ("1+1+1+1+1", "7 tokens"), ("(((1)))", "nested")):
         with pytest.raises(cel.CelError, match=message):
             cel.prepare(text, small)
 

@@ -54,7 +54,7 @@ def _html_date_in_zone(context: CallContext, value: Any, zone: str) -> str:
 def _check_length(*texts: str) -> None:
     """Raise Exceeded for a very long date, layout or duration, because parsing them is slow."""
     if max(map(len, texts)) > _LONGEST:
-        raise Exceeded(f"a date, its layout and a span of time have at most {_LONGEST} characters")
+        raise Exceeded(f"a date, a layout or a duration can have at most {_LONGEST} characters")
 
 
 def _modify(span: str, time: Time) -> Time:

@@ -26,7 +26,7 @@ def fault(text: str) -> str:
         _Reader(text).whole()
     except _Fault as found:
         return str(found)
-    return "it is no JSON"
+    return "invalid JSON"
 
 
 class _Reader:

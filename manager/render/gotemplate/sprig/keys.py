@@ -95,7 +95,7 @@ def read(context: CallContext, text: str) -> "PrivateKeyTypes":
     try:
         key = load_pem_private_key(encoded(text), None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
-        raise CallError("it is no private key in PEM, or one under a password") from None
+        raise CallError("the text is not a PEM private key, or the key is encrypted") from None
     return key
 
 
@@ -107,7 +107,7 @@ def parsed(context: CallContext, text: str) -> Key:
 
     key = read(context, text)
     if not isinstance(key, RSAPrivateKey | EllipticCurvePrivateKey | Ed25519PrivateKey):
-        raise CallError("no certificate is signed with a key of this type: take rsa, ecdsa or ed25519")
+        raise CallError("a key of this type cannot sign a certificate: use rsa, ecdsa or ed25519")
     return key
 
 

@@ -141,7 +141,7 @@ class _Reader:
         value = self._value(event)
         sources = value if isinstance(event, yaml.SequenceStartEvent) else [value]
         if not all(isinstance(source, dict) for source in sources):
-            raise ValueError("a merge of something else than mappings")
+            raise ValueError("only mappings can be merged")
         return {key: item for source in reversed(sources) for key, item in source.items()}
 
     def _skip(self) -> None:

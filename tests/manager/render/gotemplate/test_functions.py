@@ -67,4 +67,4 @@ def test_exception_in_a_function_is_an_error_of_the_template() -> None:
 
     with pytest.raises(TemplateError) as failed:
         parse("test", '{{f "hunter2"}}', {"f": TemplateFunction("f", broken, ("string",))}).execute(None)
-    assert failed.value.message.endswith("error calling f: it does not fit its arguments (ValueError)")
+    assert failed.value.message.endswith("error calling f: invalid arguments (ValueError)")
