@@ -40,7 +40,10 @@ def _resolve(module: ModuleType, name: str) -> Any:
 
 
 def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable[..., Any]:
-    """Wrap a function so that it accepts its released parameters. `following` receives the Result that is now returned."""
+    """Wrap a function so that it accepts the parameters of an earlier release.
+
+    `following` receives the Result that is now returned.
+    """
     import inspect
 
     present = inspect.signature(function).parameters
@@ -68,7 +71,7 @@ def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable
 
 
 def _property(cls: type, old: str, path: str) -> property:
-    """An old attribute name. Its present `path` may lead through other attributes."""
+    """An old attribute name. Its current `path` may include other attributes."""
     *through, new = path.split(".")
 
     def owner(self: object) -> object:

@@ -168,7 +168,7 @@ class WriteOptions:
     yields: tuple[str, str, str] | None = None  # apiVersion, kind and name of a controller that `owner` may replace
     ignore: tuple[str, ...] = ()  # dot paths that keep their live value after the first apply
     repair: bool = True  # if False, drift is ignored; only a missing object or a new payload is written
-    salt: str = ""  # a change of it causes an apply, even if the manifest is unchanged
+    salt: str = ""  # changing it causes an apply, even if the manifest is unchanged
     secret: bool = False  # the content may come from a Secret, so the API server's messages are redacted
     keep: tuple[str, ...] = field(default=(), compare=False)  # key prefixes and finalizers that `ignore` cannot change
     once: bool = field(default=False, compare=False)  # the instance freezes after this apply

@@ -15,12 +15,12 @@ SHARED = "*"
 class Change(NamedTuple):
     """An unfinished change of a target: its new manifest is not Ready, or it is withdrawn and not pruned yet."""
 
-    number: int = 0  # of the plan that made the change (`policy.plan.changes`)
+    number: int = 0  # the number of the plan that made the change (`policy.plan.changes`)
     since: int = 0  # the number of its first change since it was Ready; 0 if it had failed without a change
     payload: str = ""  # digest of the new manifest; "" if the target is withdrawn
     replacement: str = ""  # the name of the target that replaces it
     heirs: tuple[str, ...] = ()  # the UIDs of the parents that may take it over
-    offered: str = ""  # since when it waits for them
+    offered: str = ""  # when it began to wait for those parents
     confirmed: str = ""  # the reason that a user's confirmation overrides
     waves: bool = False  # a rollout has withdrawn it, so its removal waits for its wave
 
@@ -37,19 +37,19 @@ class Record:
     policy: Policy = field(default_factory=Policy)  # from the last success, without the condition; decides how it is pruned
     account: str = ""  # "namespace/name" of the ServiceAccount last used for it
     uid: str = ""  # "" until the server has responded
-    created: bool = False  # the server responded with 201, or the parent joined a target that a kin parent created
+    created: bool = False  # the server responded with 201, or the parent joined a target that a parent of the same `kin` created
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of the applied manifest
     fields: str = (
-        ""  # digest of the parent's managedFields entry after that apply; of a deleted Job: see `policy.plan.cleaned_up`
+        ""  # digest of the parent's managedFields entry after that apply; for a deleted Job, see `policy.plan.cleaned_up`
     )
-    seen: str = ""  # of a Conflict: payload digest and resourceVersion; of a blocked removal: the digest that confirms it
+    seen: str = ""  # for a Conflict: payload digest and resourceVersion; for a blocked removal: the digest that confirms it
     last_apply: str = ""
     ok: bool = False
     reason: Reason = Reason.WAITING
     message: str = ""
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
-    generation: int = field(default=0, compare=False)  # of the object after this replica's last apply; it is not stored
+    generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
     change: Change | None = None
 
     @property

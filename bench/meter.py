@@ -74,7 +74,7 @@ class Meter:
 
     @asynccontextmanager
     async def counting(self, client: Process | None) -> AsyncIterator[Cost]:
-        """Like `measuring`, but without pauses. It suits a block that waits for a timer of the controller."""
+        """Like `measuring`, but without pauses. Use it for a block that waits for a timer of the controller."""
         await self.idle(client)
         requests, own = await self._requests(), self.stand.client.sent.copy()
         await self._get("/debug/pprof/heap", "gc=1")  # each measurement starts just after a garbage collection

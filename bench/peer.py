@@ -29,7 +29,7 @@ OBJECTS = 4000
 
 
 def find() -> Path:
-    """Return the program, built if need be, or raise `Unavailable`."""
+    """Return the program, after building it if necessary, or raise `Unavailable`."""
     module, package = Path(__file__).parent / "flux", "github.com/fluxcd/pkg/ssa"
     return Programs("Flux ssa", module, package, ("fluxssa",), minutes="1 to 3", sources=("fluxssa/main.go",)).find() / "fluxssa"
 

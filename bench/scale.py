@@ -19,7 +19,7 @@ from bench.stand import CONFIG_MAPS, PARENTS, Process, manifest_of, target
 from bench.versions import Version
 
 SAMPLES = 7
-"""How often each event is measured. The median counts."""
+"""How often each event is measured. The median is reported."""
 
 EMPTY = "the same before the first parent, MB"
 

@@ -22,7 +22,7 @@ from manager.kube.interfaces import Resource
 SECRETS = Resource("", "v1", "Secret", "secrets", namespaced=True)
 
 REPEATS = 3
-"""How often a change is measured, because it takes only seconds. The median counts."""
+"""How often a change is measured, because it takes only seconds. The median is reported."""
 
 RESYNC = 4
 """The `resyncPeriod` in seconds. It is the only trigger of a resync that all versions have."""

@@ -60,7 +60,7 @@ class Process:
     def check_tree(self, tree: Path) -> None:
         """Stop unless the controller and its render workers run the code in this folder.
 
-        The controller starts the PYTHONPATH of a worker with the folder from which it was imported itself.
+        The first entry in a worker's PYTHONPATH is the folder from which the controller was imported.
         """
         paths = [re.search(rb"(?:^|\0)PYTHONPATH=([^:\0]*)", Path(f"/proc/{pid}/environ").read_bytes()) for pid in self.pids[1:]]
         if (found := {path[1].decode() if path else "" for path in paths}) != {str(tree)}:
@@ -252,7 +252,7 @@ class Stand:
                 await asyncio.sleep(0.02)
 
     async def gone(self, name: str, timeout: float = 120.0) -> None:
-        """Delete a parent and wait until it is gone."""
+        """Delete a parent and wait until it no longer exists."""
         live = await self.cluster.get(PARENTS, "", name)
         if live is None:
             return

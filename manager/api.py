@@ -39,7 +39,7 @@ __all__ = [
 ]
 
 ATTEMPTS = 3
-"""How often a call starts again because another client has changed the inventory or the Ready condition."""
+"""How many times a call starts again because another client has changed the inventory or the Ready condition."""
 
 
 class Manager:

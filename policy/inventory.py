@@ -26,7 +26,7 @@ from operator import attrgetter
 from sys import intern
 from typing import Any
 from zlib import compress, decompressobj
-from zlib import error as ZlibError  # noqa: N812 - an exception, named as one
+from zlib import error as ZlibError  # noqa: N812 - the usual name style for an exception
 
 import orjson
 
@@ -39,8 +39,8 @@ from policy.election.membership import stable_hash
 from policy.kube.timestamps import parse_time
 from policy.record_index import RecordIndex
 
-INLINE = 200  # the most records in a status
-FAILED = 50  # the most failed items that a status lists beside its shards
+INLINE = 200  # the maximum number of records in a status
+FAILED = 50  # the maximum number of failed items that a status lists beside its shards
 SHARD = 1_000  # the intended number of records in a shard
 FULL = 2_000  # above this many records in one shard, the split is by name instead of by namespace
 
@@ -51,7 +51,7 @@ INFLATED = 32 * 1_024 * 1_024  # the maximum size of a decompressed shard
 OBJECT = 1_024 * 1_024  # bytes up to which items may fill a parent; etcd accepts 1.5 MiB, and users need room to edit
 
 FORMAT = 1
-LEVEL = 3  # of deflate: as fast as 1, while 6 is much slower and saves only 5 %
+LEVEL = 3  # the deflate level: as fast as 1, while 6 is much slower and saves only 5 %
 
 REASONS = {reason.value: reason for reason in Reason}
 

@@ -8,7 +8,7 @@ from apis.intent import Creation, Deletion, Pace, Policy, Protection
 from apis.rule import Rule, Ruled
 
 LIST_DEPTH = 6
-"""The most fields in a path of `mergeLists`. The tolerations of a CronJob need all six."""
+"""The maximum number of fields in a path of `mergeLists`. The tolerations of a CronJob need all six."""
 
 _ListPath = Annotated[str, Field(max_length=256, pattern=rf"^(\.[A-Za-z_][-A-Za-z0-9_]*){{1,{LIST_DEPTH}}}$")]
 

@@ -1,4 +1,4 @@
-"""`spec.rollout` and `status.rollout`: how a change reaches the namespaces in waves, and how far it has come."""
+"""`spec.rollout` and `status.rollout`: how a change reaches the namespaces in waves, and the progress of that rollout."""
 
 import re
 from enum import StrEnum

@@ -235,7 +235,8 @@ def statuses(family: Family) -> AdmissionPolicy:
 def orphaning() -> AdmissionPolicy:
     """Keeps the finalizer `orphan` on a deleted parent until Copyhold has seen it.
 
-    It is the only trace of `--cascade=orphan`, and the garbage collector removes it within moments. A refused collector retries.
+    It is the only trace of `--cascade=orphan`, and the garbage collector removes it within moments. If the policy denies that
+    request, the garbage collector retries it.
     """
     guarded = [kind for kind in parents(EVERY) if not kind.gated]
     finalizers = json.dumps({kind.crd_name: kind.finalizer for kind in guarded})

@@ -1,7 +1,7 @@
-"""Ties the admission policies and webhooks to the installation, so that Kubernetes ends them however Copyhold is removed.
+"""Ties the admission policies and webhooks to the installation, so that Kubernetes deletes them after any uninstall.
 
 The controller creates these objects, so no Helm release or Kustomization deletes them. The garbage collector deletes an object
-after its last owner. A policy works only together with its binding, so two different owners can each end it.
+after its last owner. A policy works only together with its binding, so deleting the owner of either one disables it.
 
 | Object | Ends with |
 | --- | --- |

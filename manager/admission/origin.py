@@ -4,7 +4,7 @@ It sees the objects with the label `copyhold.dev/managed`. On any other object t
 removes it before it adds that label. An annotation that names another object, as a copied one does, is not guarded either.
 
 The policy also guards the metadata by which the controller revokes the target of a deleted permit (`policy/ssa/permit_marks.py`).
-A user may remove that metadata, but neither add nor change it. The same holds for a system component, which copies the metadata
+A user may remove that metadata, but neither add nor change it. The same applies to a system component, which copies the metadata
 of a user's pod template or volume claim template.
 """
 

@@ -71,7 +71,7 @@ def protection() -> AdmissionPolicy:
 
 
 def labelled(thing: str, label: str = PROTECTED) -> str:
-    """CEL: `thing`, which is `object` or `oldObject`, has this label."""
+    """CEL: `thing` has this label. `thing` is `object` or `oldObject`."""
     return f"('{label}' in {thing}.metadata.?labels.orValue({{}}))"
 
 

@@ -32,7 +32,7 @@ def unchecked(problem: Unavailable) -> Manifest:
 
 
 async def review_parent(check: Callable[[Sequence[Group]], Awaitable[list[Invalid]]], request: Manifest) -> Manifest:
-    """The response to a request about a TenantResource or a GlobalTenantResource. `check` is the renderer's."""
+    """The response to a request about a TenantResource or a GlobalTenantResource. `check` is `Renderer.check`."""
     kind = PARENT_KINDS.get(request["resource"]["resource"])
     if kind is None or not needs_check(request):
         return ALLOWED

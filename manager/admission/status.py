@@ -12,13 +12,13 @@ from policy.kube.timestamps import format_time
 
 @dataclass(slots=True)
 class WebhookStatus:
-    """`serve` fills it in. `reviewed` receives the path and the result of each review."""
+    """The state of the webhook, which `serve` updates. `reviewed` receives the path and the result of each review."""
 
     reviewed: Callable[[str, str], None] = lambda _path, _result: None
     server: Server | None = None
     certificates: Certificates | None = None
     tasks: "list[asyncio.Task[None]]" = field(default_factory=list)
-    problems: list[str] = field(default_factory=list)  # of the last update of the certificate and the configurations
+    problems: list[str] = field(default_factory=list)  # from the last update of the certificate and the configurations
 
     @property
     def expires(self) -> datetime | None:

@@ -64,8 +64,8 @@ async def keep(
     """Create or repair the policies. Returns those that were written, as `Kind/name`.
 
     A correct policy is only read. Additions by others are removed, because they could weaken the policy. Nothing happens if the
-    server has no ValidatingAdmissionPolicy (see `fallback.py`). With `owners`, the policies end with the installation, and a
-    policy whose CRD is missing is deleted instead.
+    server has no ValidatingAdmissionPolicy (see `fallback.py`). With `owners`, the policies are deleted with the installation,
+    and a policy whose CRD is missing is deleted instead.
 
     Raises API errors, including Stale if another replica writes at the same time.
     """
@@ -88,7 +88,7 @@ async def delete(cluster: Cluster, kind: str, name: str, unwanted: Callable[[Man
     if live is None or not unwanted(live):
         return
     metadata = live["metadata"]
-    with suppress(Stale):  # another replica was first
+    with suppress(Stale):  # another replica wrote first
         await cluster.delete(resource, "", name, uid=metadata["uid"], resource_version=metadata["resourceVersion"])
 
 
@@ -108,7 +108,7 @@ async def remove(cluster: Cluster) -> tuple[str, ...]:
             try:
                 await cluster.delete(resource, "", name, uid=metadata["uid"], resource_version=metadata["resourceVersion"])
             except Gone:
-                # Another replica, or an administrator, was first.
+                # Another replica or an administrator has already deleted it.
                 continue
             removed.append(f"{kind}/{name}")
     return tuple(removed)

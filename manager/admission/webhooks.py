@@ -43,7 +43,7 @@ TEMPLATES = "/templates"
 PARENTS = "/parents"
 
 ATTEMPTS = 5
-"""How often a write is tried while another replica or the platform changes the same configuration."""
+"""How many times a write is tried while another replica or the platform changes the same configuration."""
 
 PARENT_KINDS = {kind.plural: kind for kind in (tenantresource.KIND, globaltenantresource.KIND)}
 """The kinds that the webhook at `PARENTS` checks, by their plural."""

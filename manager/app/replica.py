@@ -277,7 +277,7 @@ async def _compare_clocks(clock: ServerTime, period: float = 60.0) -> None:
 
 def _tune_garbage_collector() -> None:
     """Exclude the objects created at startup from garbage collection, and collect less often."""
-    gc.unfreeze()  # the replica before a restore is garbage now
+    gc.unfreeze()  # the replica from before a restore can be collected now
     gc.collect()
     gc.freeze()
     gc.set_threshold(20_000, 20, 50)

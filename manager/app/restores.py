@@ -32,7 +32,7 @@ class RestoreGuard:
         self._patience = patience
 
     def rewound(self, plural: str) -> None:
-        """A list of this resource has contradicted what the replica had seen."""
+        """Record that a list of this resource contradicts the replica's earlier watch events."""
         if not self.restored.done():
             log.warning("the cluster was restored: discarding all cached state", resource=plural)
             self.restored.set_result(None)

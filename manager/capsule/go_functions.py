@@ -21,7 +21,10 @@ _TEXT = ("string", "")
 _DATA = (*SCALARS, "array", "object")
 
 Doubt = Callable[[str], None]
-"""Reports why an expression may give another result than Go. The action is then refused, with the expression as the remedy."""
+"""Reports why an expression may give a different result than in Go.
+
+The action is then refused, with the expression as the remedy.
+"""
 
 
 @dataclass(frozen=True, slots=True)

@@ -63,12 +63,12 @@ class Preflight:
         async def preview(decision: Decision, owner: Owner) -> Preview:
             result = await dry_run(decision, owner)
             if result.problem is not None and result.problem.reason == Reason.REFUSED:
-                # Before step 2, Capsule's webhook refuses even a dry run by another ServiceAccount than its own.
+                # Before step 2, Capsule's webhook refuses even a dry run by any ServiceAccount other than its own.
                 return await dry_run(decision, replace(owner, account=f"{admitted.namespace}/{admitted.name}"))
             return result
 
         reader = Overlay(self.cluster, Folder(Found(parent.object, str(parent)) for parent in together))
-        accounts = Accounts(allowed=frozenset({account_of(self.successor)}))  # admission knows the reserved ones
+        accounts = Accounts(allowed=frozenset({account_of(self.successor)}))  # admission checks reserved namespaces
         schemas, now = Schemas(self.cluster.get_raw), datetime.now(UTC)
         planner = Planner(reader, renderer, schemas, accounts, preview, now, tenants=TenantSource.CAPSULE)
         return (await plan(planner, [argument(self.successor)]))[0]

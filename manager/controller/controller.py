@@ -184,7 +184,7 @@ class Controller:
         for uid in [uid for uid in self.states if belongs(uid)]:
             self._drop(uid)
         for uid in filter(belongs, self.cache.parents):
-            self.queue.add(uid)  # for the standby
+            self.queue.add(uid)  # so that `Standby` runs for it
 
     def ended(self) -> list[str]:
         """One line for each worker, background task or watch that has ended."""

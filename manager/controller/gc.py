@@ -93,6 +93,6 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
 
 
 def account_of(user: str) -> Identity | None:
-    """The ServiceAccount that a user name stands for, if any."""
+    """The ServiceAccount that has this user name, if any."""
     parts = user.split(":")
     return Identity(parts[2], parts[3]) if len(parts) == 4 and parts[:2] == ["system", "serviceaccount"] else None

@@ -125,7 +125,7 @@ class Informers:
         self._tenancy_before = cache.tenancy
         self._settling: asyncio.TimerHandle | None = None
         self._rediscovery_timer: asyncio.TimerHandle | None = None
-        self._generations: dict[str, int] = {}  # of the CRDs
+        self._generations: dict[str, int] = {}  # the generation of each CRD
         self._edits: dict[str, asyncio.TimerHandle] = {}
         self._repair_task: asyncio.Task[None] | None = None
         self._needs_repair = self._started = False

@@ -77,7 +77,8 @@ class Triggers:
             self.queue.add(after.uid)
             self._queue_awaiting(after)
         if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
-            # A new heir may have changed since it was rendered, and no event has queued this parent for that change.
+            # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
+            # that change.
             new = before is None or before.status.get("heirs") != heirs
             for uid in [*heirs, after.uid] if new else heirs:
                 self.queue.add(uid)

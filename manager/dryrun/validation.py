@@ -95,7 +95,10 @@ def _incomplete(value: Any, path: str) -> Iterator[str]:
 
 @dataclass(slots=True)
 class _Reading(Reading):
-    """Collects all type errors, by their paths and without their values. The server reports only the first, in Go's terms."""
+    """Collects all type errors, by their paths and without their values.
+
+    The server reports only the first, with Go's type names.
+    """
 
     errors: list[str] = field(default_factory=list)
     last: At = None

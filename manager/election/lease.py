@@ -2,7 +2,7 @@
 
 This runs in a thread with its own event loop and connections, so that a busy main loop cannot lose a Lease. The main loop is
 notified through callbacks. Any thread can check the `Fence`. A write is sent, and its response is awaited, only while the Fence
-is open. The server may still execute a request later that it received in time.
+is open. A request that reached the server in time may still be executed later.
 """
 
 import asyncio
@@ -347,7 +347,7 @@ class LeaseElector:
             async with asyncio.timeout(self._terms.request):
                 lease = await self._send(cluster, resource, action)
         except (Problem, TimeoutError) as problem:
-            conflict = isinstance(problem, Stale) and not isinstance(problem, Gone)  # another replica was first
+            conflict = isinstance(problem, Stale) and not isinstance(problem, Gone)  # another replica wrote first
             self._set_view(on_failure(self._view, action, stale=isinstance(problem, Stale)))
             if not conflict:
                 cause = str(problem) or "no answer in time"

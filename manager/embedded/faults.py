@@ -214,7 +214,7 @@ class Gap(Fault):
         self._watch: Watch | None = None
 
     async def after(self, request: Request, answer: Answer) -> Answer:
-        """Remember the watch."""
+        """Store the watch."""
         self._watch = answer if isinstance(answer, Watch) else None
         return answer
 

@@ -103,7 +103,7 @@ class RunOptions:
     warn: Callable[[str], None] | None = None  # receives each warning of the API server once
     leaving: float = field(kw_only=True)
     max_template_steps: int = field(default=TEMPLATE_STEPS, kw_only=True)
-    tenants: TenantSource | None = field(default=None, kw_only=True)  # None means those that the example states
+    tenants: TenantSource | None = field(default=None, kw_only=True)  # None uses the example's setting
 
     def options(self, example: Example) -> Options:
         """The controller's options for an example."""
@@ -307,7 +307,7 @@ class _Runner:
     # The cleanup.
 
     async def _clean_up(self) -> str:
-        """Delete the parents while the controller runs, then the other objects. A deleted namespace takes its objects with it."""
+        """Delete the parents while the controller runs, then the other objects. Deleting a namespace also deletes its objects."""
         self.clock.passed += AGES  # end the retention of permits, which also delays their deletion
         parents = [ref for ref in self.made.values() if _is_parent(ref)]
         left = await self._delete_and_wait(reversed(parents))

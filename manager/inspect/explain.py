@@ -134,7 +134,10 @@ class _Explainer:
     path: Path
 
     async def claims(self, live: Manifest | None) -> list[ParentClaim]:
-        """The claims of the parents that own or have recorded the target. If there are none, of those that would create it."""
+        """The claims of the parents that own or have recorded the target.
+
+        If there are none, the claims of the parents that would create it.
+        """
         held = {hold.parent: hold for hold in observe(live).holdings} if live is not None else {}
         parents = sorted(self.cache.parents.values(), key=lambda one: (str(one.kind), one.namespace, one.name))
         found = []

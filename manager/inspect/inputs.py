@@ -134,7 +134,7 @@ def _mistake(ref: Ref, declared: Collection[tuple[str, str]]) -> str:
     groups = {kind.group for kind in kinds(EVERY)}
     group = ref.group if ref.group in groups else closest(ref.group, groups)
     in_group = [kind for kind in candidates if kind.group == group]
-    # Other projects have kinds such as TenantResourceQuota, so a foreign group needs almost the same name.
+    # Other projects have kinds such as TenantResourceQuota, so a kind in another API group must have almost the same name.
     same_name = name is not None and abs(len(name) - len(ref.kind)) <= 2
     ownerless = "." not in ref.group or ("stakater" in api_version and name != "Tenant")
     if in_group or "copyhold" in api_version or group == GROUP or (same_name and (ownerless or name not in COMMON_NAMES)):

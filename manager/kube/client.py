@@ -1,7 +1,7 @@
 """Implements `Cluster` for a Kubernetes API server. Each method returns a value or raises a Problem.
 
 A method sends one request, and repeats it only as `retries.py` allows. A response that does not have the form of the API server's
-is Unavailable, whatever its status code: it may be the page of a proxy, which says nothing about the object or its kind.
+is Unavailable, whatever its status code: it may be a proxy's error page, which has no information about the object or its kind.
 """
 
 import asyncio
@@ -44,7 +44,7 @@ HEADER_SECONDS = 3.0
 """Seconds to wait for the headers of a watch. The API server sends them at once, but a proxy may delay them."""
 
 RESTARTS = 5
-"""How often a list restarts after its continue token has expired. After that, it fails with Unavailable."""
+"""How many times a list restarts after its continue token has expired. After that, it fails with Unavailable."""
 
 _JSON = "Accept: application/json\r\n"
 _METADATA = "Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1\r\n"
@@ -208,7 +208,8 @@ class ApiCluster:
         """One watch, until the server ends it. Bookmarks come as events of type BOOKMARK.
 
         A proxy may withhold the headers until the first event, which looks like a server that hangs. A watch of one second
-        tells them apart, because the proxy must respond when it ends. After that, missing headers are ordinary silence.
+        tells them apart, because the proxy must respond when it ends. After that test, a watch without headers is treated like a
+        watch without events.
 
         Raises Expired when `since` is too old (410 as status or as event), Unavailable when the stream is cut or silent.
         """

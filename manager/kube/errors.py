@@ -2,7 +2,7 @@
 
 | Response | Problem |
 | --- | --- |
-| a body that is no Status, with any code | Unavailable: the page of a proxy says nothing about the object |
+| a body that is not a Status, with any code | Unavailable: a proxy's error page has no information about the object |
 | 409 with causes FieldManagerConflict | Conflict, naming the field and the field manager |
 | other 409; 422 for a failed JSON patch test or another object's UID | Stale |
 | any 4xx from an admission webhook or policy | Blocked(Refused); for 403, Forbidden(Refused) |
@@ -118,7 +118,7 @@ def event_problem(request: RequestInfo, status: Any) -> Problem:
 
 
 def unexpected(request: RequestInfo, code: int, body: bytes, *, retry_after: str | None = None) -> Unavailable:
-    """The problem of a response that is not in the API server's format. A proxy may have passed the request on before it."""
+    """The problem of a response that is not in the API server's format. A proxy may still have forwarded the request."""
     text, seconds = body.strip(), _seconds(retry_after)
     if code == 429 and text == _THROTTLED:
         return Unavailable(f"{request.subject}: the API server has too many requests: try again later", retry_after=seconds)
@@ -321,7 +321,8 @@ def _gone(answer: _Answer) -> Problem:
     name = _text(answer.details.get("name"))
     if "could not find the requested resource" in answer.text or not (name or '" not found' in answer.text):
         return Gone(answer.message, what="kind")  # a Status that names no object
-    if kind not in (None, plural) and name not in answer.request.subject:  # as a gateway to several clusters reports a cluster
+    # A multi-cluster gateway reports a missing cluster this way.
+    if kind not in (None, plural) and name not in answer.request.subject:
         return Unavailable(answer.message, maybe_done=answer.request.write)
     return Gone(answer.message)
 

@@ -132,7 +132,7 @@ class _OfficialCredentials:
         try:
             now = await asyncio.to_thread(_Identity.read, self._configuration, self._client)
         except Problem as problem:
-            raise Unavailable(problem.message) from None  # a caller would blame its own request for Invalid
+            raise Unavailable(problem.message) from None  # a caller would treat Invalid as an error in its request
         if (now.host, now.impersonation) != (self._first.host, self._first.impersonation):
             raise Unavailable("Configuration: `host` or an impersonation header has changed; connect again")
         if self._tls is not None:

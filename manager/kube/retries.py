@@ -9,16 +9,19 @@ from manager.transport.connections import Dropped, Interrupted
 from manager.transport.endpoint import Response
 
 RETRIES = 10
-"""How often a request is sent again."""
+"""How many times a request is retried."""
 
 PAGE_RETRIES = 2
-"""How often a read is sent again after an error page. Otherwise a task of many reads would rarely succeed behind a bad proxy."""
+"""How many times a read is retried after an error page.
+
+Otherwise a task of many reads would rarely succeed behind a bad proxy.
+"""
 
 PATIENCE = 30.0
 """Seconds after the first attempt in which a request may be sent again. After that, the caller's own back-off takes over."""
 
 FIRST, LAST = 0.25, 4.0
-"""Seconds before the first retry, and at most, if the server names no delay."""
+"""The first and the longest delay before a retry, in seconds, if the server requests no delay."""
 
 
 def after_response(method: str, response: Response, retries: int) -> float | None:

@@ -223,7 +223,7 @@ class Call:
         ctx = ReconcileContext(cluster, Clock(_now), SingleCall(plan_ctx), Observer(event=event, settled=settled))
         state.retries.attempts = {WHOLE: attempt, "": attempt}
         retries = await prune_ended(ctx, state, ended)
-        state.retries.attempts[""] = attempt  # that step has counted or reset it
+        state.retries.attempts[""] = attempt  # that step has incremented or reset the count
         if parent.deleting:
             await self._before_finalizing(state)
         elif parent.kind.finalizer not in parent.finalizers:

@@ -28,7 +28,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
     def __init__(self, shared: ApiCluster, given: GivenOwner, condition_type: str) -> None:
         super().__init__(shared.client)
         self.discovery = shared.discovery
-        self.protection = Protection(protects=False, origins=False)  # until the call has found out
+        self.protection = Protection(protects=False, origins=False)  # until the call has checked it
         self._given, self._type = given, condition_type
         self._where: tuple[Resource, str, str] | None = None
         self._owner: Manifest = {}  # as it was last read or written

@@ -42,7 +42,7 @@ async def endpoint_of(kubeconfig: object, context: object) -> Endpoint:
 
 def _official(source: object, context: str | None) -> tuple[object, object]:
     """The Configuration, and the ApiClient or None. Raises InvalidInput."""
-    source = getattr(source, "client", source)  # of a DynamicClient
+    source = getattr(source, "client", source)  # a DynamicClient wraps an ApiClient
     client = source if hasattr(source, "default_headers") else None
     configuration = getattr(client, "configuration", source)
     auth_settings = getattr(configuration, "auth_settings", None)

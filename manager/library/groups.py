@@ -58,7 +58,7 @@ class Group:
     policy: Policy = field(default_factory=Policy)
     """How the targets are applied and pruned."""
     until: datetime | None = None
-    """The targets are pruned by the first call from this time on. It needs a time zone."""
+    """The first call at or after this time prunes the targets. It needs a time zone."""
 
     if TYPE_CHECKING:  # the caller knows which types it reads back from `targets`
 

@@ -69,8 +69,8 @@ def _json_names(model: Any) -> Mapping[str, str]:
 def _unmask(dumped: Any, original: Any) -> Any:
     """Replace the asterisks in a dump in JSON mode with the secrets from a dump in Python mode."""
     if isinstance(original, _SECRETS):
-        return original if dumped in (str(original), "**********") else dumped  # else a serializer has revealed it
-    if is_model(original):  # of another client: the dump in Python mode has left it as it is
+        return original if dumped in (str(original), "**********") else dumped  # otherwise a serializer has unmasked it
+    if is_model(original):  # a model of another client, which the dump in Python mode leaves unchanged
         original = _convert(original)
     if isinstance(dumped, dict) and isinstance(original, dict) and len(dumped) == len(original):
         return dict(zip(dumped, map(_unmask, dumped.values(), original.values()), strict=True))

@@ -115,7 +115,7 @@ def _plain(value: Any, place: Place, *, convert: bool = True) -> Any:
     if isinstance(value, list | tuple):
         return [_plain(inner, (*place, index)) for index, inner in enumerate(value)]
     if isinstance(value, str) and not _SURROGATE.search(value):
-        return str.__str__(value)  # of an enum member, its value
+        return str.__str__(value)  # for an enum member, this is its value
     if isinstance(value, date):  # PyYAML reads an unquoted timestamp as one
         return value.isoformat().replace("+00:00", "Z")
     if value is None or isinstance(value, bool):

@@ -1,4 +1,4 @@
-"""Finds out whether a call can protect its targets. That needs Copyhold's admission policy, and the extra that it trusts."""
+"""Finds out whether a call can protect its targets. That needs Copyhold's admission policy, and the impersonation extra."""
 
 from contextlib import suppress
 from dataclasses import dataclass

@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 CLOSED = "the connection is closed: use the manager inside the block of `copyhold.connect()`, and in the same process"
 
-_guard = threading.RLock()  # the garbage collector can end an abandoned turn at any point
+_guard = threading.RLock()  # the garbage collector can close an abandoned `turn` at any point
 _queues: dict[Hashable, dict[Future[None], int]] = {}
 """For each owner, the calls in their order: a future that starts the call, and the thread of its event loop."""
 

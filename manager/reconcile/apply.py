@@ -33,7 +33,7 @@ from policy.plan.order import Plan
 from policy.plan.records import announce
 
 MAX_ATTEMPTS = 3
-"""How often one reconcile plans a target that keeps changing concurrently."""
+"""How many times one reconcile plans a target that keeps changing concurrently."""
 
 Save = Callable[[], Awaitable[None]]
 """Saves the current records together with a status."""
@@ -273,7 +273,7 @@ async def patch_finalizer(cluster: Cluster, known: Parent, *, present: bool) -> 
     """Add or remove the finalizer, and return the parent in its known generation. Raises Gone if it is too late to add it."""
     parent = known
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-    proof = parent.uid if parent.kind.gated or STRICT in parent.labels else ""  # admission guards both
+    proof = parent.uid if parent.kind.gated or STRICT in parent.labels else ""  # admission protects permits and strict targets
     for _ in range(MAX_ATTEMPTS):
         others = [name for name in parent.finalizers if name != parent.kind.finalizer]
         wanted = [*others, parent.kind.finalizer] if present else others

@@ -260,7 +260,7 @@ async def _remove_previous_metadata(options: ExecuteOptions, owner: Owner, decis
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
-    """Apply only Copyhold's labels, because a kin parent owns the fields with other values.
+    """Apply only Copyhold's labels, because a related parent (`Kind.kin`) owns the fields with other values.
 
     The object then outlives that parent.
     """

@@ -34,7 +34,7 @@ class LiveReader:
     index: TargetIndex
     exists: Callable[[str], bool]
     created_by: CreatedBy
-    kin: frozenset[str]  # the field manager prefixes (`Holding.house`) of kin parents
+    kin: frozenset[str]  # the field manager prefixes (`Holding.house`) of related parents (`Kind.kin`)
     optimistic: bool = True
     _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # for uncached namespaces
     _denials: Denials = field(default_factory=Denials, init=False)
@@ -53,7 +53,7 @@ class LiveReader:
         if known is not None:
             # The index omits the origins, by which a parent recognises an object that it does not own yet.
             return any(hold.parent == self.actor.parent for hold in known.holdings), known
-        # A namespace is never assumed to be absent: it may just have been deleted, and a create would bring it back.
+        # A namespace is never assumed to be absent: it may just have been deleted, and a create would restore it.
         return not fresh and self.optimistic and record is None and (key.group, key.kind) != ("", "Namespace"), None
 
     async def live(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> Live | None:
@@ -116,7 +116,7 @@ class LiveReader:
         return () if live is None else tuple(hold for hold in live.others(manager) if may_exist(hold.manager, self.exists))
 
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
-        """Whether an existing kin parent created this object. Both its label and its record must confirm that."""
+        """Whether an existing related parent created this object. Both its label and its record must confirm that."""
         for hold in held:
             if hold.house in self.kin and hold.mark == "created" and await self.created_by(hold.parent, desired.key):
                 return True

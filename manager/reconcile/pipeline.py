@@ -1,8 +1,8 @@
 """Takes the units of a parent through the stages in batches, so that only their manifests are in memory (ADR 38).
 
-A small parent is one batch. The next batch is planned and recorded while one is written. Units that are triggered meanwhile go
-first. Removals are collected for the stage "prune". New targets wait for the check of the delete budget, because they would raise
-it.
+A small parent is one batch. The next batch is planned and recorded while one is written. Units that are triggered meanwhile are
+reconciled first. Removals are collected for the stage "prune". New targets wait for the check of the delete budget, because they
+would raise it.
 """
 
 import asyncio

@@ -64,7 +64,7 @@ class PlanContext:
     instances: InstanceSource | None = None
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
     recheck: Callable[[Plan], Awaitable[Plan]] | None = None  # may skip writes of a plan that is about to be executed
-    reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents that may have targets there
+    reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents with possible targets there
     records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
     check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
 

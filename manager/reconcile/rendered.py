@@ -36,7 +36,7 @@ class RenderedInstance:
     documents: Sequence[Document] = ()
     parameters: Sequence[ResolvedParameter] = ()
     mapped: Sequence[MappedObject] = ()
-    problems: Sequence[Problem] = ()  # of single sources: the documents are applied, but nothing is pruned
+    problems: Sequence[Problem] = ()  # errors of single sources: the documents are applied, but nothing is pruned
     space: str = ""  # the UID of the namespace
     unserved: bool = False  # a source's kind is not served, and a default was used instead
     hooks: Sequence[Ref] = ()  # the Helm hooks of the chart, which are not applied

@@ -29,7 +29,7 @@ from policy.plan.rollout_targets import Waiting, counts, group_of, pending_recor
 from policy.tenancy import select
 
 SOON = 1.0
-"""Seconds. The minimum time between two reads of a target. A unit is also read once more this long before its timeout."""
+"""The minimum seconds between two reads of a target. A unit is also read once more this long before its timeout."""
 
 
 class Waves:

@@ -109,7 +109,7 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     check_unchanged(decision, found)
     if decision.former and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
-    others = (key for key in unguarded(found["metadata"]) if not key.endswith(owner.parent))  # the apply sets this parent's
+    others = (key for key in unguarded(found["metadata"]) if not key.endswith(owner.parent))  # the apply sets its own key
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
     if decision.former:
         operations += without_former_controller(decision, found) + replacing(found, reclaimed_entries(decision, owner, found))

@@ -168,7 +168,7 @@ class ParentState:
     last_plan: LastPlan = field(default_factory=LastPlan)
     retries: Retries = field(default_factory=Retries)
     in_flight: InFlight = field(default_factory=InFlight)
-    missing_accounts: dict[str, datetime] = field(default_factory=dict)  # since when, while the parent is finalized
+    missing_accounts: dict[str, datetime] = field(default_factory=dict)  # when each was first missing during finalization
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None

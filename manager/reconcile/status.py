@@ -89,7 +89,7 @@ def report(status_input: StatusInput) -> Manifest:
     kept = indexed(status_input.records).with_reason(Reason.HANDOVER_PENDING)
     applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
     earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
-    status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # its absence marks an earlier release
+    status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # earlier releases do not write it
     optional = {
         "expiredConfirmation": _expired_confirmation(status_input),
         "orphanGroups": status_input.orphan_groups,

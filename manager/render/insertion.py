@@ -109,7 +109,7 @@ class Draft:
         return _PLACEHOLDER.sub(value, event.value)
 
     def _in_block(self, slot: Slot, found: re.Match[str], event: Any) -> str:
-        """A value that went through `indent`, as YAML would read its lines in a block scalar."""
+        """A value after the filter `indent`, as YAML would read its lines in a block scalar."""
         block = found.string
         kept = _spaces(block[block.rfind("\n", 0, found.start()) + 1 : found.start()])
         removed = self._places[found[1] or found[2]][1] - kept
@@ -129,7 +129,7 @@ class Draft:
 
 
 def _line_before(parts: Sequence[Part], index: int) -> str:
-    """The text between the start of the line and this part, or MARK if another value stands there."""
+    """The text between the start of the line and this part, or MARK if that text has another value."""
     before = ""
     while index and "\n" not in before:
         index -= 1

@@ -15,7 +15,7 @@ class RenderedText(str):
     inputs: int  # the bytes of the template's data
 
     def __new__(cls, text: str, lines: Sequence[int] = (), inputs: int = 0) -> "RenderedText":
-        """As `str`."""
+        """Create the text, like `str`."""
         made = super().__new__(cls, text)
         made.lines = lines
         made.inputs = inputs

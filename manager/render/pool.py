@@ -298,7 +298,10 @@ class Renderer:
         return [*map(_problem, answers), *(await self._batch(left, request, kin, needs) if left else ())]
 
     def _should_split(self, size: int, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest]) -> bool:
-        """Whether a batch of this size is too large. A large input that its items share is no reason to send it many times."""
+        """Whether a batch of this size is too large.
+
+        A large shared input does not count, because each part would send it again.
+        """
         if size <= self._limits.frame:
             return False
         first = len(_frame(request(items[:1])) or b"")

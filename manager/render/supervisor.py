@@ -12,7 +12,10 @@ SLICE = 0.02
 """Seconds that a long render runs before it pauses."""
 
 SLOWEST_STEP = 50e-6
-"""CPU seconds. This is about 100 times the usual time, so only work that the steps do not count can be this slow."""
+"""The maximum CPU seconds for each step.
+
+This is about 100 times the usual time, so only work that the steps do not count can be this slow.
+"""
 
 
 class Supervisor:

@@ -1,4 +1,4 @@
-"""Warnings about templates that render, but probably not what the author meant. They contain no value."""
+"""Warnings about templates that render, but probably not as the author intended. They contain no value."""
 
 import inspect
 from collections.abc import Callable

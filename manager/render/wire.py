@@ -40,7 +40,7 @@ class WorkerLimits:
     jobs: int = 256  # per batch
     start: float = 60.0  # until a new process is ready
     inputs: int = 0  # a job may render this much in addition to `document` and `job`
-    template_steps: int = TEMPLATE_STEPS  # of one Go template
+    template_steps: int = TEMPLATE_STEPS  # the step limit of one Go template
     short_steps: int = 500_000  # a Go template that needs more is a long render (`manager.render.long_renders`)
 
     def with_inputs(self, size: int) -> "WorkerLimits":

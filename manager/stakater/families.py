@@ -53,7 +53,7 @@ class InstanceReconciler(ResourceReconciler):
     reconcile = staticmethod(reconcile_any)
 
     async def inventory_lost(self, parent: Parent) -> bool:
-        """A status that Stakater's Template Operator wrote is no sign of a loss: Copyhold has not applied anything yet."""
+        """A status from Stakater's Template Operator does not mean a lost inventory: Copyhold has applied nothing yet."""
         return await super().inventory_lost(parent) and (parent.deleting or not parent.status)
 
 

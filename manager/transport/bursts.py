@@ -1,7 +1,7 @@
 """Delivers the responses to concurrent requests in bursts.
 
-A process that wakes up for each response finds its code and data evicted from the CPU's caches. Handling a dozen responses in a
-row takes much less CPU time, and the other requests keep the server busy meanwhile.
+If a process sleeps between responses, its code and data are evicted from the CPU's caches each time. Handling a dozen responses
+in a row takes much less CPU time, and the other requests keep the server busy meanwhile.
 """
 
 import asyncio

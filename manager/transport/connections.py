@@ -84,7 +84,7 @@ class Connection(asyncio.Protocol):
     transport: asyncio.Transport
 
     def __init__(self, pool: Pool, loop: asyncio.AbstractEventLoop, generation: int = 0) -> None:
-        self.generation = generation  # of the client certificate
+        self.generation = generation  # the generation of the client certificate
         self._pool = pool
         self._loop = loop
         self._parser: Any = HttpResponseParser(self)
@@ -139,7 +139,7 @@ class Connection(asyncio.Protocol):
     # Callbacks of the event loop.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.transport = cast(asyncio.Transport, transport)  # not asserted: uvloop's TLS transport is no subclass
+        self.transport = cast(asyncio.Transport, transport)  # uvloop's TLS transport is not a subclass
         self.made = self.alive = True
         self._pool.joined(self)
 
@@ -257,7 +257,7 @@ class Lines(asyncio.Protocol):
     # Callbacks of the event loop.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.transport = cast(asyncio.Transport, transport)  # not asserted: uvloop's TLS transport is no subclass
+        self.transport = cast(asyncio.Transport, transport)  # uvloop's TLS transport is not a subclass
         self.made = True
 
     def data_received(self, data: bytes) -> None:

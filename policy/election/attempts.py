@@ -19,7 +19,7 @@ class Attempts:
 
     since: float  # the last successful write, or the beginning
     written: bool = False
-    cause: str = ""  # of the last failure after that time
+    cause: str = ""  # the cause of the last failure after that time
     streaks: Mapping[str, Streak] = field(default_factory=dict)
 
     def succeeded(self, name: str, now: float) -> "Attempts":
@@ -27,7 +27,7 @@ class Attempts:
         return Attempts(now, written=True, streaks={other: each for other, each in self.streaks.items() if other != name})
 
     def failed(self, name: str, cause: str, now: float, lease: float) -> "Attempts":
-        """The state after a write has failed for another reason than a conflict."""
+        """The state after a write has failed for a reason other than a conflict."""
         before = self.streaks.get(name)
         first = before.first if before is not None and now - before.last <= lease else now
         return replace(self, cause=cause, streaks={**self.streaks, name: Streak(first, now, cause)})

@@ -1,14 +1,14 @@
 """The Lease protocol: computes a replica's next action from the Leases it has observed and its monotonic clock (`now`).
 
 Each shard has a Lease. Each replica (member) has one more, which shows that it is alive. A rendezvous hash assigns each shard to
-a live member. The following holds while clock rates differ by less than `margin / lease`, and the server serializes the writes to
-a Lease by resourceVersion:
+a live member. The following is true while clock rates differ by less than `margin / lease`, and the server serializes the writes
+to a Lease by resourceVersion:
 
 - At most one member's fence for a shard is open at any time. A holder's fence closes `lease - margin` after the *start* of its
   last successful renewal. Another member takes the Lease only after it has seen it unchanged for `lease`.
 - A closed fence stays closed until the Lease is acquired again, which starts a new term.
 
-A fence limits only when a write is sent. The server may execute a write later that it received in time.
+A fence limits only when a write is sent. A write that reached the server in time may still be executed later.
 """
 
 from collections.abc import Iterable, Mapping

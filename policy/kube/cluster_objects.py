@@ -9,7 +9,7 @@ IN_EVERY_NAMESPACE = frozenset(
         ("ConfigMap", "openshift-service-ca.crt"),
     }
 )
-"""The cluster creates these in each new namespace. Whether Copyhold creates or adopts one depends on which is faster."""
+"""The cluster creates these in each new namespace. Copyhold creates one if it writes first, and adopts it otherwise."""
 
 _NAMESPACES = frozenset({"default", "kube-system", "kube-public", "kube-node-lease"})
 

@@ -1,4 +1,4 @@
-"""Tells which kinds contain data that a deletion would lose, and which kinds grant access."""
+"""Lists which kinds contain data that a deletion would lose, and which kinds grant access."""
 
 from apis.meta import Key, Manifest, text_at
 
@@ -14,7 +14,10 @@ _STATEFUL = frozenset({"Namespace", "PersistentVolume", "PersistentVolumeClaim",
 
 
 def is_stateless(key: Key) -> bool:
-    """Whether the kind is known to contain neither data nor other objects. A CRD does, and a custom resource may."""
+    """Whether the kind is known to contain neither data nor other objects.
+
+    A CRD contains objects, and a custom resource may contain data.
+    """
     return key.group in _DECLARED_GROUPS and key.kind not in _STATEFUL
 
 

@@ -1,4 +1,4 @@
-"""Tells from the metadata of a deleted Job how it has ended. The watches of targets receive no status."""
+"""Determines the result of a deleted Job from its metadata. The watches of targets receive no status."""
 
 from enum import StrEnum
 

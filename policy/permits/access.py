@@ -1,4 +1,4 @@
-"""Groups the grants of a permit for a reviewer: who gets which roles, where, and with which rules."""
+"""Groups the grants of a permit for a reviewer: each subject with its roles, namespaces and rules."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple

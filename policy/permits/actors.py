@@ -14,7 +14,7 @@ _ACCOUNT = "system:serviceaccount:"
 
 
 def actor_of(user_info: Mapping[str, Any]) -> Manifest:
-    """The actor behind the `userInfo` of an AdmissionReview. Raises Refused (403) when it has no name."""
+    """The actor for the `userInfo` of an AdmissionReview. Raises Refused (403) when it has no name."""
     name = user_info.get("username") or ""
     if not name:
         raise Refused(403, "the request names no user: log in")

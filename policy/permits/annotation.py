@@ -35,7 +35,7 @@ def value_of(permit: Manifest) -> str | None:
 
 
 def parse(value: str, permit: Manifest) -> Manifest:
-    """The status patch that a user's value stands for. Raises Refused (400, 422)."""
+    """Convert a user's value to a status patch. Raises Refused (400, 422)."""
     sent = _json(value) if value.lstrip().startswith("{") else {"phase": value}
     if sent is None:
         raise Refused(422, f"metadata.annotations[{TRANSITION}] is not valid JSON: set it to a phase, such as Expired")

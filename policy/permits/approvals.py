@@ -240,7 +240,7 @@ def recheck(permit: Manifest) -> None:
 
 
 def required_approvals(approvals: Manifest, given: Sequence[Manifest] = ()) -> int:
-    """How many different reviewers must approve. If the controller is among the `given` approvals, it replaces them."""
+    """How many different reviewers must approve. An approval by the controller in `given` replaces those of the reviewers."""
     automatic = approvals.get("autoIf") and any(each["reviewer"]["type"] == ActorType.SYSTEM for each in given)
     return 1 if automatic else int(approvals.get("required") or 1)
 

@@ -1,4 +1,4 @@
-"""Decides which notifications a chat gets, and what they say: the request, the decision, each failure and the end."""
+"""Selects and formats the notifications for a chat: the request, the decision, each failure and the end."""
 
 import json
 import shlex

@@ -12,7 +12,7 @@ from policy.kube.timestamps import format_time, parse_time
 from policy.permits.errors import Refused
 
 _MAX_MESSAGE_LENGTH = 4096
-_MAX_TIME_LENGTH = 64  # of a duration or a time
+_MAX_TIME_LENGTH = 64  # the maximum length of a duration or a time
 
 ADJUSTABLE = ("duration", "keepFor", "startTime")
 """The fields of the snapshot that an approver may change."""

@@ -1,4 +1,4 @@
-"""Summarizes one transition of a permit for Events, the log and notifications: who wants what, for how long and why."""
+"""Summarizes one transition of a permit for Events, the log and notifications: the requester, access, duration and reason."""
 
 from collections.abc import Callable, Iterable, Sequence
 

@@ -13,7 +13,7 @@ from policy.ssa.payload import digest_of
 
 
 def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
-    """The records that the parent's annotation newly confirms. `seen` confirms them for the delete budget too."""
+    """The records that the parent's annotation newly confirms. Their field `seen` also confirms them for the delete budget."""
     given = parent.annotations.get(CONFIRM_PRUNE)
     for reason in (Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED) if given else ():
         waiting = list(records.with_reason(reason))

@@ -25,8 +25,8 @@
 | no | no | - | Skip Absent |
 | not known | any | any | Skip Unresolved |
 
-An object that a kin parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning,
-and `cleaned_up.py` skips the Create of a Job that has run.
+Related parents ("kin") have the same `Kind.kin`. An object that a related parent offers is adopted like a restored one if the
+condition is false. `removal.py` may delay any pruning, and `cleaned_up.py` skips the Create of a Job that has run.
 
 A target's `apis.intent.WriteOptions` change some rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
 Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
@@ -140,11 +140,11 @@ class Item:
     record: Record | None
     condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
     known: bool = True  # False if the desired state could not be determined
-    kin: bool = False  # an existing kin parent created it, according to that parent's record and the object's managedFields
+    kin: bool = False  # an existing related parent created it, according to that parent's record and the object's managedFields
     held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
     namespace_terminating: bool = False
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
-    offered_by: str = ""  # the field manager of a kin parent that waits for this parent to take the object over
+    offered_by: str = ""  # the field manager of a related parent that waits for this parent to take the object over
     restored: Origin | None = None  # the Template instance that had applied it before a restore
 
 
@@ -174,7 +174,10 @@ class Decision:
 
     @property
     def joins(self) -> bool:
-        """Whether the parent joins a target that a kin parent created. Its labels are applied even if the content must wait."""
+        """Whether the parent joins a target that a related parent created.
+
+        Its labels are applied even if the content must wait.
+        """
         return self.verb == Verb.APPLY and self.item.kin
 
     @property
@@ -459,7 +462,10 @@ def _was_created(item: Item, owner: Owner) -> bool:
 
 
 def conflict_basis(desired: Desired, live: Live) -> str:
-    """The state on which a Conflict was decided. It stands until the object, the payload, `force` or a peer changes."""
+    """The state on which a Conflict was decided.
+
+    The Conflict remains until the object, the payload, `force` or a peer changes.
+    """
     forcing = "force" if desired.policy.force else digest_of(desired.peers) if desired.peers else ""
     return f"{desired.digest}:{live.version}:{forcing}"
 

@@ -1,4 +1,4 @@
-"""Tells without rendering whether the namespace or the Tenant of a target has left a parent's scope."""
+"""Determines, without rendering, whether the namespace or the Tenant of a target has left a parent's scope."""
 
 from collections.abc import Callable
 from functools import cache

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from apis.meta import Manifest
 
 SAMPLE = 20
-"""The most digests or names in each list of a halt."""
+"""The maximum number of digests or names in each list of a halt."""
 
 
 class Target(NamedTuple):

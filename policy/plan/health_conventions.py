@@ -91,7 +91,7 @@ def read_status(live: Manifest) -> Signal | None:
         for one, signal in _condition_signals(conditions, live):
             if not _age(one, generation) or (not place and one["type"] == "Ready"):
                 signals.append(signal._replace(cause=place + signal.cause))
-            elif not stamped:  # otherwise the controller has seen this generation, and has left the condition behind
+            elif not stamped:  # otherwise the controller has seen this generation, and has not updated the condition
                 settled = signal.reason == OK and (observed or "Ready" in conditions)
                 signals.append(signal if settled else Signal(WAIT, UNOBSERVED))
     signals += _field_signals(status, ready=_is_true(lists[""], "Ready"))

@@ -1,4 +1,4 @@
-"""Tells from the text of a group, without rendering it, whether it may have a target."""
+"""Determines whether a group may have a target, from its text and without rendering it."""
 
 import re
 from enum import IntEnum

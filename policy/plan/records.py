@@ -68,7 +68,7 @@ def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> 
 
 
 def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
-    """Return the record of a target that a kin parent created, if its fields conflict. This parent owns only its labels."""
+    """Return the record of a target that a related parent created, if its fields conflict. This parent owns only its labels."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are joined
     record = _failed_record(replace(decision, item=replace(decision.item, live=live)), desired, owner, problem)

@@ -1,6 +1,6 @@
 """The rule through which every delete and release passes. docs/concepts/deletion.md shows it as a table.
 
-`decide` proposes how a target is pruned, and `prune_budget` counts the proposals. This rule says whether that happens now.
+`decide` proposes how a target is pruned, and `prune_budget` counts the proposals. This rule decides whether that happens now.
 """
 
 from collections.abc import Callable, Container, Mapping, Sequence

@@ -15,7 +15,7 @@ MAX_RESTARTS = 2
 class Revision:
     """The result of planning all units. Each group is represented by a digest of its spec and its shared sources."""
 
-    digest: str  # of the generation and the shared sources
+    digest: str  # a digest of the generation and the shared sources
     declared: str  # a digest of the part of the spec that is rolled out
     groups: frozenset[str]  # those that follow the waves
     changing: frozenset[str]  # those that some unit has not received yet

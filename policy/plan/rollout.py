@@ -21,7 +21,7 @@ _KEPT_AT_THE_END = ("wave", "failures", "accepted", "forbidden", "revision", "re
 
 
 class Unready(IntEnum):
-    """The reason why a unit is not Ready. Its worst target decides."""
+    """The reason why a unit is not Ready. The target with the worst state determines it."""
 
     NOT_YET = 1  # counts as a failure after the timeout
     FORBIDDEN = 2  # a failure until the permission is granted, because GitOps tools apply roles and parents in any order
@@ -51,7 +51,7 @@ def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Reques
     progress = _update_failures(known, spec, evidence.unready, now)
     if before.is_resumed_by(requests.resume):
         progress = replace(progress, accepted=progress.failures, unhealthy=dict.fromkeys(progress.unhealthy, now))
-    elif before.is_lasting:  # a flapping unit must not let the change through
+    elif before.is_lasting:  # a flapping unit must not end the halt
         lasting = known.failures - known.forbidden - known.accepted
         progress = replace(progress, failures=progress.failures | lasting, forbidden=progress.forbidden - lasting)
     progress = _apply_promotion(_update_overdue(progress, fleet), before, fleet, requests.promote)

@@ -62,7 +62,10 @@ def stays_closed(parent: Parent) -> bool:
 
 
 def closed_namespaces(intent: Intent, served: Container[str]) -> set[str]:
-    """The namespaces that a parent with `stays_closed` skips. One that has targets is never skipped, which would prune them."""
+    """The namespaces that a parent with `stays_closed` skips.
+
+    A namespace with targets is never skipped, because that would prune them.
+    """
     return {
         name for group in intent.groups for name in exact_names(group) if name.startswith(SYSTEM_PREFIX) and name not in served
     }

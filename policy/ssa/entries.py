@@ -136,7 +136,10 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
 
 
 def minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
-    """A field set without the fields of a manifest. In an adopted object, a list entry may be another client's, and stays."""
+    """A field set without the fields of a manifest.
+
+    In an adopted object, a list entry may belong to another client, and is kept.
+    """
     rest: Manifest = {}
     for key, inner in fields.items():
         part = part_of(manifest, key)

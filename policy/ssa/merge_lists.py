@@ -25,7 +25,10 @@ Lists = Mapping[str, list[Any]]
 """Lists, or the digests of their entries, by path."""
 
 KEEPER = "copyhold-merged-lists"
-"""The field manager that owns a list after a parent has released it. Unlike those of `UNKNOWN`, its fields always conflict."""
+"""The field manager that owns a list after a parent has released it.
+
+Its fields always conflict, unlike the fields of `UNKNOWN`.
+"""
 
 
 @dataclass(frozen=True, slots=True)

@@ -74,7 +74,7 @@ class Desired:
     tenant: str
     policy: Policy
     manifest: Manifest  # normalised, without Copyhold's labels and annotations
-    digest: str  # of the manifest, and of the metadata that depends on the policy and the ServiceAccount
+    digest: str  # a digest of the manifest, and of the metadata that depends on the policy and the ServiceAccount
     sources: tuple[str, ...]  # where it was rendered, for messages: "spec.resources[0].targets[1]"
     until: str = ""  # the end of temporary access, as written in the target's annotation
     write_options: WriteOptions = PLAIN  # any differences from a plain server-side apply

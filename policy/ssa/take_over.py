@@ -2,7 +2,7 @@
 
 | Claim | Why it must end |
 | --- | --- |
-| a share in an applied field | The field would stay when the parent no longer renders it. |
+| shared ownership of an applied field | The field would stay when the parent no longer renders it. |
 | tracking labels and annotations | The tool would update the object, or delete it with its own resource. |
 | owner references | The garbage collector would delete the object with its former owner. |
 | the other keys of a replicated ConfigMap or Secret | They are from the source, which no longer shares them. |

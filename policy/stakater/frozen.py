@@ -37,7 +37,10 @@ def frozen_namespaces(
 
 
 def may_freeze(parent: Parent, intent: Intent) -> bool:
-    """Whether this rendering may be the last. For v2, that is so until the first successful apply, as the mode may now be off."""
+    """Whether this rendering may be the last.
+
+    For v2, this is true until the first successful apply, because the drift mode may now be off.
+    """
     if intent.instance is None:
         return False
     return not parent.status.get("firstAppliedAt") if intent.family is Family.V2 else not intent.instance.sync

@@ -40,7 +40,10 @@ def write_options(
 
 
 def _owner(parent: Parent, template: Manifest, *, cluster_scoped: bool) -> Manifest:
-    """The owner is the instance. A namespaced instance cannot own a cluster-scoped object, so the Template owns that."""
+    """The owner is the instance.
+
+    A namespaced instance cannot own a cluster-scoped object, so the Template owns such an object.
+    """
     if cluster_scoped and parent.kind.namespaced:
         ref, uid = Ref.of(template), template["metadata"].get("uid", "")
     else:

@@ -1,4 +1,4 @@
-"""Checks that the fields behind the scale subresource of a custom resource are valid replica counts."""
+"""Checks that the fields that the scale subresource of a custom resource uses are valid replica counts."""
 
 from collections.abc import Mapping
 from typing import Any

@@ -13,7 +13,7 @@ from manager.apimachinery.policies.variables import declared
 from policy.cel.types import BOOL, NULL, STRING, Type
 
 BUDGET = 10_000_000
-"""Units for all validations of one request, variables included."""
+"""The CEL cost limit for all validations of one request, including their variables."""
 CONDITIONS_BUDGET = 2_500_000
 LONGEST_MESSAGE = 5 * 1024  # the maximum bytes of the result of a messageExpression
 

@@ -139,7 +139,7 @@ class Provider:
         return Token(text, expires)
 
     async def _exchange(self, endpoint: str, code: str, verifier: str) -> dict[str, Any]:
-        """A provider accepts a client's secret either in a header or in the form, and does not say which."""
+        """A provider accepts a client's secret either in a header or in the form, and does not report which one it expects."""
         client, secret = self._client.client_id, self._secret()
         form = {"grant_type": "authorization_code", "code": code, "redirect_uri": self._redirect_uri, "code_verifier": verifier}
         ways: list[tuple[dict[str, str], dict[str, str]]] = [({}, {"client_id": client})]

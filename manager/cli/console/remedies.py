@@ -12,7 +12,7 @@ _REMEDIES = {
     " with `copyhold permit( expire)?`": "",
 }
 _SHARED = {"name the controller's namespace with --keys-namespace": "ask an administrator to check the console's settings"}
-"""The user of a shared console cannot change its flags."""
+"""Replacements for a shared console, whose users cannot change its flags."""
 
 
 def for_browser(message: str, *, shared: bool) -> str:

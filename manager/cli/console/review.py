@@ -54,7 +54,7 @@ _OFFERED: dict[str, tuple[str, ...]] = {
     Phase.DENIED: (),
     Phase.EXPIRED: (),
 }
-"""The actions that are worth a dry run in each phase. In any other phase, that is only `end`."""
+"""The actions that are checked with a dry run in each phase. In any other phase, only `end` is checked."""
 
 
 async def refusal(viewer: Viewer, permit: Manifest, phase: Phase, *, uncached: bool) -> Problem | None:

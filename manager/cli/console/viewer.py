@@ -55,7 +55,7 @@ class Found:
 
 
 class Viewer:
-    """The connection of one user. `namespaces` are read if the user may not read all."""
+    """The connection of one user. If the user may not read all namespaces, only `namespaces` are read."""
 
     def __init__(self, endpoint: Endpoint, namespaces: Iterable[str], keys_namespace: str) -> None:
         self.now = ServerTime(lambda: datetime.now(UTC), time.monotonic)

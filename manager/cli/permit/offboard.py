@@ -21,7 +21,7 @@ from policy.permits.schedule import ENDED, holds
 from policy.plan.failures import counted, some
 
 ROUNDS = 5
-"""How often new permits are listed and ended. A user who keeps requesting permits must not keep the command running."""
+"""How many times new permits are listed and ended. A user who keeps requesting permits must not keep the command running."""
 
 REVOKE_SECONDS = 20.0
 """How long the command waits until the targets of the ended permits are deleted."""

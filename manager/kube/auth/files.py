@@ -14,7 +14,7 @@ from manager.kube.auth.entry import Entry
 from policy.kube.yaml_scalars import scalar
 
 _CONTENT = re.compile(r"\n|^\s*\{|apiVersion:|[A-Za-z0-9+/=]{200}")
-"""Matches the content of a kubeconfig, also in base64. In CI systems, it is easily put where the path belongs."""
+"""Matches the content of a kubeconfig, also in base64. In CI systems, users often set the content instead of the path."""
 
 
 class _Loader(yaml.CSafeLoader):

@@ -61,7 +61,10 @@ async def _refresh(settings: Entry, name: str) -> str:
 
 
 async def _lock(file: BinaryIO) -> None:
-    """Wait for the lock, which is released when the file is closed. The timeout of its holder's requests bounds the wait."""
+    """Wait for the lock, which is released when the file is closed.
+
+    The wait is limited, because the requests of the lock's holder time out.
+    """
     while True:
         try:
             return fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)

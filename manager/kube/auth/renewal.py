@@ -202,7 +202,7 @@ class Kubeconfig:
             self._check(found)
         except Problem as problem:
             self._failures.note(problem.message)
-            # Never Invalid: a caller would blame its own request, and would not retry it.
+            # Never Invalid: a caller would treat it as an error in its own request, and would not retry.
             raise Unavailable(problem.message) from None
         self._failures.note("")
         certificate = found.get("certificate")

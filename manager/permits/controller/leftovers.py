@@ -70,7 +70,7 @@ class LeftoverLoop:
     elector: Elector
     observer: PermitObserver
     targets: TemporaryTargets = field(default_factory=TemporaryTargets)
-    standby: bool = False  # whether other replicas exist; this one then revokes the targets that they leave overdue
+    standby: bool = False  # whether other replicas exist; this one then revokes their overdue targets
     _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
     _finished: set[str] = field(default_factory=set)  # the permits that are only kept as a record
     _overdue: set[str] = field(default_factory=set)

@@ -1,4 +1,4 @@
-"""Checks that the runner of a permit template exists, and that the controller may impersonate it.
+"""Checks that the runner (ServiceAccount) of a permit template exists, and that the controller may impersonate it.
 
 One watch of the metadata of ServiceAccounts reports their creation and deletion, so a usable runner is not polled.
 """

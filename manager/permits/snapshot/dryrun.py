@@ -4,7 +4,7 @@
 | --- | --- |
 | Create | the object does not exist |
 | Adopt | an unmanaged object exists, and the creation policy is Merge |
-| Patch | the permit already manages the object, or a related parent (kin) created it |
+| Patch | the permit already manages the object, or a parent of the same `Kind.kin` created it |
 | Skip | the condition is false, or the object cannot be examined |
 | Conflict | an unmanaged object exists and the creation policy is Owner, or another field manager owns a field |
 | Forbidden | the ServiceAccount lacks the permission |

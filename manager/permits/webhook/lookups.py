@@ -48,7 +48,7 @@ class Lookups:
         return bool((await access_review(self.cluster, user, attributes)).get("allowed"))
 
     async def is_external(self, permit: Manifest, user: Manifest) -> bool:
-        """Whether only the `extra` of a login allows the request. Raises Refused (403) if only a permit's access allows it."""
+        """Whether only the `extra` of a login allows the request. Raises Refused (403) if only access from a permit allows it."""
         if await is_permitted(self.cluster, permit):
             return False
         if user.get("extra") and await by_another_authorizer(self.cluster, permit, user):

@@ -1,7 +1,7 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
-- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. A permit
-  must not be what allows the user to request (`policy.permits.requester`). A dry run with the annotation
+- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. The user's permission
+to request must not come from another permit (`policy.permits.requester`). A dry run with the annotation
   `copyhold.dev/list-templates` returns the templates that the user can request instead.
 - UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`policy.permits.annotation`).
 - UPDATE of a permit's status: the status becomes the result of `policy.permits.lifecycle.apply_request`. Only the fields that

@@ -335,7 +335,7 @@ class Expressions:
             return self.error(at, TOO_DEEP)
         if isinstance(error, MemoryError):
             return MemoryError()
-        # Python's functions raise where Go's panic. The text of such an exception can quote a value.
+        # A Python function raises where the Go function panics. The text of such an exception can quote a value.
         message = error.message if isinstance(error, CallError) else f"invalid arguments ({type(error).__name__})"
         return self.error(at, f"error calling {name}: {message}", f"error calling {name}")
 

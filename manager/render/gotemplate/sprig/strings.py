@@ -93,14 +93,14 @@ def plural(one: str, many: str, count: int) -> str:
 
 
 def quote(budget: ExecutionBudget, *values: Any) -> str:
-    """Each value that is not nil in double quotes, as Go writes them."""
+    """Put each non-nil value in double quotes, with Go's escapes."""
     texts = [words(value, budget) for value in values if value is not None]
     budget.step(sum(map(len, texts)))
     return _join(budget, " ", list(map(literal, texts)))
 
 
 def squote(budget: ExecutionBudget, *values: Any) -> str:
-    """Each value that is not nil in single quotes, as it is."""
+    """Put each non-nil value in single quotes, without escapes."""
     return _join(budget, " ", [f"'{words(value, budget)}'" for value in values if value is not None])
 
 

@@ -61,7 +61,7 @@ class Time(JsonObject):
     gotype: ClassVar[str] = "time.Time"
 
     def text(self) -> str:
-        """As Go prints times."""
+        """The time in Go's default format."""
         return layouts.written(self.moment, "2006-01-02 15:04:05.999999999 -0700 MST")
 
     def json(self) -> str:
