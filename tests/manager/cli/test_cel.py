@@ -119,12 +119,14 @@ def test_errors_are_printed_as_json_on_request() -> None:
         pytest.param(["1", "--type", "x=strng"], "not a type", id="an unknown type"),
         pytest.param(["1", "--type", "x=list(strng)"], "not a type", id="an unknown item type"),
         pytest.param(["1", "--type", "x=list(int, int)"], "not a type", id="too many parameters"),
-        pytest.param(["1", "--var", "x=a", "--type", "x=int"], "no int", id="a value of another type"),
-        pytest.param(["1", "--var", "x=-1", "--type", "x=uint"], "no uint", id="a number below zero"),
-        pytest.param(["1", "--var", "x=later", "--type", "x=timestamp"], "no google.protobuf.Timestamp", id="no time"),
-        pytest.param(["1", "--var", "x=1", "--type", "x=duration"], "no google.protobuf.Duration", id="a number for a duration"),
-        pytest.param(["1", "--var", "x=a", "--type", "x=bytes"], "no bytes", id="no base64"),
-        pytest.param(["1", "--var", "x=true", "--type", "x=double"], "no double", id="a bool for a double"),
+        pytest.param(["1", "--var", "x=a", "--type", "x=int"], "not of type int", id="a value of another type"),
+        pytest.param(["1", "--var", "x=-1", "--type", "x=uint"], "not of type uint", id="a number below zero"),
+        pytest.param(["1", "--var", "x=later", "--type", "x=timestamp"], "not of type google.protobuf.Timestamp", id="no time"),
+        pytest.param(
+            ["1", "--var", "x=1", "--type", "x=duration"], "not of type google.protobuf.Duration", id="a number for a duration"
+        ),
+        pytest.param(["1", "--var", "x=a", "--type", "x=bytes"], "not of type bytes", id="no base64"),
+        pytest.param(["1", "--var", "x=true", "--type", "x=double"], "not of type double", id="a bool for a double"),
         pytest.param([], "EXPRESSION", id="no expression"),
     ],
 )
