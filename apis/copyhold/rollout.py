@@ -41,7 +41,7 @@ class RolloutStage(Ruled):
     name: Annotated[str, Field(max_length=63, pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")]
     """The name of the stage. It must be unique within the rollout."""
     selector: LabelSelector
-    """Selects the namespaces of the stage, or with scope `Tenant` the Tenants. The first stage that matches has a namespace."""
+    """Selects the namespaces of the stage, or with scope `Tenant` the Tenants. A namespace is in the first stage that matches."""
     batch_size: _StageSize | None = None
     """The size of each wave: a number, or a percentage of the namespaces of this stage. Defaults to `spec.rollout.batchSize`."""
     promotion: Annotated[Promotion, UNSTORED_DEFAULT] = Promotion.AUTOMATIC
@@ -176,7 +176,7 @@ class RolloutStatus(Ruled):
     restarts: int | None = None
     """How often a source has changed since one of the `overdue` namespaces was updated."""
     superseded: bool | None = None
-    """True while a newer version of a source waits, so that the `overdue` namespaces get their turn."""
+    """True while a newer version of a source waits, so that the `overdue` namespaces are updated first."""
     unstarted: bool | None = None
     """True if no wave has started since the latest change."""
     halt: HaltStatus | None = None
@@ -184,7 +184,7 @@ class RolloutStatus(Ruled):
     applied_at: _Time | None = None
     """When the current wave was applied."""
     healthy_since: _Time | None = None
-    """Since when the current wave is healthy. `interval` counts from this time."""
+    """When the current wave became healthy. `interval` counts from this time."""
     revision: str | None = None
     """A digest of the generation and the shared sources that are rolled out."""
     rendered: str | None = None

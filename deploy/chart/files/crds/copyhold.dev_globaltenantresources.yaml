@@ -688,8 +688,8 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           maxLength: 63
                         selector:
-                          description: Selects the namespaces of the stage, or with scope `Tenant` the Tenants. The first
-                            stage that matches has a namespace.
+                          description: Selects the namespaces of the stage, or with scope `Tenant` the Tenants. A namespace
+                            is in the first stage that matches.
                           type: object
                           properties:
                             matchLabels:
@@ -1310,8 +1310,8 @@ spec:
                     type: integer
                     format: int64
                   superseded:
-                    description: True while a newer version of a source waits, so that the `overdue` namespaces get their
-                      turn.
+                    description: True while a newer version of a source waits, so that the `overdue` namespaces are updated
+                      first.
                     type: boolean
                   unstarted:
                     description: True if no wave has started since the latest change.
@@ -1353,7 +1353,7 @@ spec:
                     type: string
                     format: date-time
                   healthySince:
-                    description: Since when the current wave is healthy. `interval` counts from this time.
+                    description: When the current wave became healthy. `interval` counts from this time.
                     type: string
                     format: date-time
                   revision:

@@ -573,8 +573,8 @@ spec:
                     type: integer
                     format: int64
                   superseded:
-                    description: True while a newer version of a source waits, so that the `overdue` namespaces get their
-                      turn.
+                    description: True while a newer version of a source waits, so that the `overdue` namespaces are updated
+                      first.
                     type: boolean
                   unstarted:
                     description: True if no wave has started since the latest change.
@@ -616,7 +616,7 @@ spec:
                     type: string
                     format: date-time
                   healthySince:
-                    description: Since when the current wave is healthy. `interval` counts from this time.
+                    description: When the current wave became healthy. `interval` counts from this time.
                     type: string
                     format: date-time
                   revision:
