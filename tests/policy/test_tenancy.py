@@ -63,9 +63,9 @@ WORLD = tenancy(
 @pytest.mark.parametrize(
     ("tenants", "owner", "reason"),
     [
-        pytest.param([tenant("a"), tenant("b", made=LATE)], "a", "the older one has it", id="older"),
-        pytest.param([tenant("a", made=LATE), tenant("b")], "b", "whatever its name", id="older, later name"),
-        pytest.param([tenant("b"), tenant("a")], "a", "of the same second the first name", id="same age"),
+        pytest.param([tenant("a"), tenant("b", made=LATE)], "a", "the older Tenant wins", id="older"),
+        pytest.param([tenant("a", made=LATE), tenant("b")], "b", "age counts before the name", id="older, later name"),
+        pytest.param([tenant("b"), tenant("a")], "a", "the first name wins at the same age", id="same age"),
         pytest.param([tenant("a", made=LATE)], "a", "alone", id="alone"),
     ],
 )

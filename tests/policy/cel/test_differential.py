@@ -151,29 +151,31 @@ class Disagreement:
 
 
 KNOWN: Mapping[str, Disagreement] = {
-    "numbers of two types": Disagreement("1 < 1.5", True, REFUSED, "the specification orders them; there it has to be asked for"),
-    "an empty split": Disagreement("''.split('')", [], [""], "Go, and so Kubernetes, splits nothing into nothing"),
+    "numbers of two types": Disagreement(
+        "1 < 1.5", True, REFUSED, "the specification orders them; the other library needs an option"
+    ),
+    "an empty split": Disagreement("''.split('')", [], [""], "Go, and so Kubernetes, returns an empty list"),
     "text of a duration": Disagreement(
-        "string(duration('1.5s'))", "1.5s", "1.500s", "theirs is the form of JSON in protobuf, with 3, 6 or 9 digits"
+        "string(duration('1.5s'))", "1.5s", "1.500s", "the other library uses protobuf's JSON format, with 3, 6 or 9 digits"
     ),
     "text of a timestamp": Disagreement(
         "string(timestamp('2026-01-01T00:00:00.5Z'))", "2026-01-01T00:00:00.5Z", "2026-01-01T00:00:00.500Z", "the same"
     ),
     "milliseconds of a duration": Disagreement(
-        "duration('2.5s').getMilliseconds()", 2500, 500, "Kubernetes has all of them, theirs those within the last second"
+        "duration('2.5s').getMilliseconds()", 2500, 500, "Kubernetes returns the total; the other library omits whole seconds"
     ),
-    "blanks in base64": Disagreement(r"base64.decode('YQ\t==')", FAILED, b"a", "Go skips line feeds alone"),
-    "the whole of a text": Disagreement(
-        "'ab'.substring(0, 2)", "ab", FAILED, "a defect of theirs: the end may be that of the text"
+    "blanks in base64": Disagreement(r"base64.decode('YQ\t==')", FAILED, b"a", "Go skips only line breaks"),
+    "substring of the whole string": Disagreement(
+        "'ab'.substring(0, 2)", "ab", FAILED, "a defect of the other library: the end index may equal the length"
     ),
     "two signs": Disagreement(
-        "--9223372036854775808", FAILED, REFUSED, "there both are operators, and the number without them is too large"
+        "--9223372036854775808", FAILED, REFUSED, "the other library parses both signs as operators, so the number is too large"
     ),
-    "the least with NaN": Disagreement(
+    "math.least with NaN": Disagreement(
         "math.isNaN(math.least(0.0 / 0.0, 1.0))", FAILED, True, "NaN has no order: Kubernetes fails"
     ),
-    "the end of time": Disagreement(
-        "timestamp('9999-12-31T23:59:59Z').getHours('Europe/Berlin')", FAILED, 0, "the dates of Python end with the year 9999"
+    "the last timestamp": Disagreement(
+        "timestamp('9999-12-31T23:59:59Z').getHours('Europe/Berlin')", FAILED, 0, "Python dates end with the year 9999"
     ),
 }
 
@@ -246,17 +248,17 @@ def test_known_disagreement_still_exists(name: str) -> None:
 
 
 PYTHON: Mapping[str, Disagreement] = {
-    "a bool is no number": Disagreement("true == 1", REFUSED, True, "there, a bool is an int of Python"),
-    "a bool of an object is no number": Disagreement("dyn(true) == 1", False, True, "the same"),
-    "what is no bool": Disagreement("dyn('x') || false", FAILED, "x", "an operand that is no bool is an error"),
-    "what is missing further up": Disagreement("has(o.missing.b)", FAILED, False, "only the last field is asked for"),
+    "bool compared with a number": Disagreement("true == 1", REFUSED, True, "the other library stores a bool as a Python int"),
+    "dynamic bool compared with a number": Disagreement("dyn(true) == 1", False, True, "the same"),
+    "non-bool operand": Disagreement("dyn('x') || false", FAILED, "x", "a non-bool operand is an error"),
+    "missing parent field": Disagreement("has(o.missing.b)", FAILED, False, "has() tests only the last field"),
     "nanoseconds": Disagreement(
         "timestamp('2026-01-01T00:00:00.000000001Z') == timestamp('2026-01-01T00:00:00Z')",
         False,
         True,
-        "there, times end at microseconds",
+        "the other library has only microsecond precision",
     ),
-    "types": Disagreement("1 + 'a' == 1 || true", REFUSED, True, "it has no checker"),
+    "types": Disagreement("1 + 'a' == 1 || true", REFUSED, True, "the other library has no type checker"),
 }
 """The known errors of cel-python. `test_oracles` generates expressions on which it should agree."""
 

@@ -215,16 +215,16 @@ HOSTILE = {
     "a regular expression of alternatives": f"object.text.findAll('{'|'.join(['a?'] * 1000)}').size() > 0",
     "many regular expressions": "object.list.all(x, 'a'.matches(string(x) + '(a{1,90}){1,9}') || true)",
     "regular expressions that are too large": "object.list.all(x, 'a'.matches('\\\\PN{500}' + string(x)) || true)",
-    "classes of Unicode": "object.text.matches('" + r"\\pL" * 1000 + "')",
+    "Unicode classes": "object.text.matches('" + r"\\pL" * 1000 + "')",
     "large texts that are compared": "object.list.all(x, object.text != object.same)",
     "a large map that is transformed": "object.map.transformMap(k, v, v + 1).transformMapEntry(k, v, {k + k: [v, v, v]}).size()",
     "a large list that is sorted": "object.list.map(x, -x).sort()[0]",
-    "a large list without doubles": "object.list.map(x, [x]).distinct().size()",
+    "a large list without duplicates": "object.list.map(x, [x]).distinct().size()",
     "sets of large lists": "sets.contains(object.list.map(x, [x]), object.list.map(x, [x]))",
     "a large number": f"{'9' * 4000}",
     "a large text that is a number": "int(object.text)",
     "large texts in other functions": "url('https://' + object.text).getQuery().size() + quantity(object.text).sign()",
-    "a text that is no base64": "base64.decode(object.text + '!') == b''",
+    "invalid base64": "base64.decode(object.text + '!') == b''",
 }
 
 

@@ -78,7 +78,7 @@ def test_every_step_is_allowed_only_from_its_phases(name: str, phase: Phase | No
     status, step = take(in_phase(phase))
     assert (status["phase"], step.type, step.reason) == (leads[phase], leads[phase], reason)
     assert step.actor == (ALICE if name == "created" else SYSTEM)
-    assert status.get("transitions") == in_phase(phase).get("transitions"), "the trail is not its business"
+    assert status.get("transitions") == in_phase(phase).get("transitions"), "this step must not change the audit trail"
 
 
 @pytest.mark.parametrize("phase", [phase for phase in PHASES if phase not in (None, Phase.FAILED, Phase.PENDING)], ids=str)
@@ -211,7 +211,9 @@ def test_end_time_is_stored_before_the_first_write(changes: dict[str, Any], unti
     assert (status["active"], status.get("keepUntil"), step.until) == (expected, kept, until or "")
     assert (status["phase"], step.type) == ("Approved", Phase.APPROVED)
     active_, last = lifecycle.activate(status, at(7))
-    assert (active_["active"], last.until) == (expected, until or ""), "however long the writes took"
+    assert (active_["active"], last.until) == (expected, until or ""), (
+        "the duration of the writes must not change the active period"
+    )
 
 
 def test_a_permit_begins_once_and_is_active_only_after_that() -> None:

@@ -197,7 +197,7 @@ def test_submitted_status_never_changes_the_fields_of_the_controller(
     except Refused:
         assert status == before
         return
-    assert status == before, "the stored status is not edited"
+    assert status == before, "the stored status must not be modified"
     assert {field: result.status.get(field) for field in OURS} == {field: before.get(field) for field in OURS}
     assert set(result.status) <= set(before) | {"phase", "conditions", "observedGeneration", "keepUntil", "review"}
     old, new = before.get("request", {}), result.status.get("request", {})

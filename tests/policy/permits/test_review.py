@@ -46,7 +46,7 @@ def test_quorum_needs_distinct_reviewers() -> None:
     assert second.step is not None
     assert (second.status["phase"], second.step.reason, second.warning) == ("Approved", "ApprovedByUser", "")
     assert [each["reviewer"]["name"] for each in second.status["review"]["approvals"]] == ["sue", "tom"]
-    assert "message" not in second.status["review"], "what sue said is not what tom said"
+    assert "message" not in second.status["review"], "tom's review must not keep the message of sue's review"
 
 
 @pytest.mark.parametrize(

@@ -92,7 +92,7 @@ class World:
             self._reconcile()
             if self.progress == stored:
                 return self
-        raise AssertionError(f"the rollout does not come to rest: {self.status}")
+        raise AssertionError(f"the rollout does not reach a stable state: {self.status}")
 
     def _reconcile(self):
         stored, secret = self.progress, self.secret

@@ -21,14 +21,16 @@ STALE = Stale("m")
 @pytest.mark.parametrize(
     ("problem", "first", "reason"),
     [
-        pytest.param(INVALID, [None] * 6, "only an edit can mend it", id="invalid"),
-        pytest.param(FORBIDDEN, [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0], "rights have no event", id="forbidden"),
-        pytest.param(BLOCKED, [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0], "its event may be missed", id="blocked"),
-        pytest.param(UNAVAILABLE, [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0], "a server that is down needs quiet", id="down"),
-        pytest.param(Expired("m"), [0.25, 0.5, 1.0], "the list starts anew", id="expired"),
-        pytest.param(TOLD, [7.0, 7.0, 7.0], "a server that named a time is obeyed", id="Retry-After"),
-        pytest.param(Unavailable("m", retry_after=0.0), [0.25, 0.5], "but never into a hot loop", id="Retry-After of zero"),
-        pytest.param(STALE, [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 6.4], "the world moved: look again soon", id="stale"),
+        pytest.param(INVALID, [None] * 6, "only an edit can fix it", id="invalid"),
+        pytest.param(FORBIDDEN, [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0], "no event reports a new permission", id="forbidden"),
+        pytest.param(BLOCKED, [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0], "the event that unblocks it may be missed", id="blocked"),
+        pytest.param(UNAVAILABLE, [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 30.0], "retries must not overload the server", id="down"),
+        pytest.param(Expired("m"), [0.25, 0.5, 1.0], "the list request is restarted", id="expired"),
+        pytest.param(TOLD, [7.0, 7.0, 7.0], "the delay from the server is used", id="Retry-After"),
+        pytest.param(
+            Unavailable("m", retry_after=0.0), [0.25, 0.5], "a zero delay would cause a hot loop", id="Retry-After of zero"
+        ),
+        pytest.param(STALE, [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 6.4], "the object changed: retry soon", id="stale"),
     ],
 )
 def test_delay_depends_on_the_class_of_the_error(problem: Problem, first: list[float | None], reason: str) -> None:
@@ -65,13 +67,13 @@ def test_jitter_spreads_simultaneous_retries() -> None:
     ("repairs", "now", "wait", "reason"),
     [
         pytest.param([], 0.0, 0.0, "nothing was repaired", id="none"),
-        pytest.param([0.0] * 4, 0.0, 0.0, "that is normal life", id="four at once"),
-        pytest.param([0.0] * 5, 0.0, 1.0, "the fifth starts a truce", id="five at once"),
-        pytest.param([0.0] * 5, 1.0, 0.0, "which is over after a second", id="five, a second later"),
-        pytest.param([0.0] * 6, 0.0, 2.0, "each further one waits twice as long", id="six"),
-        pytest.param([0.0] * 9, 0.0, 16.0, "and again", id="nine"),
-        pytest.param([0.0] * 40, 0.0, 60.0, "but never longer than a minute", id="forty"),
-        pytest.param([0.0] * 9, 120.0, 0.0, "after two quiet minutes all is forgotten", id="long ago"),
+        pytest.param([0.0] * 4, 0.0, 0.0, "a few repairs are normal", id="four at once"),
+        pytest.param([0.0] * 5, 0.0, 1.0, "the fifth repair starts a delay", id="five at once"),
+        pytest.param([0.0] * 5, 1.0, 0.0, "the first delay lasts one second", id="five, a second later"),
+        pytest.param([0.0] * 6, 0.0, 2.0, "each further repair doubles the delay", id="six"),
+        pytest.param([0.0] * 9, 0.0, 16.0, "each further repair doubles the delay", id="nine"),
+        pytest.param([0.0] * 40, 0.0, 60.0, "the delay is at most one minute", id="forty"),
+        pytest.param([0.0] * 9, 120.0, 0.0, "two minutes without a repair reset the count", id="long ago"),
     ],
 )
 def test_repairs_of_a_contested_target_are_slowed_down(repairs: list[float], now: float, wait: float, reason: str) -> None:

@@ -262,27 +262,27 @@ def _digest(**changes: Any) -> str:
     ("changes", "same", "reason"),
     [
         pytest.param({}, True, "the same document, placed again", id="nothing"),
-        pytest.param({"source": "elsewhere"}, True, "where it stands in the spec changes nothing", id="source"),
-        pytest.param({"policy": Policy(force=True)}, True, "force changes no payload", id="force"),
-        pytest.param({"policy": Policy(condition="true")}, True, "neither does a condition", id="condition"),
-        pytest.param({"data": {"a": "1", "b": None}}, True, "nulls are nothing", id="null"),
-        pytest.param({"data": {"a": "2"}}, False, "the content", id="content"),
-        pytest.param({"policy": Policy(protect=False)}, False, "protection is a mark on the target", id="protection"),
-        pytest.param({"account": "platform/other"}, False, "the next apply by a new account rewrites the mark", id="account"),
+        pytest.param({"source": "elsewhere"}, True, "the position in the spec is not in the payload", id="source"),
+        pytest.param({"policy": Policy(force=True)}, True, "force does not change the payload", id="force"),
+        pytest.param({"policy": Policy(condition="true")}, True, "a condition does not change the payload", id="condition"),
+        pytest.param({"data": {"a": "1", "b": None}}, True, "null values are dropped", id="null"),
+        pytest.param({"data": {"a": "2"}}, False, "the content changed", id="content"),
+        pytest.param({"policy": Policy(protect=False)}, False, "protection is a label on the target", id="protection"),
+        pytest.param({"account": "platform/other"}, False, "an annotation records the ServiceAccount", id="account"),
         pytest.param({"unit": Unit("solar-prod", "solar", "solar-prod")}, False, "another namespace", id="namespace"),
         pytest.param(
-            {"write_options": WriteOptions(repair=False, take=True)}, True, "how drift is met changes no payload", id="repair"
+            {"write_options": WriteOptions(repair=False, take=True)}, True, "drift options do not change the payload", id="repair"
         ),
         pytest.param({"write_options": WriteOptions(retain=True)}, True, "without nulls it is the same manifest", id="retain"),
         pytest.param(
             {"write_options": WriteOptions(retain=True), "data": {"a": "1", "b": None}},
             False,
-            "a null removes",
+            "a null value removes a field",
             id="a null with retain",
         ),
         pytest.param({"write_options": WriteOptions(salt="2/1")}, False, "the Template was edited", id="salt"),
         pytest.param({"write_options": WriteOptions(owner={"uid": "x"})}, False, "another owner", id="owner"),
-        pytest.param({"write_options": WriteOptions(ignore=("spec.replicas",))}, False, "what is ignored changed", id="ignore"),
+        pytest.param({"write_options": WriteOptions(ignore=("spec.replicas",))}, False, "the ignored paths changed", id="ignore"),
     ],
 )
 def test_digest_changes_with_the_payload(changes: dict[str, Any], same: bool, reason: str) -> None:

@@ -35,15 +35,15 @@ def test_builder_of_these_tests_makes_removals() -> None:
     ("planned", "total", "gone", "allowed", "reason"),
     [
         pytest.param(0, 100, 99, True, "nothing is removed", id="nothing"),
-        pytest.param(10, 10, 0, True, "ten are few, even if they are all", id="all of ten"),
+        pytest.param(10, 10, 0, True, "up to ten removals are allowed, even of all targets", id="all of ten"),
         pytest.param(11, 11, 0, False, "eleven of eleven are more than ten and more than half", id="all of eleven"),
-        pytest.param(11, 22, 0, True, "half is not more than half", id="exactly half"),
+        pytest.param(11, 22, 0, True, "exactly half is allowed", id="exactly half"),
         pytest.param(11, 21, 0, False, "more than half", id="just more than half"),
-        pytest.param(500, 1000, 0, True, "half of many", id="half of many"),
-        pytest.param(501, 1000, 0, False, "more than half of many", id="more than half of many"),
-        pytest.param(1, 12, 9, True, "ten within the hour", id="the tenth"),
-        pytest.param(1, 11, 10, False, "the eleventh of twenty-one within the hour: one by one counts as well", id="one by one"),
-        pytest.param(1, 12, 10, True, "the eleventh of twenty-two is half", id="one by one, half"),
+        pytest.param(500, 1000, 0, True, "half of many targets", id="half of many"),
+        pytest.param(501, 1000, 0, False, "more than half of many targets", id="more than half of many"),
+        pytest.param(1, 12, 9, True, "ten removals within one hour", id="the tenth"),
+        pytest.param(1, 11, 10, False, "the eleventh of twenty-one within one hour: single removals add up", id="one by one"),
+        pytest.param(1, 12, 10, True, "eleven of twenty-two is exactly half", id="one by one, half"),
     ],
 )
 def test_removing_more_than_half_and_more_than_ten_targets_needs_a_confirmation(

@@ -35,11 +35,13 @@ def settled(of: Item, problem: Problem | None = None) -> Record | None:
 @pytest.mark.parametrize(
     ("of", "why"),
     [
-        pytest.param(item(WANT), "a create may land without an answer", id="create"),
-        pytest.param(item(want(creation="Merge"), THEIRS), "so may an adoption", id="adopt"),
-        pytest.param(item(WANT, MINE), "and an apply by proof alone, after memory was lost", id="apply without an inventory"),
-        pytest.param(item(WANT, live(hold("uid-kin")), kin=True), "joining kin makes us a holder", id="joining another parent"),
-        pytest.param(item(WANT, None, record(WANT, uid="", reason=Reason.FORBIDDEN)), "it was never made", id="failed before"),
+        pytest.param(item(WANT), "a create may succeed although its response is lost", id="create"),
+        pytest.param(item(want(creation="Merge"), THEIRS), "an adoption may succeed although its response is lost", id="adopt"),
+        pytest.param(
+            item(WANT, MINE), "the inventory was lost, so the target must be recorded again", id="apply without an inventory"
+        ),
+        pytest.param(item(WANT, live(hold("uid-kin")), kin=True), "the parent becomes a co-owner", id="joining another parent"),
+        pytest.param(item(WANT, None, record(WANT, uid="", reason=Reason.FORBIDDEN)), "it was never created", id="failed before"),
     ],
 )
 def test_unrecorded_target_is_recorded_before_the_write(of: Item, why: str) -> None:
@@ -51,12 +53,14 @@ def test_unrecorded_target_is_recorded_before_the_write(of: Item, why: str) -> N
 @pytest.mark.parametrize(
     ("of", "why"),
     [
-        pytest.param(item(WANT, MINE, record(WANT, payload="old")), "memory knows its UID", id="apply"),
-        pytest.param(item(WANT, None, record(WANT)), "memory is wide enough: it is recorded", id="recreate"),
-        pytest.param(item(WANT, None, record(WANT, uid="", pending=True)), "it was announced already", id="already pending"),
-        pytest.param(item(None, MINE, record()), "a removal makes nothing", id="remove"),
-        pytest.param(item(WANT, MINE, record(WANT)), "nothing is sent", id="skip"),
-        pytest.param(item(WANT, THEIRS), "nothing is sent either", id="conflict"),
+        pytest.param(item(WANT, MINE, record(WANT, payload="old")), "the inventory has its UID", id="apply"),
+        pytest.param(item(WANT, None, record(WANT)), "the inventory already lists it", id="recreate"),
+        pytest.param(
+            item(WANT, None, record(WANT, uid="", pending=True)), "it is already recorded as pending", id="already pending"
+        ),
+        pytest.param(item(None, MINE, record()), "a removal creates nothing", id="remove"),
+        pytest.param(item(WANT, MINE, record(WANT)), "no request is sent", id="skip"),
+        pytest.param(item(WANT, THEIRS), "no request is sent", id="conflict"),
     ],
 )
 def test_recorded_target_is_not_recorded_again(of: Item, why: str) -> None:
@@ -81,67 +85,67 @@ KEPT = [
             "seen": "",
             "policy": first_record(want(deletion="Orphan")).policy,
         },
-        "what is as wanted is a success under the present policy",
+        "an up-to-date target is recorded as a success with the current policy",
         id="unchanged",
     ),
     pytest.param(
         item(WANT, THEIRS),
         {"uid": "", "created": False, "ok": False, "reason": Reason.FOREIGN, "seen": conflict_basis(WANT, THEIRS)},
-        "it is shown, and nothing of it is ours",
+        "the conflict is reported, and no ownership is recorded",
         id="unmanaged, never owned",
     ),
     pytest.param(
         item(WANT, live(uid="u2"), record(WANT)),
         {"uid": "", "created": False, "pending": False, "ok": False, "reason": Reason.FOREIGN},
-        "ours is gone, the name is theirs: nothing is remembered that could remove it",
+        "an unmanaged object replaced the target: the UID is cleared, so Copyhold cannot delete the object",
         id="unmanaged, replaces an owned target",
     ),
     pytest.param(
         item(WANT, None, condition=False),
         {"uid": "", "ok": True, "reason": Reason.CONDITION_NOT_MET, "message": "ConditionNotMet: apply skipped"},
-        "a condition that does not hold is no failure",
+        "a false condition is not a failure",
         id="condition false, absent",
     ),
     pytest.param(
         item(want(deletion="Orphan"), MINE, record(WANT), condition=False),
         {"uid": "u1", "created": True, "policy": ORPHAN},
-        "our marks follow the policy, so memory does",
+        "Copyhold's labels and annotations follow the policy, so the inventory does too",
         id="condition false, owned",
     ),
     pytest.param(
         item(WANT, MINE, record(WANT, uid="", created=False, fields="", pending=True), condition=False),
         {"uid": "u1", "created": True, "fields": MINE.holdings[0].fields, "pending": False, "ok": True},
-        "the answer to its create was lost, and the proof says who made it",
+        "the create response was lost, and the managedFields entry proves that Copyhold created the object",
         id="condition false, owned by proof",
     ),
     pytest.param(
         item(WANT, live(uid="u2"), record(WANT), condition=False),
         {"created": False, "ok": True},
-        "another object stands there now: it is not one that we created",
+        "another object has the name now, and Copyhold did not create it",
         id="condition false, replaced",
     ),
     pytest.param(
         item(WANT, None, record(WANT, uid="", pending=True), condition=False),
         {"pending": True},
-        "an answer is still owed",
+        "the result of the create request is still unknown",
         id="condition false, pending",
     ),
     pytest.param(
         item(WANT, MINE, record(WANT), namespace_terminating=True),
         {"uid": "u1", "ok": True, "reason": Reason.TERMINATING, "message": ""},
-        "the namespace takes it along: no failure, and remembered until it is gone",
+        "the target is deleted with its namespace: this is not a failure, and the record stays until then",
         id="namespace terminating, owned",
     ),
     pytest.param(
         item(WANT, live(hold(), terminating=True), record(WANT)),
         {"uid": "u1", "ok": False, "reason": Reason.TERMINATING},
-        "what is wanted is going away",
+        "a desired target is being deleted",
         id="object terminating",
     ),
     pytest.param(
         item(WANT, MINE, record(WANT), condition=Blocked(Reason.CONDITION_FAILED, "no such key")),
         {"uid": "u1", "created": True, "ok": False, "reason": Reason.CONDITION_FAILED, "message": "no such key"},
-        "the mistake is shown and nothing is forgotten",
+        "the error is reported, and the record is kept",
         id="condition failed",
     ),
 ]
@@ -157,9 +161,11 @@ def test_record_of_a_wanted_target_is_kept(of: Item, expected: dict[str, Any], w
 @pytest.mark.parametrize(
     ("of", "why"),
     [
-        pytest.param(item(None, None, record()), "it is gone", id="absent"),
-        pytest.param(item(None, live(uid="u2"), record()), "the name is another object's", id="replaced"),
-        pytest.param(item(WANT, None, namespace_terminating=True), "it was never made and cannot be", id="never created"),
+        pytest.param(item(None, None, record()), "the object is deleted", id="absent"),
+        pytest.param(item(None, live(uid="u2"), record()), "another object has the name", id="replaced"),
+        pytest.param(
+            item(WANT, None, namespace_terminating=True), "it was never created and cannot be created", id="never created"
+        ),
     ],
 )
 def test_record_of_a_deleted_target_is_dropped(of: Item, why: str) -> None:

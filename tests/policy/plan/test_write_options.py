@@ -47,11 +47,15 @@ def content(writing: PreparedApply) -> Manifest:
         pytest.param(
             {"data": {"a": "1", "b": "2"}}, {"data": {"a": "9"}}, {"data": {"a": "9", "b": "2"}}, "dropped", id="dropped"
         ),
-        pytest.param({"data": {"a": "1"}}, {"data": {"b": "2"}}, {"data": {"a": "1", "b": "2"}}, "both", id="added"),
-        pytest.param({"data": {"a": "1", "b": "2"}}, {"data": {"a": None}}, {"data": {"b": "2"}}, "null removes", id="null"),
-        pytest.param({"data": {"a": "1"}}, {"data": None}, {}, "null removes all that is below", id="null on a map"),
+        pytest.param(
+            {"data": {"a": "1"}}, {"data": {"b": "2"}}, {"data": {"a": "1", "b": "2"}}, "both keys are kept", id="added"
+        ),
+        pytest.param(
+            {"data": {"a": "1", "b": "2"}}, {"data": {"a": None}}, {"data": {"b": "2"}}, "null removes the field", id="null"
+        ),
+        pytest.param({"data": {"a": "1"}}, {"data": None}, {}, "null removes the whole map", id="null on a map"),
         pytest.param({"list": [1, 2]}, {"list": [2]}, {"list": [2]}, "lists are replaced", id="list"),
-        pytest.param({"a": {"b": 1}}, {"a": 2}, {"a": 2}, "what is no map is replaced", id="a scalar over a map"),
+        pytest.param({"a": {"b": 1}}, {"a": 2}, {"a": 2}, "a scalar replaces a map", id="a scalar over a map"),
     ],
 )
 def test_field_that_is_no_longer_rendered_is_retained(ours: Manifest, body: Manifest, result: Manifest, reason: str) -> None:
@@ -134,11 +138,15 @@ def test_retaining_is_a_merge_patch_over_the_owned_fields(owned: Manifest, patch
             [entry("kubectl", {"f:data": {"f:a": {}}})],
             {"a": "1"},
             ["/data/a"],
-            "somebody else's",
+            "another field manager owns the field",
             id="owned by another field manager",
         ),
-        pytest.param([applied(ME, f_data={"f:a": {}})], {"a": "1"}, [], "not sending it removes it", id="owned only by Copyhold"),
-        pytest.param([applied(ME, f_data={})], {"a": "1"}, [], "a whole that is ours", id="inside an atomic value of Copyhold"),
+        pytest.param(
+            [applied(ME, f_data={"f:a": {}})], {"a": "1"}, [], "omitting the field removes it", id="owned only by Copyhold"
+        ),
+        pytest.param(
+            [applied(ME, f_data={})], {"a": "1"}, [], "Copyhold owns the whole value", id="inside an atomic value of Copyhold"
+        ),
         pytest.param(
             [applied(ME, f_data={"f:a": {}}), entry("kubectl", {"f:data": {"f:a": {}}})],
             {"a": "1"},
@@ -150,13 +158,13 @@ def test_retaining_is_a_merge_patch_over_the_owned_fields(owned: Manifest, patch
             [applied(ME), entry("kubectl", {"f:data": {}})],
             {"a": "1"},
             ["/data/a"],
-            "in a whole",
+            "another field manager owns the whole value",
             id="inside an atomic value of another field manager",
         ),
-        pytest.param([], {"a": "1"}, ["/data/a"], "a default, or somebody who is forgotten", id="nobody's"),
-        pytest.param([], {"b": "1"}, [], "it is not there", id="absent"),
-        pytest.param([], {"a": {}}, [], "what a server makes of nothing", id="an empty map"),
-        pytest.param([], None, [], "nothing is there", id="absent with its parent"),
+        pytest.param([], {"a": "1"}, ["/data/a"], "a default value, or its managedFields entry was removed", id="no owner"),
+        pytest.param([], {"b": "1"}, [], "the field does not exist", id="absent"),
+        pytest.param([], {"a": {}}, [], "the API server may add an empty map", id="an empty map"),
+        pytest.param([], None, [], "the parent field does not exist", id="absent with its parent"),
     ],
 )
 def test_null_also_removes_fields_of_other_field_managers(

@@ -30,7 +30,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(replicas=2, paused=True),
             owned(f_replicas={}, f_paused={}),
             rendered(replicas=2, paused=True),
-            "nobody has touched it: leaving it out would reset it",
+            "the field is unchanged, and omitting it would reset it",
             id="still owned",
         ),
         pytest.param(
@@ -48,7 +48,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(replicas=7, paused=True),
             owned(f_paused={}),
             rendered(paused=True),
-            "an autoscaler has set it: it is its own",
+            "an autoscaler set the field and owns it",
             id="taken by another field manager",
         ),
         pytest.param(
@@ -57,7 +57,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(paused=True),
             owned(f_paused={}),
             rendered(paused=True),
-            "somebody removed it",
+            "a user removed the field",
             id="removed",
         ),
         pytest.param(
@@ -66,7 +66,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(replicas=7),
             owned(f_paused={}),
             rendered(paused=True),
-            "nothing",
+            "the field is not rendered",
             id="not rendered",
         ),
         pytest.param(
@@ -75,7 +75,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(selector={"a": "1", "b": "2", "c": "3"}),
             owned(f_selector={".": {}, "f:a": {}}),
             rendered(selector={"a": "1"}),
-            "of a map, what is ours of it",
+            "only the map keys that Copyhold owns are sent",
             id="a map",
         ),
         pytest.param(
@@ -84,7 +84,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(),
             owned(f_paused={}),
             rendered(selector={}),
-            "the first apply is over, and there is nothing",
+            "an ignored field that is absent is not set after the first apply",
             id="a missing map",
         ),
         pytest.param(
@@ -98,7 +98,7 @@ def owned(**spec: Any) -> Manifest:
             ),
             owned(f_containers={NAMED: {".": {}, "f:name": {}, "f:env": {'k:{"name":"A"}': {".": {}, "f:name": {}}}}}),
             rendered(containers=[{"name": "app", "image": "b", "env": [{"name": "A"}]}]),
-            "the element is found by its key, whatever was injected before it",
+            "the element is found by its key, even if another element was injected before it",
             id="an element by its key",
         ),
         pytest.param(
@@ -107,7 +107,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(containers=[{"name": "app", "image": "edited"}]),
             owned(f_containers={NAMED: {".": {}, "f:name": {}}}),
             rendered(containers=[{"name": "app"}, {"name": "new", "image": "n"}]),
-            "an element that was not there is written as rendered",
+            "a new element is written as rendered",
             id="a new element",
         ),
         pytest.param(
@@ -116,7 +116,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(containers=[{"name": "app", "image": "x"}, {"name": "side", "image": "x"}]),
             owned(f_containers={NAMED: {"f:name": {}}, 'k:{"name":"side"}': {"f:name": {}}}),
             rendered(containers=[{"name": "app", "image": "b"}, {"name": "side"}]),
-            "one element, counted as rendered",
+            "an index refers to the position in the rendered list",
             id="one element",
         ),
         pytest.param(
@@ -125,7 +125,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(rules=[{"host": "x", "port": 1}]),
             owned(f_rules={}),
             rendered(rules=[{"host": "x", "port": 2}, {"host": "b", "port": 2}]),
-            "a list that is replaced as a whole loses what is not sent",
+            "an atomic list would lose the fields that are not sent",
             id="an owned atomic list",
         ),
         pytest.param(
@@ -134,7 +134,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(rules=[{"host": "x", "port": 1}]),
             owned(f_paused={}),
             rendered(rules=[{"host": "x", "port": 2}]),
-            "we take the list back, without what is ignored in it",
+            "Copyhold owns the list again and keeps the live values of the ignored fields",
             id="an atomic list taken by another field manager",
         ),
         pytest.param(
@@ -143,7 +143,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(rules=[{"port": 1}]),
             owned(f_rules={}),
             rendered(rules=[{"port": 2}]),
-            "nothing where there is nothing",
+            "an ignored field that is absent stays absent",
             id="an atomic list without the field",
         ),
         pytest.param(
@@ -152,7 +152,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(rules=[2]),
             owned(f_rules={}),
             rendered(rules=[2]),
-            "all of it",
+            "all elements are ignored",
             id="a list",
         ),
         pytest.param(
@@ -161,7 +161,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(rules=[3]),
             owned(f_rules={}),
             rendered(rules=[3, 2]),
-            "place by place",
+            "elements are matched by position",
             id="the elements of a list",
         ),
         pytest.param(
@@ -170,7 +170,7 @@ def owned(**spec: Any) -> Manifest:
             rendered(replicas=1),
             owned(f_paused={}),
             rendered(replicas=1),
-            "there is nothing below a number",
+            "a number has no subfields",
             id="no map",
         ),
     ],

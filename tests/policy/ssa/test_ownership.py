@@ -41,39 +41,43 @@ PLAIN: Manifest = {"f:metadata": {"f:labels": {f"f:{MARK}": {}}}}
 @pytest.mark.parametrize(
     ("manifest", "reason"),
     [
-        pytest.param(stored(labels={MARK: "created"}), "anybody can copy a label", id="a label alone"),
-        pytest.param(stored(MINE), "the label is gone: nothing says created or adopted", id="an entry without the label"),
+        pytest.param(stored(labels={MARK: "created"}), "any user can copy a label", id="a label alone"),
+        pytest.param(
+            stored(MINE),
+            "without the label, it is unknown whether the object was created or adopted",
+            id="an entry without the label",
+        ),
         pytest.param(
             stored(entry(MANAGER, {"f:metadata": {"f:labels": {"f:app": {}}}}), labels={MARK: "created"}),
-            "somebody took the label from us, so its value is theirs",
+            "Copyhold no longer owns the label, so its value is not trusted",
             id="an entry that does not own the label",
         ),
         pytest.param(
             stored(entry(MANAGER, PLAIN, operation="Update"), labels={MARK: "created"}),
-            "an Update entry of our name is no apply of ours",
+            "an Update entry with Copyhold's name does not come from an apply by Copyhold",
             id="an Update entry",
         ),
         pytest.param(
             stored(entry(MANAGER, PLAIN, subresource="status"), labels={MARK: "created"}),
-            "an apply on the status makes an entry of its own",
+            "an apply to the status subresource creates a separate entry",
             id="a status entry",
         ),
         pytest.param(
             stored(entry("kubectl", PLAIN), labels={MARK: "created"}),
-            "another manager owns the label",
+            "another field manager owns the label",
             id="another field manager",
         ),
         pytest.param(
             stored(entry(f"copyhold.dev/{ME}", PLAIN), labels={MARK: "created"}),
-            "the manager's name has three parts",
+            "the name of Copyhold's field manager must have three parts",
             id="not the field manager of a parent",
         ),
         pytest.param(
             stored(entry(f"copyhold.dev/globaltenantresource/{OTHER}", PLAIN), labels={MARK: "created"}),
-            "each parent proves itself by its own label",
+            "each parent proves ownership with its own label",
             id="another parent's entry owns the label",
         ),
-        pytest.param(stored(entry(MANAGER, {}), labels={MARK: "created"}), "it owns nothing", id="an empty entry"),
+        pytest.param(stored(entry(MANAGER, {}), labels={MARK: "created"}), "the entry owns no field", id="an empty entry"),
     ],
 )
 def test_entry_or_label_alone_proves_nothing(manifest: Manifest, reason: str) -> None:
@@ -141,11 +145,11 @@ HTTP = 'k:{"port":80,"protocol":"TCP"}'
 @pytest.mark.parametrize(
     ("fields", "expected", "reason"),
     [
-        pytest.param({}, {}, "owning nothing extracts the identity", id="nothing"),
+        pytest.param({}, {}, "an empty field set extracts only the object's identity", id="nothing"),
         pytest.param(
             {"f:metadata": {"f:labels": {".": {}, "f:app": {}}}},
             {"metadata": {"labels": {"app": "web"}}},
-            "a label that another manager owns is not ours",
+            "a label of another field manager is not extracted",
             id="one label",
         ),
         pytest.param(
@@ -157,7 +161,7 @@ HTTP = 'k:{"port":80,"protocol":"TCP"}'
         pytest.param(
             {"f:spec": {"f:ports": {".": {}, HTTP: {".": {}, "f:name": {}, "f:port": {}}}}},
             {"spec": {"ports": [{"name": "http", "port": 80}]}},
-            "an item of an associative list is found by its key, and only our fields of it",
+            "an item of an associative list is found by its key, and only the owned fields are extracted",
             id="an item by its key",
         ),
         pytest.param(
@@ -178,11 +182,11 @@ HTTP = 'k:{"port":80,"protocol":"TCP"}'
             "a set is owned value by value",
             id="a value of a set",
         ),
-        pytest.param({"f:spec": {"f:gone": {}}}, {"spec": {}}, "what is no longer there is not made up", id="a missing field"),
+        pytest.param({"f:spec": {"f:gone": {}}}, {"spec": {}}, "a missing field is not extracted", id="a missing field"),
         pytest.param(
             {"f:spec": {"f:clusterIP": {"f:odd": {}}}},
             {"spec": {"clusterIP": "10.0.0.1"}},
-            "a field set of an older schema may look into what is a value now",
+            "a field set of an older schema may list subfields of a field that is now a scalar",
             id="a scalar where a map was",
         ),
     ],
@@ -364,14 +368,16 @@ DEPLOYMENT = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a", "uid":
 @pytest.mark.parametrize(
     ("parents", "living", "owners", "left", "reason"),
     [
-        pytest.param((ME,), (ME,), [DEPLOYMENT, OURS], [DEPLOYMENT], "what is let go outlives its parent", id="the parent"),
-        pytest.param((ME,), (ME,), [TEMPLATE], [], "the Template owns it for the parent", id="a Template"),
+        pytest.param((ME,), (ME,), [DEPLOYMENT, OURS], [DEPLOYMENT], "a released object outlives its parent", id="the parent"),
+        pytest.param((ME,), (ME,), [TEMPLATE], [], "the reference was set for this parent", id="a Template"),
         pytest.param(
             (ME, OTHER), (ME, OTHER), [TEMPLATE], [TEMPLATE], "another parent needs it", id="a Template that another parent needs"
         ),
-        pytest.param((ME, OTHER), (ME,), [TEMPLATE], [], "the dead need nothing", id="a Template of a deleted parent"),
-        pytest.param((ME,), (ME,), [DEPLOYMENT], [DEPLOYMENT], "others collect what is theirs", id="an unrelated owner"),
-        pytest.param((ME,), (ME,), [], [], "nobody owns it", id="no owner"),
+        pytest.param(
+            (ME, OTHER), (ME,), [TEMPLATE], [], "a deleted parent does not need it", id="a Template of a deleted parent"
+        ),
+        pytest.param((ME,), (ME,), [DEPLOYMENT], [DEPLOYMENT], "references to other owners are kept", id="an unrelated owner"),
+        pytest.param((ME,), (ME,), [], [], "the object has no owner", id="no owner"),
     ],
 )
 def test_orphaning_removes_the_owner_references_to_copyhold_objects(

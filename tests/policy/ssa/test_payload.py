@@ -53,35 +53,40 @@ def _b64(text: str) -> str:
         pytest.param(
             secret(stringData={"a": "ü"}),
             secret(data={"a": _b64("ü")}),
-            "our entry would own f:stringData and never see an edit of data",
+            "Copyhold's entry would own f:stringData and would not detect an edit of data",
             id="stringData becomes data",
         ),
         pytest.param(
             secret(data={"a": _b64("old"), "b": _b64("b")}, stringData={"a": "new"}),
             secret(data={"a": _b64("new"), "b": _b64("b")}),
-            "a server lets stringData win too",
+            "the API server also prefers stringData",
             id="stringData wins over data",
         ),
-        pytest.param(secret(stringData={"a": "1"}, data=None), secret(data={"a": _b64("1")}), "null is absent", id="null data"),
+        pytest.param(
+            secret(stringData={"a": "1"}, data=None), secret(data={"a": _b64("1")}), "null means absent", id="null data"
+        ),
         pytest.param(
             {**secret(stringData={"a": "1"}), "apiVersion": "example.com/v1"},
             {**secret(stringData={"a": "1"}), "apiVersion": "example.com/v1"},
-            "another group's Secret may mean anything by it",
+            "stringData may mean something else in another API group",
             id="stringData of another group stays",
         ),
         pytest.param(
-            config_map(stringData={"a": "1"}), config_map(stringData={"a": "1"}), "only Secrets have it", id="not a Secret"
+            config_map(stringData={"a": "1"}),
+            config_map(stringData={"a": "1"}),
+            "only Secrets have stringData",
+            id="not a Secret",
         ),
         pytest.param(
             config_map(spec={"selector": None, "replicas": 1}),
             config_map(spec={"replicas": 1}),
-            "an explicit null looks like a change for ever (case 014)",
+            "an explicit null would look like a change in every reconcile (case 014)",
             id="nulls are removed",
         ),
         pytest.param(
             config_map(spec={"ports": [{"name": None, "port": 80}]}),
             config_map(spec={"ports": [{"port": 80}]}),
-            "in lists of maps too",
+            "nulls are also removed from maps in lists",
             id="nulls in lists are removed",
         ),
         pytest.param(
@@ -90,11 +95,11 @@ def _b64(text: str) -> str:
             "an empty selector selects everything: without it the policy means something else",
             id="empty maps and lists stay",
         ),
-        pytest.param(config_map(status={"phase": "x"}), config_map(), "status is the server's", id="status is removed"),
+        pytest.param(config_map(status={"phase": "x"}), config_map(), "the API server sets the status", id="status is removed"),
         pytest.param(
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", **dict.fromkeys(SERVER_SET, "x")}},
             config_map(),
-            "a copied object brings them along",
+            "a copied object contains the fields that the API server set",
             id="server-set metadata is removed",
         ),
         pytest.param(
@@ -104,7 +109,7 @@ def _b64(text: str) -> str:
                 "metadata": {"name": "settings", "labels": None, "annotations": {"a": None}},
             },
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "annotations": {}}},
-            "null labels are no labels",
+            "null labels and annotations are removed",
             id="null labels",
         ),
         pytest.param(
@@ -117,13 +122,13 @@ def _b64(text: str) -> str:
                 },
             },
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "annotations": {"note": "x"}}},
-            "a copied object would tell kubectl a story about its source",
+            "kubectl's annotation on a copy would describe the source",
             id="last-applied is removed",
         ),
         pytest.param(
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "finalizers": ["example.com/x"]}},
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "finalizers": ["example.com/x"]}},
-            "what an author may set stays",
+            "fields that an author may set are kept",
             id="finalizers stay",
         ),
     ],

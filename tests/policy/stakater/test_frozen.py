@@ -38,10 +38,10 @@ def intent(family: Family, *, sync: bool = False) -> Intent:
     ("status", "sync", "still", "reason"),
     [
         pytest.param(DEPLOYED, False, {"solar-dev"}, "rendered once", id="deployed"),
-        pytest.param(DEPLOYED, True, set(), "it follows its Template", id="deployed, with sync"),
-        pytest.param(FAILED, False, set(), "it has not got its share", id="failed"),
-        pytest.param(None, False, set(), "nothing was tried", id="new"),
-        pytest.param({}, False, set(), "nothing was told", id="an empty status"),
+        pytest.param(DEPLOYED, True, set(), "the instance follows its Template", id="deployed, with sync"),
+        pytest.param(FAILED, False, set(), "the targets are not deployed yet", id="failed"),
+        pytest.param(None, False, set(), "no apply was attempted", id="new"),
+        pytest.param({}, False, set(), "the status reports no result", id="an empty status"),
     ],
 )
 def test_deployed_instance_without_sync_is_frozen(
@@ -65,10 +65,10 @@ def test_each_deployed_namespace_of_a_cluster_instance_is_frozen(group: str, kin
         pytest.param(APPLIED, OFF, {"solar-dev"}, "applied once", id="off, applied"),
         pytest.param(APPLIED, {"spec": {}}, {"solar-dev"}, "off is the default", id="no mode, applied"),
         pytest.param(APPLIED, {"spec": {"sync": {}}}, {"solar-dev"}, "off is the default", id="sync without mode, applied"),
-        pytest.param({}, OFF, set(), "the first clean apply is not over", id="off, not applied"),
-        pytest.param(APPLIED, {"spec": {"sync": {"mode": "revert"}}}, set(), "it follows", id="revert"),
-        pytest.param(APPLIED, {"spec": {"sync": {"mode": "strict"}}}, set(), "it follows", id="strict"),
-        pytest.param(APPLIED, None, set(), "its mode is not known, and nothing can be rendered", id="no Template"),
+        pytest.param({}, OFF, set(), "no apply has fully succeeded yet", id="off, not applied"),
+        pytest.param(APPLIED, {"spec": {"sync": {"mode": "revert"}}}, set(), "the instance follows its Template", id="revert"),
+        pytest.param(APPLIED, {"spec": {"sync": {"mode": "strict"}}}, set(), "the instance follows its Template", id="strict"),
+        pytest.param(APPLIED, None, set(), "the mode is unknown, and nothing can be rendered", id="no Template"),
     ],
 )
 def test_template_decides_whether_a_v2_instance_is_frozen(

@@ -46,14 +46,16 @@ def test_v2_instances_share_a_field_manager_and_other_parents_have_their_own(hol
     ("manifest", "holders", "reason"),
     [
         pytest.param(marked(KUBECTL, shared(ME)), [MINE], "its entry owns the label", id="an instance"),
-        pytest.param(marked(shared(OTHER), of=(ME, OTHER)), [THEIRS], "who applied last has it", id="taken over"),
-        pytest.param(marked(shared()), [], "anybody can copy a label", id="a label that the entry does not own"),
-        pytest.param(marked(shared(ME), of=()), [], "the label is gone", id="an entry without the label"),
-        pytest.param(marked(shared(ME, manager="helm")), [], "another manager's word is no proof", id="another field manager"),
+        pytest.param(marked(shared(OTHER), of=(ME, OTHER)), [THEIRS], "the instance that applied last owns it", id="taken over"),
+        pytest.param(marked(shared()), [], "any user can copy a label", id="a label that the entry does not own"),
+        pytest.param(marked(shared(ME), of=()), [], "the label was removed", id="an entry without the label"),
+        pytest.param(
+            marked(shared(ME, manager="helm")), [], "another field manager's entry is not proof", id="another field manager"
+        ),
         pytest.param(
             marked(shared(ME), applied(OTHER), of=(ME, OTHER)),
             [MINE, f"copyhold.dev/globaltenantresource/{OTHER}"],
-            "each by its own entry",
+            "each parent is proven by its own entry",
             id="together with a native parent",
         ),
     ],

@@ -36,35 +36,71 @@ def _decided(parent: Parent, there: Live | None, remembered: Record) -> Decision
 @pytest.mark.parametrize(
     ("parent", "there", "remembered", "verb", "reason"),
     [
-        pytest.param(ONE, _live(ONE, ONE.uid), _remembered(), None, "garbage collection has it", id="controlled"),
+        pytest.param(ONE, _live(ONE, ONE.uid), _remembered(), None, "the garbage collector deletes it", id="controlled"),
         pytest.param(
-            ONE, _live(ONE, "template"), _remembered(cluster=True), Verb.ORPHAN, "it goes with the Template", id="cluster-scoped"
+            ONE,
+            _live(ONE, "template"),
+            _remembered(cluster=True),
+            Verb.ORPHAN,
+            "it is deleted with the Template",
+            id="cluster-scoped",
         ),
         pytest.param(
-            MANY, _live(MANY, MANY.uid), _remembered(cluster=True), None, "all of it is its own", id="a cluster-wide instance"
-        ),
-        pytest.param(ONE, _live(ONE, "other"), _remembered(), Verb.ORPHAN, "it is another's now", id="controlled by another"),
-        pytest.param(ONE, _live(ONE), _remembered(), Verb.ORPHAN, "somebody took the owner off", id="no controller reference"),
-        pytest.param(
-            ONE, _live(ONE, "other", OTHER), _remembered(), Verb.ORPHAN, "its content is the other's", id="taken over by another"
-        ),
-        pytest.param(
-            ONE, _live(ONE, ONE.uid, OTHER), _remembered(), Verb.RELEASE, "else it would be collected under it", id="joined"
+            MANY,
+            _live(MANY, MANY.uid),
+            _remembered(cluster=True),
+            None,
+            "the instance owns all of its targets",
+            id="a cluster-wide instance",
         ),
         pytest.param(
-            ONE, _live(ONE, mark="adopted"), _remembered(created=False), Verb.RELEASE, "it was there before", id="adopted"
+            ONE, _live(ONE, "other"), _remembered(), Verb.ORPHAN, "another owner controls it", id="controlled by another"
         ),
         pytest.param(
-            ORPHANING, _live(ONE, ONE.uid), _remembered(), Verb.ORPHAN, "that was asked for", id="orphaning its dependents"
+            ONE, _live(ONE), _remembered(), Verb.ORPHAN, "a user removed the owner reference", id="no controller reference"
         ),
-        pytest.param(ONE, None, _remembered(), Verb.SKIP, "nothing is there", id="absent"),
-        pytest.param(ONE, _live(ONE, ONE.uid, terminating=True), _remembered(), None, "it goes", id="terminating"),
+        pytest.param(
+            ONE,
+            _live(ONE, "other", OTHER),
+            _remembered(),
+            Verb.ORPHAN,
+            "another instance owns its content",
+            id="taken over by another",
+        ),
+        pytest.param(
+            ONE,
+            _live(ONE, ONE.uid, OTHER),
+            _remembered(),
+            Verb.RELEASE,
+            "garbage collection would delete it while another parent needs it",
+            id="joined",
+        ),
+        pytest.param(
+            ONE,
+            _live(ONE, mark="adopted"),
+            _remembered(created=False),
+            Verb.RELEASE,
+            "it existed before the instance",
+            id="adopted",
+        ),
+        pytest.param(
+            ORPHANING,
+            _live(ONE, ONE.uid),
+            _remembered(),
+            Verb.ORPHAN,
+            "orphan deletion was requested",
+            id="orphaning its dependents",
+        ),
+        pytest.param(ONE, None, _remembered(), Verb.SKIP, "the object does not exist", id="absent"),
+        pytest.param(
+            ONE, _live(ONE, ONE.uid, terminating=True), _remembered(), None, "it is already being deleted", id="terminating"
+        ),
         pytest.param(
             ONE,
             _live(ONE, mark="adopted", terminating=True),
             _remembered(created=False),
             Verb.SKIP,
-            "it is waited for",
+            "Copyhold waits for the deletion",
             id="adopted and terminating",
         ),
     ],
