@@ -39,9 +39,9 @@ DEPLOYER = f"system:serviceaccount:{SPACE}:deployer"
 USERS = {
     "alice": User("alice"),
     "an administrator": User("root", groups=("system:masters",)),
-    "the named account": User(DEPLOYER),
-    "another account": User(f"system:serviceaccount:{SPACE}:other"),
-    "the manager": User(DEPLOYER, extra={PARENT_EXTRA: ("f00d",)}),
+    "the named ServiceAccount": User(DEPLOYER),
+    "another ServiceAccount": User(f"system:serviceaccount:{SPACE}:other"),
+    "the controller": User(DEPLOYER, extra={PARENT_EXTRA: ("f00d",)}),
     "the namespace controller": User(NAMESPACE_CONTROLLER),
     "the scheduler": User("system:kube-scheduler"),
 }
@@ -93,14 +93,15 @@ STATES: dict[str, Manifest | None] = {
     "absent": None,
     "free": {},
     "labelled only": {"labels": {PROTECTED: "true"}},
-    "marked only": {"annotations": ANNOTATIONS},
+    "annotated only": {"annotations": ANNOTATIONS},
     "a copy": {"labels": {PROTECTED: "true"}, "annotations": {f"{TARGET_PREFIX}f00d": "Service./x"}},
     "held": PROTECTED_METADATA,
-    "held, of another parent": PROTECTED_METADATA | {"annotations": ANNOTATIONS | {f"{TARGET_PREFIX}beef": "ConfigMap./x"}},
-    "held, with a finalizer": PROTECTED_METADATA | {"finalizers": ["example.com/wait"]},
-    "held, terminating": PROTECTED_METADATA | {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["example.com/wait"]},
-    "held, without our entry": PROTECTED_METADATA | {"managedFields": []},
-    "held, relabelled": PROTECTED_METADATA | {"labels": {PROTECTED: "true", "hers": "yes"}},
+    "protected, of another parent": PROTECTED_METADATA | {"annotations": ANNOTATIONS | {f"{TARGET_PREFIX}beef": "ConfigMap./x"}},
+    "protected, with a finalizer": PROTECTED_METADATA | {"finalizers": ["example.com/wait"]},
+    "protected, terminating": PROTECTED_METADATA
+    | {"deletionTimestamp": "2030-01-01T00:00:00Z", "finalizers": ["example.com/wait"]},
+    "protected, without Copyhold's entry": PROTECTED_METADATA | {"managedFields": []},
+    "protected, relabelled": PROTECTED_METADATA | {"labels": {PROTECTED: "true", "hers": "yes"}},
 }
 
 
@@ -258,8 +259,10 @@ def test_match_conditions_select_exactly_the_denied_requests(stored: Stored, pol
         if user.name == NAMESPACE_CONTROLLER and row.operation == Operation.DELETE and row.namespace != TERMINATING:
             continue  # the namespace controller deletes only in terminating namespaces
         passed, asked = comparison.policy(row).passed, comparison.asks(row)
-        assert asked or passed, f"a hole: {row}"
-        assert not asked or not passed or row.namespace == TERMINATING or policy.params, f"asked for nothing: {row}"
+        assert asked or passed, f"a request that must be refused does not reach the webhook: {row}"
+        assert not asked or not passed or row.namespace == TERMINATING or policy.params, (
+            f"the webhook is called unnecessarily: {row}"
+        )
 
 
 def test_each_policy_denies_some_requests_and_allows_others(stored: Stored) -> None:

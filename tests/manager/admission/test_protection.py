@@ -69,10 +69,10 @@ ATTACKS: dict[str, Attack] = {
     "add a field": lambda api, it: api.merge_patch(it, {"immutable": True}),
     "add a label": lambda api, it: api.merge_patch(it, _metadata(labels={"mine": "yes"})),
     "add an annotation": lambda api, it: api.merge_patch(it, _metadata(annotations={"mine": "yes"})),
-    "take the protected label off": lambda api, it: api.merge_patch(it, _metadata(labels={PROTECTED: None})),
+    "remove the protected label": lambda api, it: api.merge_patch(it, _metadata(labels={PROTECTED: None})),
     "change the protected label": lambda api, it: api.merge_patch(it, _metadata(labels={PROTECTED: "false"})),
-    "take all labels off": lambda api, it: api.merge_patch(it, _metadata(labels=None)),
-    "take the target annotation off": lambda api, it: api.merge_patch(
+    "remove all labels": lambda api, it: api.merge_patch(it, _metadata(labels=None)),
+    "remove the target annotation": lambda api, it: api.merge_patch(
         it, _metadata(annotations={f"{TARGET_PREFIX}{_uid(it)}": None})
     ),
     "name another kind in the target annotation": lambda api, it: api.merge_patch(
@@ -81,33 +81,35 @@ ATTACKS: dict[str, Attack] = {
     "name another object in the target annotation": lambda api, it: api.merge_patch(
         it, _metadata(annotations={f"{TARGET_PREFIX}{_uid(it)}": "ConfigMap./another"})
     ),
-    "take the label off and change the annotation at once": lambda api, it: api.merge_patch(
+    "remove the label and change the annotation in one request": lambda api, it: api.merge_patch(
         it, _metadata(labels={PROTECTED: None}, annotations={f"{TARGET_PREFIX}{_uid(it)}": "ConfigMap./another"})
     ),
-    "take all marks off at once": lambda api, it: api.merge_patch(it, _metadata(labels=None, annotations=None)),
-    "replace it by one without marks": _replace_without_metadata,
-    "name oneself in the parent's account annotation": lambda api, it: api.merge_patch(
+    "remove all of Copyhold's labels and annotations": lambda api, it: api.merge_patch(
+        it, _metadata(labels=None, annotations=None)
+    ),
+    "replace it without Copyhold's labels and annotations": _replace_without_metadata,
+    "put the user in the parent's account annotation": lambda api, it: api.merge_patch(
         it, _metadata(annotations={f"{ACCOUNT_PREFIX}{_uid(it)}": "system:serviceaccount:x:other"})
     ),
-    "name oneself in a new account annotation": lambda api, it: api.merge_patch(
+    "put the user in a new account annotation": lambda api, it: api.merge_patch(
         it, _metadata(annotations={f"{ACCOUNT_PREFIX}new": "x", f"{TARGET_PREFIX}new": title(it)})
     ),
     "wipe managedFields": lambda api, it: api.merge_patch(it, _metadata(managedFields=[{}])),
     "empty managedFields": lambda api, it: api.json_patch(
         it, [{"op": "replace", "path": "/metadata/managedFields", "value": [{}]}]
     ),
-    "remove our managedFields entry": lambda api, it: api.json_patch(
+    "remove Copyhold's managedFields entry": lambda api, it: api.json_patch(
         it, [{"op": "remove", "path": f"/metadata/managedFields/{_entry(it)}"}]
     ),
-    "rename the manager of our entry": lambda api, it: api.json_patch(
+    "rename the field manager of Copyhold's entry": lambda api, it: api.json_patch(
         it, [{"op": "replace", "path": f"/metadata/managedFields/{_entry(it)}/manager", "value": "kubectl"}]
     ),
-    "shrink the fields of our entry": lambda api, it: api.json_patch(
+    "remove fields from Copyhold's entry": lambda api, it: api.json_patch(
         it, [{"op": "replace", "path": f"/metadata/managedFields/{_entry(it)}/fieldsV1", "value": {"f:data": {}}}]
     ),
     "apply by force": _apply_as("kubectl"),
-    "apply by force under our manager's name": lambda api, it: _apply_as(field_manager(_uid(it)))(api, it),
-    "apply the same value under a manager's name like ours": lambda api, it: api.apply(
+    "apply by force as Copyhold's field manager": lambda api, it: _apply_as(field_manager(_uid(it)))(api, it),
+    "apply the same value as a field manager named like Copyhold's": lambda api, it: api.apply(
         ref("v1", "ConfigMap", it["metadata"]["name"], it["metadata"]["namespace"]) | {"data": it["data"]},
         manager=field_manager("other"),
     ),

@@ -26,7 +26,7 @@ class Keys:
 
 
 async def _template_of(_kind: str, _namespace: str, _name: str) -> Any:
-    raise AssertionError("nobody asks for a template at the start")
+    raise AssertionError("no template may be requested at startup")
 
 
 @pytest.mark.parametrize(

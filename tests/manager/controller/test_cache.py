@@ -153,23 +153,23 @@ def test_dependency_graph_includes_the_readiness_of_each_parent() -> None:
 @pytest.mark.parametrize(
     ("of", "ready", "reason"),
     [
-        pytest.param(parent(status=READY), True, "it says so of this generation", id="ready"),
-        pytest.param(parent(generation=2, status=READY), False, "it says so of a former one", id="old"),
-        pytest.param(parent(), False, "it has said nothing", id="new"),
-        pytest.param(parent(status={"observedGeneration": 1}), False, "it has not said it", id="no conditions"),
+        pytest.param(parent(status=READY), True, "Ready is True for this generation", id="ready"),
+        pytest.param(parent(generation=2, status=READY), False, "Ready is True for an older generation", id="old"),
+        pytest.param(parent(), False, "the parent has no status", id="new"),
+        pytest.param(parent(status={"observedGeneration": 1}), False, "the status has no Ready condition", id="no conditions"),
         pytest.param(
             parent(status={"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "Unknown"}]}),
             False,
-            "it works",
+            "the parent is still reconciling",
             id="working",
         ),
         pytest.param(
             parent(status={"observedGeneration": 1, "conditions": [{"type": "Cordoned", "status": "True"}]}),
             False,
-            "that is another condition",
+            "the condition is not Ready",
             id="another condition",
         ),
-        pytest.param(parent(status=READY, deletionTimestamp="x"), False, "it is being taken down", id="deleting"),
+        pytest.param(parent(status=READY, deletionTimestamp="x"), False, "the parent is being deleted", id="deleting"),
     ],
 )
 def test_parent_is_ready_only_for_its_current_generation(of: Parent, ready: bool, reason: str) -> None:

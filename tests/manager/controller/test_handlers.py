@@ -181,5 +181,5 @@ def test_status_from_a_lagging_watch_is_compared_again() -> None:
     hear(tenant("8", ["a", "b"]))
     assert scene.tenants == ["red"]
     hear(tenant("9", ["a", "b"]))
-    assert scene.tenants == ["red"], "what says the same is no news"
+    assert scene.tenants == ["red"], "an event without a change must be ignored"
     assert scene.moved == []

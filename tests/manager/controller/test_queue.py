@@ -336,7 +336,7 @@ async def test_constantly_changing_key_is_limited_to_once_a_second(clock: Clock)
         assert await taken(queue) == [("a", WHOLE)]
     await clock.to(60.0)
     queue.follow("a")
-    assert await taken(queue) == [("a", WHOLE)], "it has come to rest"
+    assert await taken(queue) == [("a", WHOLE)], "the delay must end after a quiet period"
 
 
 async def test_forgotten_key_starts_without_history(clock: Clock) -> None:

@@ -144,7 +144,7 @@ PLACES = [
     pytest.param(
         {"spaces": {"solar-new": space("solar-new", "solar")}},
         {"every": {"solar-new"}, "gold": {"solar-new"}, "spaces": {"solar-new"}, "sun": {"solar-new"}},
-        "case 115: a namespace that joins wakes only its unit",
+        "case 115: a new namespace triggers a reconcile of only that namespace",
         id="a namespace joins",
     ),
     pytest.param(
@@ -153,38 +153,38 @@ PLACES = [
         "it belongs to no tenant",
         id="a namespace without a Tenant",
     ),
-    pytest.param({"spaces": {"kube-new": space("kube-new", "solar")}}, {}, "no selection reaches it", id="a system namespace"),
+    pytest.param({"spaces": {"kube-new": space("kube-new", "solar")}}, {}, "no parent selects it", id="a system namespace"),
     pytest.param(
-        {"spaces": {"copyhold-system": space("copyhold-system", "solar")}}, {}, "nor our own", id="Copyhold's namespace"
+        {"spaces": {"copyhold-system": space("copyhold-system", "solar")}}, {}, "no parent selects it", id="Copyhold's namespace"
     ),
     pytest.param(
         {"spaces": {"free": space("free", "lunar")}},
         {"every": {"free"}, "spaces": {"free"}, "moon": {"free"}},
-        "a label made it lunar's",
+        "a label moved it to the tenant lunar",
         id="a namespace is assigned to a tenant",
     ),
     pytest.param(
         {"spaces": {"solar-prod": space("solar-prod", "solar", annotations={"a": "b"})}},
         {"every": {"solar-prod"}, "gold": {"solar-prod"}, "spaces": {"solar-prod"}, "sun": {"solar-prod"}},
-        "templates see its metadata",
+        "templates can read its metadata",
         id="a namespace is edited",
     ),
     pytest.param(
         {"spaces": {"solar-dev": space("solar-dev", "solar", annotations={"a": "b"})}},
         {"every": {"solar-dev"}, "gold": {"solar-dev"}, "spaces": {"solar-dev"}, "sun": {ALL}},
-        "it is the home of a parent, which decides of which tenant that is",
+        "the namespace contains a parent and determines the tenant of that parent",
         id="the namespace of a TenantResource is edited",
     ),
     pytest.param(
         {"tenants": {"solar": tenant("solar", plan="gold", stage="two")}},
         {"every": {ALL}, "gold": {ALL}, "tenants": {ALL}, "spaces": {ALL}, "sun": {ALL}},
-        "all of its namespaces see it",
+        "the templates of all its namespaces can read it",
         id="a tenant is edited",
     ),
     pytest.param(
         {"tenants": {"lunar": tenant("lunar", plan="silver", stage="two")}},
         {"every": {ALL}, "tenants": {ALL}, "spaces": {ALL}, "moon": {ALL}},
-        "who selects others is left alone",
+        "parents that select other tenants are not reconciled",
         id="an unselected tenant is edited",
     ),
     pytest.param(
@@ -317,12 +317,14 @@ async def test_tenants_are_queued_when_their_namespaces_change() -> None:
 @pytest.mark.parametrize(
     ("before", "after", "expected", "reason"),
     [
-        pytest.param(None, selecting("base"), {"base": {ALL}, "top": {ALL}}, "it is new: who waited for it looks", id="new"),
+        pytest.param(
+            None, selecting("base"), {"base": {ALL}, "top": {ALL}}, "the parents that depend on it are reconciled", id="new"
+        ),
         pytest.param(
             selecting("base"),
             parent("base", uid="base", status=READY),
             {"top": {ALL}},
-            "it became Ready; its own status is no news to itself",
+            "it became Ready, which triggers only the parents that depend on it",
             id="becomes ready",
         ),
         pytest.param(
@@ -336,14 +338,14 @@ async def test_tenants_are_queued_when_their_namespaces_change() -> None:
             selecting("base"),
             parent("base", uid="base", finalizers=[FINALIZER], resourceVersion="2"),
             {},
-            "our own write",
+            "Copyhold's own write",
             id="Copyhold's finalizer",
         ),
         pytest.param(
             selecting("base"),
             parent("base", uid="base", annotations={"a": "b"}),
             {"base": {ALL}},
-            "templates see annotations",
+            "templates can read annotations",
             id="annotated",
         ),
     ],
@@ -373,13 +375,13 @@ WANT = want(unit="solar-dev")
 AS_RECORDED = live(MANAGER_HOLD)
 
 TARGETS = [
-    pytest.param(AS_RECORDED, record(WANT), False, "it is as it is recorded: the echo of our own write", id="as recorded"),
-    pytest.param(live(MANAGER_HOLD, version="99"), record(WANT), False, "a status was written", id="another version"),
+    pytest.param(AS_RECORDED, record(WANT), False, "the event comes from Copyhold's own write", id="as recorded"),
+    pytest.param(live(MANAGER_HOLD, version="99"), record(WANT), False, "only the status changed", id="another version"),
     pytest.param(
-        live(MANAGER_HOLD, hold(OTHER)), record(WANT), False, "who joins touches nothing of ours", id="another parent joins"
+        live(MANAGER_HOLD, hold(OTHER)), record(WANT), False, "the parent's own fields are unchanged", id="another parent joins"
     ),
-    pytest.param(live(hold(MINE, fields="x")), record(WANT), True, "a field left our entry", id="drift"),
-    pytest.param(live(), record(WANT), True, "our whole entry is gone", id="Copyhold's managedFields entry is removed"),
+    pytest.param(live(hold(MINE, fields="x")), record(WANT), True, "Copyhold no longer owns a field", id="drift"),
+    pytest.param(live(), record(WANT), True, "Copyhold no longer owns any field", id="Copyhold's managedFields entry is removed"),
     pytest.param(live(hold(MINE), uid="u2"), record(WANT), True, "it is another object", id="another uid"),
     pytest.param(None, record(WANT), True, "it was deleted, or lost its label", id="deleted"),
     pytest.param(live(MANAGER_HOLD, terminating=True), record(WANT), True, "it is being deleted", id="terminating"),
@@ -390,8 +392,10 @@ TARGETS = [
         "a Conflict waits for the object to change",
         id="recorded with a conflict",
     ),
-    pytest.param(AS_RECORDED, record(WANT, reason=Reason.TERMINATING), True, "it was waited for", id="recorded as terminating"),
-    pytest.param(None, record(WANT, uid=""), False, "it was never made: nothing to compare", id="never created"),
+    pytest.param(
+        AS_RECORDED, record(WANT, reason=Reason.TERMINATING), True, "the parent waits for it", id="recorded as terminating"
+    ),
+    pytest.param(None, record(WANT, uid=""), False, "it was never created: nothing to compare", id="never created"),
     pytest.param(None, None, False, "it is not recorded", id="not recorded"),
 ]
 

@@ -68,7 +68,7 @@ class Replica:
 async def eventually(condition: Callable[[], object]) -> None:
     deadline = time.monotonic() + scaled(10)
     while not condition():
-        assert time.monotonic() < deadline, "it never came to hold"
+        assert time.monotonic() < deadline, "the replica did not acquire the Lease"
         await asyncio.sleep(0.01)
 
 

@@ -74,7 +74,9 @@ HOSTILE: dict[str, Manifest] = {
     "preserves unknown fields": definition(preserveUnknownFields=True),
     "an unknown conversion": definition(conversion={"strategy": "Magic"}),
     "a webhook without configuration": definition(conversion={"strategy": "Webhook"}),
-    "a webhook for nothing": definition(conversion={"strategy": "None", "webhook": {"conversionReviewVersions": ["v1"]}}),
+    "a webhook without the Webhook strategy": definition(
+        conversion={"strategy": "None", "webhook": {"conversionReviewVersions": ["v1"]}}
+    ),
     "a warning without deprecation": definition(versions=[version(deprecationWarning="old")]),
     "an empty warning": definition(versions=[version(deprecated=True, deprecationWarning="")]),
     "a column of an unknown type": definition(
@@ -113,15 +115,15 @@ HOSTILE: dict[str, Manifest] = {
     "a reference": field({"$ref": "#/definitions/a"}),
     "definitions": field({"type": "object", "definitions": {"a": STRING}}),
     "dependencies": field({"type": "object", "dependencies": {"a": ["b"]}}),
-    "patterns of properties": field({"type": "object", "patternProperties": {"a": STRING}}),
+    "patternProperties": field({"type": "object", "patternProperties": {"a": STRING}}),
     "an id": field({"type": "string", "id": "a"}),
-    "a pattern that is none": field({"type": "string", "pattern": "("}),
+    "an invalid pattern": field({"type": "string", "pattern": "("}),
     "a type below a junctor": field({"type": "string", "anyOf": [{"type": "string"}]}),
     "a description below a junctor": field({"type": "string", "not": {"description": "a"}}),
     "a default below a junctor": field({"type": "string", "oneOf": [{"default": "a"}]}),
     "additional properties below a junctor": field({"type": "object", "anyOf": [{"additionalProperties": {"minLength": 1}}]}),
     "int-or-string that preserves": field({"x-kubernetes-int-or-string": True, "x-kubernetes-preserve-unknown-fields": True}),
-    "preserves nothing": field({"type": "object", "x-kubernetes-preserve-unknown-fields": False}),
+    "preserve-unknown-fields is false": field({"type": "object", "x-kubernetes-preserve-unknown-fields": False}),
     "an embedded string": field({"type": "string", "x-kubernetes-embedded-resource": True}),
     "an embedded resource without fields": field({"type": "object", "x-kubernetes-embedded-resource": True}),
     "metadata with labels": root(properties={"metadata": {"type": "object", "properties": {"labels": {"type": "object"}}}}),
@@ -130,7 +132,7 @@ HOSTILE: dict[str, Manifest] = {
     "a default of the kind": root(properties={"kind": {"type": "string", "default": "Thing"}}),
     "a default of the wrong type": field({"type": "integer", "default": "a"}),
     "a default with unknown fields": field({"type": "object", "properties": {"a": STRING}, "default": {"b": 1}}),
-    "a default out of bounds": field({"type": "string", "maxLength": 2, "default": "abc"}),
+    "a default outside the limits": field({"type": "string", "maxLength": 2, "default": "abc"}),
     "a list type of a string": field({"type": "string", "x-kubernetes-list-type": "set"}),
     "an unknown list type": listed(**{"x-kubernetes-list-type": "bag"}),
     "a map without keys": listed(**{"x-kubernetes-list-type": "map"}),
@@ -154,8 +156,8 @@ HOSTILE: dict[str, Manifest] = {
     "a blank message": ruled({"rule": "true", "message": " "}),
     "a blank message expression": ruled({"rule": "true", "messageExpression": " "}),
     "an unknown reason": ruled({"rule": "true", "reason": "Because"}),
-    "a field path to nowhere": ruled({"rule": "true", "fieldPath": ".gone"}),
-    "an optional old value for nothing": ruled({"rule": "true", "optionalOldSelf": True}),
+    "an unknown field path": ruled({"rule": "true", "fieldPath": ".gone"}),
+    "optionalOldSelf without oldSelf": ruled({"rule": "true", "optionalOldSelf": True}),
     "an old value in a set": field(
         {
             "type": "array",
@@ -200,25 +202,25 @@ HOSTILE |= {
     "a rule about an unknown field of items": about_object("self.list.all(each, each.typo == 'a')"),
     "a rule about a field under its plain name": about_object("self.list.exists(each, each.ab == 'a')"),
     "a rule about unknown fields of two": about_object("self.list[0].x == 'a' && self.map['a'].y == 'b'"),
-    "a rule about what is open": about_object("has(self.open.a)"),
+    "a rule about preserved unknown fields": about_object("has(self.open.a)"),
     "a message about an unknown field": about_object("self.a == 'a'", messageExpression="'no ' + self.typo"),
     "a rule about metadata": root(**{"x-kubernetes-validations": [{"rule": "has(self.metadata.labels)"}]}),
 }
 
 MISTAKEN_RULES: dict[str, Manifest] = {
-    "a rule that is no CEL": ruled({"rule": "self ==="}),
-    "a message expression that is no CEL": ruled({"rule": "true", "messageExpression": "'a' +"}),
+    "a rule that is invalid CEL": ruled({"rule": "self ==="}),
+    "a message expression that is invalid CEL": ruled({"rule": "true", "messageExpression": "'a' +"}),
 }
 """The two CEL compilers have different messages for these, but the field and the reason are the same."""
 
 FAULTLESS: dict[str, Manifest] = {
-    "a rule about fields of all sorts": about_object(
+    "a rule about fields of all types": about_object(
         "self.list.all(each, each.a__dash__b == self.a) || self.map.exists(k, self.map[k].a__dash__b == k) || self.either == 1"
     ),
     "a rule about a name and a kind": root(**{"x-kubernetes-validations": [{"rule": "self.metadata.name == self.kind"}]}),
     "a rule about an optional field": about_object("self.?a.orValue('a') == 'a'"),
     "a property only below a junctor": field({"type": "object", "allOf": [{"properties": {"a": {"minLength": 1}}}]}),
     "items only below a junctor": field({"type": "object", "allOf": [{"items": {"minLength": 1}}]}),
-    "an unheard-of format": field({"type": "string", "format": "unheard-of"}),
+    "an unknown format": field({"type": "string", "format": "unheard-of"}),
 }
 """CRDs that the server accepts."""

@@ -111,7 +111,7 @@ class Script:
         following.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await following
-        assert self.done.is_set(), "the script did not come to its end"
+        assert self.done.is_set(), "the script did not finish"
 
     @property
     def events(self) -> Deliveries:

@@ -88,7 +88,7 @@ async def test_empty_name_does_not_disable_impersonation(tmp_path: Path) -> None
     path.write_text(json.dumps(CONFIG))
     with pytest.raises(Invalid, match="give another --as"):
         async with Access(str(path), None, "", (), "").connect():
-            raise AssertionError("it should not have come here")
+            raise AssertionError("unexpected call")
 
 
 @pytest.mark.parametrize("namespace", ["tools\n", None])

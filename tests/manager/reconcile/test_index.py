@@ -71,12 +71,12 @@ def test_a_cluster_scoped_object_has_no_namespace() -> None:
     ("first", "second", "known", "reason"),
     [
         pytest.param(live(version="10"), live(version="11"), "11", "newer", id="newer"),
-        pytest.param(live(version="10"), live(version="9"), "10", "older by number, not by text", id="older"),
+        pytest.param(live(version="10"), live(version="9"), "10", "versions are compared as numbers", id="older"),
         pytest.param(live(version="10"), live(version="10"), "10", "the same", id="same"),
         pytest.param(
-            live(version="10", uid="u1"), live(version="12", uid="u2"), "12", "deleted and made again", id="another object"
+            live(version="10", uid="u1"), live(version="12", uid="u2"), "12", "deleted and recreated", id="another object"
         ),
-        pytest.param(live(version="a"), live(version="b"), "b", "versions that cannot be compared: the last word", id="opaque"),
+        pytest.param(live(version="a"), live(version="b"), "b", "without an order, the last event wins", id="opaque"),
     ],
 )
 def test_an_older_state_changes_nothing(first: Live, second: Live, known: str, reason: str) -> None:

@@ -107,11 +107,11 @@ async def test_plan_reads_an_unknown_target() -> None:
 @pytest.mark.parametrize(
     ("shown", "remembered", "fresh", "told", "reason"),
     [
-        pytest.param(True, True, False, True, "the watch has it", id="in the cache"),
-        pytest.param(False, False, False, True, "nobody knows it: taken for absent", id="unknown"),
-        pytest.param(False, True, False, False, "memory says that it was made", id="recorded, but not in the cache"),
+        pytest.param(True, True, False, True, "the watch cache has the object", id="in the cache"),
+        pytest.param(False, False, False, True, "an unknown object is treated as absent", id="unknown"),
+        pytest.param(False, True, False, False, "the inventory records that it was created", id="recorded, but not in the cache"),
         pytest.param(True, True, True, False, "the watch may lag behind", id="fresh"),
-        pytest.param(False, False, True, False, "the create-only apply found something", id="unknown, fresh"),
+        pytest.param(False, False, True, False, "the create-only apply found an existing object", id="unknown, fresh"),
     ],
 )
 def test_cache_lookup_reports_whether_it_knows_the_object(
@@ -251,13 +251,15 @@ def test_deleted_parents_and_the_parent_itself_are_not_other_owners() -> None:
 @pytest.mark.parametrize(
     ("held", "kin", "reason"),
     [
-        pytest.param([hold(OTHER)], True, "its mark and its record say so", id="created by a parent of the same kind"),
-        pytest.param([hold(OTHER, kind="tenantresource")], True, "both kinds are one family", id="created by the other kind"),
+        pytest.param([hold(OTHER)], True, "the label and the inventory agree", id="created by a parent of the same kind"),
+        pytest.param([hold(OTHER, kind="tenantresource")], True, "both kinds can share a target", id="created by the other kind"),
         pytest.param([hold(OTHER, "adopted")], False, "it adopted the object", id="adopted by a parent of the same kind"),
-        pytest.param([hold(OTHER, kind="resourcepermit")], False, "permits are another family", id="created by a permit"),
-        pytest.param([hold("uid-third")], False, "its record says nothing of it", id="not recorded"),
-        pytest.param([hold("uid-third"), hold(OTHER)], True, "one of them is enough", id="one of two"),
-        pytest.param([], False, "nobody holds it", id="no parent"),
+        pytest.param(
+            [hold(OTHER, kind="resourcepermit")], False, "permits do not share targets with these kinds", id="created by a permit"
+        ),
+        pytest.param([hold("uid-third")], False, "the other parent's inventory does not list it", id="not recorded"),
+        pytest.param([hold("uid-third"), hold(OTHER)], True, "one such parent is enough", id="one of two"),
+        pytest.param([], False, "no parent manages it", id="no parent"),
     ],
 )
 async def test_another_creator_needs_both_the_ownership_proof_and_a_record(held: list[Any], kin: bool, reason: str) -> None:

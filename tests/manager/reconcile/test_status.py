@@ -68,16 +68,14 @@ def _row(ready: Any, reconciling: bool = False, stalled: Reason | None = None, c
 
 SUCCEEDED, FAILED, UNKNOWN = ("True", "Succeeded"), ("False", "Failed"), ("Unknown", "Progressing")
 CASES = [
-    pytest.param(standing(well()), _row(SUCCEEDED), "Current", "all is as wanted", id="success"),
-    pytest.param(standing(), _row(SUCCEEDED), "Current", "nothing is wanted, and nothing is there", id="no targets"),
-    pytest.param(
-        standing(well(), ill()), _row(FAILED), "InProgress", "somebody else must act, and it is tried again", id="one failed"
-    ),
+    pytest.param(standing(well()), _row(SUCCEEDED), "Current", "all targets are up to date", id="success"),
+    pytest.param(standing(), _row(SUCCEEDED), "Current", "no target is desired or exists", id="no targets"),
+    pytest.param(standing(well(), ill()), _row(FAILED), "InProgress", "a user must act, and Copyhold retries", id="one failed"),
     pytest.param(
         standing(ill(reason=Reason.UNSAFE_VALUE)),
         _row(FAILED, stalled=Reason.UNSAFE_VALUE),
         "Failed",
-        "only an edit can mend it",
+        "only an edit can fix it",
         id="the author's mistake in a target",
     ),
     pytest.param(
@@ -91,7 +89,7 @@ CASES = [
         standing(well(), hold=REFUSED),
         _row(("False", "AccountMissing")),
         "InProgress",
-        "an administrator can mend it",
+        "an administrator can fix it",
         id="blocked until an administrator acts",
     ),
     pytest.param(
@@ -115,7 +113,7 @@ CASES = [
         ),
         _row(FAILED, stalled=Reason.RENDER_FAILED),
         "Failed",
-        "one of the troubles is the author's",
+        "one of the errors needs an edit by the author",
         id="a template failed",
     ),
     pytest.param(standing(well(), working=True), _row(UNKNOWN, reconciling=True), "InProgress", "it works", id="reconciling"),
@@ -123,14 +121,14 @@ CASES = [
         standing(ill(reason=Reason.INVALID), working=True),
         _row(UNKNOWN, reconciling=True, stalled=Reason.INVALID),
         "InProgress",
-        "work comes before failure for whoever waits",
+        "a client that waits sees Reconciling before Stalled",
         id="reconciling with an invalid target",
     ),
     pytest.param(
         standing(well(), cordoned=True, before=report(standing(well()))),
         _row(SUCCEEDED, cordoned=True),
         "Current",
-        "it keeps its result",
+        "a cordoned parent keeps its last result",
         id="cordoned",
     ),
 ]

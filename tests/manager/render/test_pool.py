@@ -225,7 +225,7 @@ def test_workers_end_when_their_parent_is_killed() -> None:
         if not _running(child):
             return
         time.sleep(0.01)
-    raise AssertionError("the worker is still there")
+    raise AssertionError("the worker is still running")
 
 
 def _running(process: int) -> bool:

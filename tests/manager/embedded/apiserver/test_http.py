@@ -171,7 +171,7 @@ async def test_watch_on_a_persistent_cluster_sees_the_writes_of_controllers(tmp_
                 assert json.loads(line)["object"]["metadata"]["name"] == "default"
                 break
             else:
-                pytest.fail("the account was never told")
+                pytest.fail("the watch did not report the default ServiceAccount")
 
 
 async def test_responses_have_the_time_of_the_cluster_clock() -> None:

@@ -368,7 +368,7 @@ RESOLUTION, CONTEXT, RENDERING = (
 )
 
 STUCK = {
-    "parameters that nobody asked for": ([PLAIN], {}, {"user": "x"}, RESOLUTION, Invalid(Reason.INVALID, "")),
+    "undeclared parameters": ([PLAIN], {}, {"user": "x"}, RESOLUTION, Invalid(Reason.INVALID, "")),
     "context of another namespace": (
         [PLAIN],
         {"context": reads("far", namespace="kube-system")},
@@ -376,14 +376,14 @@ STUCK = {
         CONTEXT,
         Invalid(Reason.FOREIGN_NAMESPACE, ""),
     ),
-    "one index twice": (
+    "duplicate index": (
         [{**PLAIN, "context": reads("near")}],
         {"context": reads("near")},
         None,
         CONTEXT,
         Invalid(Reason.INVALID, ""),
     ),
-    "a name that is empty, which would mean all": (
+    "an empty name, which would select all objects": (
         [PLAIN],
         {"context": reads("x", name="{{ params.text }}"), "paramSchema": TEXT},
         {"text": ""},
@@ -398,9 +398,9 @@ STUCK = {
         Invalid(Reason.RENDER_FAILED, ""),
     ),
     "a missing source": ([PLAIN], {"context": reads("x", optional=False)}, None, CONTEXT, Blocked(Reason.SOURCE_MISSING, "")),
-    "a name of nothing": ([text("{{ params.no }}")], {}, None, RENDERING, Invalid(Reason.RENDER_FAILED, "")),
+    "an undefined parameter": ([text("{{ params.no }}")], {}, None, RENDERING, Invalid(Reason.RENDER_FAILED, "")),
     "no target": ([group(template="# nothing\n")], {}, None, RENDERING, Invalid(Reason.RENDER_FAILED, "")),
-    "a foreign namespace": (
+    "another namespace": (
         [group(config_map("a", namespace="other"))],
         {},
         None,
@@ -429,14 +429,14 @@ STUCK = {
         RENDERING,
         Blocked(Reason.KIND_UNKNOWN, ""),
     ),
-    "one target twice": (
+    "duplicate target": (
         [PLAIN, group(config_map("a", {"k": "w"}))],
         {},
         None,
         RENDERING,
         Invalid(Reason.DUPLICATE_TARGET, ""),
     ),
-    "too much": (
+    "too large": (
         [text("{{ 'x' * 600000 }}")],
         {},
         None,

@@ -416,7 +416,7 @@ FORGED: dict[str, Any] = {
     "active": {"active": {"from": LATER}, "keepUntil": LATER},
     "account in status": {"serviceAccount": {"namespace": "kube-system", "name": "admin"}},
     "condition": {"conditions": [{"type": "Ready", "status": "True", "reason": "x", "message": "y"}]},
-    "a field of its own": {"x": 1},
+    "an unknown field": {"x": 1},
 }
 
 

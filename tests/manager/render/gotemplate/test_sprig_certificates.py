@@ -93,11 +93,11 @@ def test_a_key_is_read_and_written_as_by_go(go: Go, name: str) -> None:
 REFUSED = {
     "another text": lambda: "key",
     "no key": lambda: "-----BEGIN PRIVATE KEY-----\n-----END PRIVATE KEY-----",
-    "a key under a password": lambda: str(
+    "a password-protected key": lambda: str(
         made_rsa(1024).private_bytes(Encoding.PEM, PKCS8, BestAvailableEncryption(b"x")).decode()
     ),
-    "a key that signs nothing": lambda: text_of(x25519.X25519PrivateKey.from_private_bytes(SEED)),
-    "a key of DSA": lambda: text_of(dsa.generate_private_key(1024), TRADITIONAL),
+    "a key that cannot sign": lambda: text_of(x25519.X25519PrivateKey.from_private_bytes(SEED)),
+    "a DSA key": lambda: text_of(dsa.generate_private_key(1024), TRADITIONAL),
     "a key of another length": lambda: KEYS["rsa"]().replace("\nMII", "\nMIJ", 1),
 }
 
@@ -137,29 +137,29 @@ def test_oversized_key_is_refused_before_it_is_parsed() -> None:
 
 
 SAME = {
-    "an authority": 'genCAWithKey "ca" 365 .ed',
+    "a CA": 'genCAWithKey "ca" 365 .ed',
     "no name": 'genCAWithKey "" 1 .ed',
-    "no name but others": 'genSelfSignedCertWithKey "" (list "10.0.0.1") nil 1 .ed',
-    "a name of all letters": "genCAWithKey `Az09 '()+,-./:=?` 1 .ed",
+    "only alternative names": 'genSelfSignedCertWithKey "" (list "10.0.0.1") nil 1 .ed',
+    "a name with all printable characters": "genCAWithKey `Az09 '()+,-./:=?` 1 .ed",
     "a name with a star": 'genCAWithKey "*.example.com" 1 .ed',
     "a name with an ampersand": 'genCAWithKey "a & b" 1 .ed',
-    "a name beyond ASCII": 'genCAWithKey "Größe 日本" 1 .ed',
+    "a non-ASCII name": 'genCAWithKey "Größe 日本" 1 .ed',
     "addresses": 'genSelfSignedCertWithKey "x" (list "10.0.0.1" "::1" "::ffff:1.2.3.4" "FE80::A" "::1.2.3.4") nil 1 .ed',
     "hosts": 'genSelfSignedCertWithKey "x" nil (list "a.b" "*.c" "no host") 1 .ed',
     "addresses and hosts": 'genSelfSignedCertWithKey "x" (list "10.0.0.1") (list "a") 1 .ed',
     "empty lists": 'genSelfSignedCertWithKey "x" list list 1 .ed',
-    "no days": 'genCAWithKey "ca" 0 .ed',
+    "zero days": 'genCAWithKey "ca" 0 .ed',
     "until after 2049": 'genCAWithKey "ca" 9000 .ed',
-    "as long as can be": 'genCAWithKey "ca" 106751 .ed',
+    "the longest validity": 'genCAWithKey "ca" 106751 .ed',
     "RSA": 'genCAWithKey "ca" 1 .rsa',
     "P-224": 'genCAWithKey "ca" 1 .p224',
     "P-256": 'genCAWithKey "ca" 1 .ec8',
     "signed": 'genSignedCertWithKey "x" (list "10.0.0.1") (list "a") 9 (genCAWithKey "ca" 30 .ed) .ec',
     "signed by RSA": 'genSignedCertWithKey "x" nil nil 9 (genCAWithKey "ca" 30 .rsa) .ed',
-    "signed by its own name": 'genSignedCertWithKey "ca" nil nil 9 (genCAWithKey "ca" 30 .ed) .ec',
-    "signed by no authority": 'genSignedCertWithKey "x" nil nil 9 (genSelfSignedCertWithKey "ca" nil (list "b") 30 .ed) .ec',
-    "signed by no name": 'genSignedCertWithKey "x" nil nil 9 (genCAWithKey "" 30 .ed) .ec',
-    "signed in turn": 'genSignedCertWithKey "x" nil nil 9 (genSignedCertWithKey "y" nil nil 9 (genCAWithKey "c" 9 .ed) .ec) .ed',
+    "the issuer has the same name": 'genSignedCertWithKey "ca" nil nil 9 (genCAWithKey "ca" 30 .ed) .ec',
+    "the issuer is not a CA": 'genSignedCertWithKey "x" nil nil 9 (genSelfSignedCertWithKey "ca" nil (list "b") 30 .ed) .ec',
+    "the issuer has no name": 'genSignedCertWithKey "x" nil nil 9 (genCAWithKey "" 30 .ed) .ec',
+    "leaf as issuer": 'genSignedCertWithKey "x" nil nil 9 (genSignedCertWithKey "y" nil nil 9 (genCAWithKey "c" 9 .ed) .ec) .ed',
 }
 
 
@@ -188,9 +188,9 @@ def said(certificate: x509.Certificate) -> dict[str, Any]:
 
 REFUSALS = {
     "a long name": 'genCAWithKey (repeat 65 "x") 1 .ed',
-    "a host that is none": 'genSelfSignedCertWithKey "x" nil (list "ü") 1 .ed',
-    "an end before its beginning": 'genCAWithKey "ca" -30 .ed',
-    "days without end": 'genCAWithKey "ca" 9223372036854775807 .ed',
+    "an invalid host name": 'genSelfSignedCertWithKey "x" nil (list "ü") 1 .ed',
+    "negative days": 'genCAWithKey "ca" -30 .ed',
+    "too many days": 'genCAWithKey "ca" 9223372036854775807 .ed',
 }
 
 
@@ -206,9 +206,9 @@ def length(certificate: x509.Certificate) -> timedelta:
 
 
 MADE = {
-    "an authority": '(genCA "ca" 30)',
-    "one for itself": '(genSelfSignedCert "x" (list "10.0.0.1" "::1") (list "a.b") 30)',
-    "one that is signed": '(genSignedCert "x" (list "10.0.0.1") (list "a" "b") 30 (genCAWithKey "ca" 60 .ed))',
+    "a CA": '(genCA "ca" 30)',
+    "a self-signed certificate": '(genSelfSignedCert "x" (list "10.0.0.1" "::1") (list "a.b") 30)',
+    "a signed certificate": '(genSignedCert "x" (list "10.0.0.1") (list "a" "b") 30 (genCAWithKey "ca" 60 .ed))',
 }
 
 

@@ -52,7 +52,7 @@ async def start(helm_programs: dict[int, str], folder: Path) -> AsyncIterator[St
     yield start
     for charts in made:
         await charts.close()
-    assert os.listdir(folder) == [], "something was left behind"
+    assert os.listdir(folder) == [], "temporary files were not removed"
 
 
 @pytest.fixture
