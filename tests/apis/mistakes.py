@@ -63,13 +63,13 @@ MISTAKES = (
     Mistake("cordoned as number", gtr(cordoned=1), "spec.cordoned", "true or false"),
     Mistake("a period in days", gtr(resyncPeriod="1d"), "spec.resyncPeriod", "hours (24h"),
     Mistake("a period below a second", gtr(resyncPeriod="10ms"), "spec.resyncPeriod", "must be 0s (never) or at least 1s"),
-    Mistake("a period that is no text", gtr(resyncPeriod=600), "spec.resyncPeriod", "in quotes"),
+    Mistake("a period that is not a string", gtr(resyncPeriod=600), "spec.resyncPeriod", "in quotes"),
     *(
         Mistake(f"the batch size {size!r}", gtr(rollout={"batchSize": size}), "spec.rollout.batchSize", "1% to 100%")
         for size in (0, "0%", "101%", "5", 0.5, True)
     ),
     Mistake("an interval in days", tr(rollout={"interval": "1d"}), "spec.rollout.interval", "hours (24h"),
-    Mistake("no time for a wave", gtr(rollout={"timeout": "0s"}), "spec.rollout.timeout", "at least 1s"),
+    Mistake("a zero timeout for a wave", gtr(rollout={"timeout": "0s"}), "spec.rollout.timeout", "at least 1s"),
     Mistake("negative failures", gtr(rollout={"maxFailures": -1}), "spec.rollout.maxFailures", "0 or more"),
     Mistake("a rollout without units", gtr(scope="None", rollout={}), "spec.rollout", "change the scope"),
     Mistake("a stage twice", _stages({}, {}), "spec.rollout.stages", "rename one", "spec.rollout.stages[1]"),
@@ -92,12 +92,20 @@ MISTAKES = (
         "spec.dependsOn[1]",
     ),
     Mistake(
-        "an account without namespace", gtr(serviceAccount={"name": "x"}), "spec.serviceAccount.namespace", "required: add it"
+        "a ServiceAccount without namespace",
+        gtr(serviceAccount={"name": "x"}),
+        "spec.serviceAccount.namespace",
+        "required: add it",
     ),
-    Mistake("an account without name", gtr(serviceAccount={"namespace": "x"}), "spec.serviceAccount.name", "required: add it"),
-    Mistake("an empty account name", tr(serviceAccount={"name": ""}), "spec.serviceAccount.name", "must match"),
     Mistake(
-        "a foreign account", tr(serviceAccount={"name": "x", "namespace": "y"}), "spec.serviceAccount.namespace", "unknown field"
+        "a ServiceAccount without name", gtr(serviceAccount={"namespace": "x"}), "spec.serviceAccount.name", "required: add it"
+    ),
+    Mistake("an empty ServiceAccount name", tr(serviceAccount={"name": ""}), "spec.serviceAccount.name", "must match"),
+    Mistake(
+        "a ServiceAccount of another namespace",
+        tr(serviceAccount={"name": "x", "namespace": "y"}),
+        "spec.serviceAccount.namespace",
+        "unknown field",
     ),
     Mistake("a scope in a namespace", tr(scope="None"), "spec.scope", "unknown field"),
     Mistake("tenants in a namespace", tr(tenantSelector={}), "spec.tenantSelector", "unknown field"),
@@ -206,7 +214,7 @@ MISTAKES = (
         "must match",
     ),
     Mistake(
-        "an index that is a word of maps",
+        "an index named like a map method",
         _context(REFERENCE | {"index": "items"}),
         "spec.resources[0].context.resources[0].index",
         "choose another",

@@ -32,7 +32,7 @@ def test_a_mistake_is_named_with_object_field_and_remedy(mistake: Mistake) -> No
     assert title == kind_of(mistake.manifest).title(mistake.manifest)
     assert text.startswith(f"{mistake.field}: ")
     assert mistake.says in text
-    assert "; " not in text, "one mistake is one error"
+    assert "; " not in text, "one mistake must cause exactly one error"
     assert caught.value.reason is Reason.INVALID
 
 

@@ -16,18 +16,20 @@ DEV = {"env": "dev", "app": "web"}
     [
         pytest.param(Requirement("env", "In", ("dev", "test")), DEV, True, "one of the values", id="In"),
         pytest.param(Requirement("env", "In", ("prod",)), DEV, False, "none of the values", id="In, another value"),
-        pytest.param(Requirement("team", "In", ("a",)), DEV, False, "absent is no value", id="In, absent"),
-        pytest.param(Requirement("env", "In", ()), DEV, False, "nothing is in an empty set", id="In, no values"),
+        pytest.param(Requirement("team", "In", ("a",)), DEV, False, "an absent label has no value", id="In, absent"),
+        pytest.param(Requirement("env", "In", ()), DEV, False, "an empty set matches nothing", id="In, no values"),
         pytest.param(Requirement("env", "NotIn", ("prod",)), DEV, True, "another value", id="NotIn"),
-        pytest.param(Requirement("env", "NotIn", ("dev",)), DEV, False, "that value", id="NotIn, that value"),
-        pytest.param(Requirement("team", "NotIn", ("a",)), DEV, True, "absent is not in", id="NotIn, absent"),
-        pytest.param(Requirement("env", "Exists"), DEV, True, "it is there", id="Exists"),
-        pytest.param(Requirement("env", "Exists"), {"env": ""}, True, "an empty value is a value", id="Exists, empty"),
-        pytest.param(Requirement("team", "Exists"), DEV, False, "it is not there", id="Exists, absent"),
-        pytest.param(Requirement("team", "DoesNotExist"), DEV, True, "it is not there", id="DoesNotExist"),
-        pytest.param(Requirement("env", "DoesNotExist"), DEV, False, "it is there", id="DoesNotExist, present"),
-        pytest.param(Requirement("env", "In", ("",)), {"env": ""}, True, "an empty value can be asked for", id="In, empty"),
-        pytest.param(Requirement("env", "In", ("",)), {}, False, "absent is not empty", id="In, empty and absent"),
+        pytest.param(Requirement("env", "NotIn", ("dev",)), DEV, False, "the value is excluded", id="NotIn, that value"),
+        pytest.param(Requirement("team", "NotIn", ("a",)), DEV, True, "NotIn matches an absent label", id="NotIn, absent"),
+        pytest.param(Requirement("env", "Exists"), DEV, True, "the label exists", id="Exists"),
+        pytest.param(Requirement("env", "Exists"), {"env": ""}, True, "a label with an empty value exists", id="Exists, empty"),
+        pytest.param(Requirement("team", "Exists"), DEV, False, "the label is absent", id="Exists, absent"),
+        pytest.param(Requirement("team", "DoesNotExist"), DEV, True, "the label is absent", id="DoesNotExist"),
+        pytest.param(Requirement("env", "DoesNotExist"), DEV, False, "the label exists", id="DoesNotExist, present"),
+        pytest.param(Requirement("env", "In", ("",)), {"env": ""}, True, "an empty value can be selected", id="In, empty"),
+        pytest.param(
+            Requirement("env", "In", ("",)), {}, False, "an absent label is not an empty value", id="In, empty and absent"
+        ),
     ],
 )
 def test_requirement_matches_as_in_kubernetes(

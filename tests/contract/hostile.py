@@ -99,7 +99,7 @@ def attacks() -> Iterator[tuple[str, Attack]]:
     yield from patches()
 
 
-HARMLESS = ("managed fields that are none", "a version to begin with")
+HARMLESS = ("invalid managedFields", "a resourceVersion on create")
 """The real server accepts these: it resets malformed managedFields, and ignores the version of a new object."""
 
 
@@ -161,15 +161,15 @@ def names() -> Iterator[tuple[str, Attack]]:
                 {"apiVersion": "v1", "kind": "ConfigMap", "name": name, "uid": name, "controller": True} for name in ("a", "b")
             ]
         },
-        "a time that is none": {"creationTimestamp": "yesterday"},
+        "an invalid time": {"creationTimestamp": "yesterday"},
         "a number for a time": {"creationTimestamp": 1},
         "a generation that is a string": {"generation": "1"},
         "an unknown field of metadata": {"unheard": 1},
-        "managed fields that are none": {"managedFields": [{"manager": "a", "operation": "Eat"}]},
-        "a version to begin with": {"resourceVersion": "7"},
+        "invalid managedFields": {"managedFields": [{"manager": "a", "operation": "Eat"}]},
+        "a resourceVersion on create": {"resourceVersion": "7"},
     }
     for name, metadata in bad.items():
-        mistyped = any(word in name for word in ("numbers", "are a", "is a", "is none", "a number", "unknown"))
+        mistyped = any(word in name for word in ("numbers", "are a", "is a", "invalid time", "a number", "unknown"))
         status = 400 if mistyped else 201 if name in HARMLESS else 422
         yield name, Attack(CONFIG, config(metadata={"name": "hostile"} | metadata), status)
         yield (
@@ -236,7 +236,7 @@ def custom() -> Iterator[tuple[str, Attack]]:
         "no spec": (packed(text("TenantResource", "copyhold.dev/v1alpha1")), 422),
         "a spec that is a string": (packed(text("TenantResource", "copyhold.dev/v1alpha1", spec="x")), 422),
         "resources that are an object": (packed(text("TenantResource", "copyhold.dev/v1alpha1", spec={"resources": {}})), 422),
-        "a group of nothing": (resource({}), 422),
+        "an empty group": (resource({}), 422),
         "an unknown field of a group": (resource(GROUP | {"unheard": 1, "policy": {"unheard": {"a": 1}}}), 400),
         "two groups of one name": (resource(GROUP | {"name": "a"}, GROUP | {"name": "a"}), 422),
         "a group with a bad name": (resource(GROUP | {"name": "A_b"}), 422),
@@ -244,14 +244,14 @@ def custom() -> Iterator[tuple[str, Attack]]:
         "an empty condition": (resource(GROUP | {"policy": {"condition": " "}}), 422),
         "a condition of 5,000 characters": (resource(GROUP | {"policy": {"condition": "x" * 5000}}), 422),
         "protect as a string": (resource(GROUP | {"policy": {"protect": "yes"}}), 422),
-        "a period that is none": (resource(GROUP, resyncPeriod="soon"), 422),
+        "an invalid period": (resource(GROUP, resyncPeriod="soon"), 422),
         "a period that is too short": (resource(GROUP, resyncPeriod="1ms"), 422),
-        "a period beyond all": (resource(GROUP, resyncPeriod="99999999999999h"), 422),
+        "a period that overflows": (resource(GROUP, resyncPeriod="99999999999999h"), 422),
         "a period as a number": (resource(GROUP, resyncPeriod=10), 422),
         "cordoned as a number": (resource(GROUP, cordoned=1), 422),
-        "depending on one twice": (resource(GROUP, dependsOn=[{"name": "a"}, {"name": "a"}]), 422),
-        "depending on nobody": (resource(GROUP, dependsOn=[{}]), 422),
-        "depending on a hundred": (resource(GROUP, dependsOn=[{"name": f"a{n}"} for n in range(100)]), 422),
+        "a duplicate dependency": (resource(GROUP, dependsOn=[{"name": "a"}, {"name": "a"}]), 422),
+        "a dependency without a name": (resource(GROUP, dependsOn=[{}]), 422),
+        "a hundred dependencies": (resource(GROUP, dependsOn=[{"name": f"a{n}"} for n in range(100)]), 422),
         "null for everything": (resource(GROUP, dependsOn=None, resyncPeriod=None, cordoned=None), 201),
         "null for the resources": (packed(text("TenantResource", "copyhold.dev/v1alpha1", spec={"resources": None})), 422),
         "null among groups": (resource(None), 422),
@@ -276,11 +276,11 @@ def custom() -> Iterator[tuple[str, Attack]]:
         "a number beyond int64": (cut(tenant(owners="@"), MARK, b"99999999999999999999"), 422),
         "a number beyond floats": (cut(tenant(owners="@"), MARK, b"1e999"), 400),
         "an unknown field at the top": (packed(text("Tenant", "copyhold.dev/v1alpha1", unheard={"a": [1]})), 400),
-        "finalizers that may be anybody's": (
+        "finalizers without a domain": (
             packed(text("Tenant", "copyhold.dev/v1alpha1", metadata={"name": "hostile", "finalizers": ["plain", "a.b"]})),
             201,
         ),
-        "an unknown field, only warned of": (packed(text("Tenant", "copyhold.dev/v1alpha1", unheard=1)), 201),
+        "an unknown field that is only warned about": (packed(text("Tenant", "copyhold.dev/v1alpha1", unheard=1)), 201),
     }
     for name, (body, status) in tenants.items():
         yield name, Attack(TENANT, body, status, query=WARNED if "warned" in name else STRICT)
@@ -307,17 +307,17 @@ def patches() -> Iterator[tuple[str, Attack]]:
     path = f"{CONFIG}/{TARGET}"
     cases: dict[str, tuple[str, bytes, int]] = {
         "a merge patch that is a list": (MERGE, b"[]", 400),
-        "a merge patch that is no JSON": (MERGE, b"{", 400),
+        "a merge patch that is invalid JSON": (MERGE, b"{", 400),
         "a merge patch with a wrong type": (MERGE, b'{"data":{"a":1}}', 422),
         "a merge patch with an unknown field": (MERGE, b'{"unheard":1}', 422),
         "a merge patch of the name": (MERGE, b'{"metadata":{"name":"other"}}', 400),
         "a merge patch of the kind": (MERGE, b'{"kind":"Unheard"}', 422),
         "a merge patch of the uid": (MERGE, b'{"metadata":{"uid":"1"}}', 422),
         "a merge patch of an old version": (MERGE, b'{"metadata":{"resourceVersion":"1"}}', 409),
-        "a strategic patch that is no JSON": (STRATEGIC, b"[", 400),
-        "a strategic patch with an unknown order": (STRATEGIC, b'{"data":{"$patch":"shuffle"}}', 500),
+        "a strategic patch that is invalid JSON": (STRATEGIC, b"[", 400),
+        "a strategic patch with an unknown directive": (STRATEGIC, b'{"data":{"$patch":"shuffle"}}', 500),
         "a JSON patch that is an object": (JSON_PATCH, b"{}", 400),
-        "a JSON patch to nowhere": (JSON_PATCH, b'[{"op":"remove","path":"/unheard"}]', 422),
+        "a JSON patch with a missing path": (JSON_PATCH, b'[{"op":"remove","path":"/unheard"}]', 422),
         "a JSON patch of 10,001 operations": (
             JSON_PATCH,
             packed([{"op": "test", "path": "/kind", "value": "ConfigMap"}] * 10_001),
@@ -327,8 +327,8 @@ def patches() -> Iterator[tuple[str, Attack]]:
         "an apply of another name": (APPLY, config(name="other"), 400),
         "an apply with a wrong type": (APPLY, config(name=TARGET, data={"a": 1}), 500),
         "an apply with an unknown field": (APPLY, config(name=TARGET, unheard=1), 500),
-        "an apply that is no YAML": (APPLY, b"a: [", 400),
-        "an apply of nothing": (APPLY, b"{}", 400),
+        "an apply that is invalid YAML": (APPLY, b"a: [", 400),
+        "an empty apply": (APPLY, b"{}", 400),
         "an apply with managed fields": (
             APPLY,
             config(metadata={"name": TARGET, "managedFields": [{"manager": "a"}]}),

@@ -77,7 +77,7 @@ ROWS: dict[str, Row] = {
     "an empty message expression": Row((check("false", messageExpression="'  '", message="fixed"),)),
     "a message of two lines": Row((check("false", messageExpression="'a\\nb'", message="fixed"),)),
     "a long message": Row((check("false", messageExpression=LONG, message="fixed"),)),
-    "a message that asks for rights": Row(
+    "a message that checks permissions": Row(
         (check("false", messageExpression="variables.may ? 'may' : 'may not'", message="fixed"),),
         {"variables": [named("may", ALLOWED)]},
     ),
@@ -94,9 +94,9 @@ ROWS: dict[str, Row] = {
     ),
     "a division": Row((check("1 / (size(object.data) - 1) == 1"),)),
     "an absent value": Row((check("object.?data.?b.value() == ''"),)),
-    "an error of types": Row((check("object.data.a > 3"),)),
-    "a condition that does not hold": Row((check("false"),), {"matchConditions": [named("never", "false")]}),
-    "a condition that holds": Row((check("false", message="x"),), {"matchConditions": [named("always", "has(object.metadata)")]}),
+    "a type error": Row((check("object.data.a > 3"),)),
+    "a false condition": Row((check("false"),), {"matchConditions": [named("never", "false")]}),
+    "a true condition": Row((check("false", message="x"),), {"matchConditions": [named("always", "has(object.metadata)")]}),
     "a condition that fails": Row((check("false"),), {"matchConditions": [named("bad", "object.data.none == ''")]}),
     "two conditions that fail": Row(
         (check("false"),), {"matchConditions": [named("bad", "object.data.none == ''"), named("worse", "object.data.more == ''")]}
@@ -117,10 +117,10 @@ ROWS: dict[str, Row] = {
     "a variable that fails in another": Row(
         (check("variables.y == ''"),), {"variables": [named("x", "object.data.none"), named("y", "variables.x")]}
     ),
-    "a variable that fails beside what is true": Row(
+    "a variable that fails beside a true operand": Row(
         (check("variables.x == '' || true"),), {"variables": [named("x", "object.data.none")]}
     ),
-    "a variable that is there, though it fails": Row(
+    "a variable that exists but fails": Row(
         (check("has(variables.x) && variables.?x.hasValue()", message="no"),), {"variables": [named("x", "object.data.none")]}
     ),
     "variables as a map": Row(
@@ -128,7 +128,9 @@ ROWS: dict[str, Row] = {
         {"variables": [named("x", "object.data.a"), named("y", "1")]},
     ),
     "an optional field of the request": Row((check("request.?subResource.orValue('none') == 'none'"),)),
-    "a moment of the namespace": Row((check("namespaceObject.metadata.creationTimestamp < timestamp('2000-01-01T00:00:00Z')"),)),
+    "a timestamp of the namespace": Row(
+        (check("namespaceObject.metadata.creationTimestamp < timestamp('2000-01-01T00:00:00Z')"),)
+    ),
     "an optional index": Row((check("object[?1] == 2"),)),
     "a variable of the request": Row((check("variables.dry"),), {"variables": [named("dry", "request.dryRun")]}),
     "optionals in variables": Row(
@@ -156,11 +158,11 @@ ROWS: dict[str, Row] = {
     "the namespace": Row((check("namespaceObject.metadata.name == '$' && namespaceObject.status.phase == 'Active'"),)),
     "the finalizers of the namespace": Row((check("namespaceObject.spec.finalizers == ['kubernetes']"),)),
     "rights": Row((check(f"{ALLOWED}", message="may"),)),
-    "rights of an account": Row(
+    "permissions of a ServiceAccount": Row(
         (check("authorizer.serviceAccount('$', 'default').group('').resource('configmaps').check('get').allowed()"),)
     ),
-    "rights to the request": Row((check("authorizer.requestResource.check('escalate').allowed()"),)),
-    "rights to a path": Row((check("!authorizer.path('/metrics').check('get').allowed()", message="allowed"),)),
+    "permissions on the requested resource": Row((check("authorizer.requestResource.check('escalate').allowed()"),)),
+    "permissions on a path": Row((check("!authorizer.path('/metrics').check('get').allowed()", message="allowed"),)),
     "the reason of a decision": Row((check(f"{ALLOWED.replace('allowed', 'reason')} == ''"),)),
     "an update": Row(
         (check("object.data.a == oldObject.data.a", messageExpression="oldObject.data.a + ' to ' + object.data.a"),),
@@ -174,12 +176,12 @@ ROWS: dict[str, Row] = {
     "another resource": Row((check("false"),), constraints={"resourceRules": rules("secrets")}),
     "all resources": Row((check("false"),), constraints={"resourceRules": rules("*", "*")}),
     "subresources": Row((check("false"),), constraints={"resourceRules": rules("configmaps/*", "*")}),
-    "subresources of all": Row((check("false"),), constraints={"resourceRules": rules("*/status", "*")}),
+    "one subresource of all resources": Row((check("false"),), constraints={"resourceRules": rules("*/status", "*")}),
     "with all subresources": Row((check("false"),), constraints={"resourceRules": rules("*/*", "*")}),
     "another version": Row((check("false"),), constraints={"resourceRules": rules(apiVersions=["v2"])}),
     "another group": Row((check("false"),), constraints={"resourceRules": rules(apiGroups=["apps"])}),
-    "of the cluster": Row((check("false"),), constraints={"resourceRules": rules(scope="Cluster")}),
-    "of namespaces": Row((check("false"),), constraints={"resourceRules": rules(scope="Namespaced")}),
+    "scope Cluster": Row((check("false"),), constraints={"resourceRules": rules(scope="Cluster")}),
+    "scope Namespaced": Row((check("false"),), constraints={"resourceRules": rules(scope="Namespaced")}),
     "its name": Row((check("false"),), constraints={"resourceRules": rules(resourceNames=["subject"])}),
     "another name": Row((check("false"),), constraints={"resourceRules": rules(resourceNames=["other"])}),
     "excluded": Row((check("false"),), constraints={"excludeResourceRules": rules("*", "*")}),
@@ -260,7 +262,7 @@ ROWS: dict[str, Row] = {
     ),
     "an expression that costs too much": Row((check(COSTLY),)),
     "an expression that costs too much, ignored": Row((check(COSTLY),), {"failurePolicy": "Ignore"}),
-    "rights asked often": Row(
+    "many permission checks": Row(
         (check(f"[1, 2, 3, 4].all(x, {ALLOWED})"),),
     ),
 }
@@ -450,29 +452,29 @@ def over(**constraints: Any) -> Manifest:
 
 WRONG: dict[str, Manifest] = {
     "nothing wrong": policy(),
-    "a syntax": policy(validations=[check("object.x ==")]),
-    "a name that is not there": policy(validations=[check("nothing.x == 1")]),
-    "a function that is not there": policy(validations=[check("nothing(object)")]),
-    "no bool": policy(validations=[check("'x'")]),
-    "perhaps a bool": policy(validations=[check("object.data.x")]),
+    "a syntax error": policy(validations=[check("object.x ==")]),
+    "an undefined name": policy(validations=[check("nothing.x == 1")]),
+    "an undefined function": policy(validations=[check("nothing(object)")]),
+    "not a bool": policy(validations=[check("'x'")]),
+    "a dynamic type instead of a bool": policy(validations=[check("object.data.x")]),
     "no expression": policy(validations=[check("  ")]),
-    "a message that is no text": policy(validations=[check("true", messageExpression="1 + 1")]),
-    "a message that may be no text": policy(validations=[check("true", messageExpression="object.metadata.name")]),
-    "a message that asks for rights": policy(validations=[check("true", messageExpression=ALLOWED)]),
+    "a message that is not a string": policy(validations=[check("true", messageExpression="1 + 1")]),
+    "a message of a dynamic type": policy(validations=[check("true", messageExpression="object.metadata.name")]),
+    "a message that checks permissions": policy(validations=[check("true", messageExpression=ALLOWED)]),
     "an empty message expression": policy(validations=[check("true", messageExpression="  ")]),
     "an empty message": policy(validations=[check("true", message=" ")]),
     "a message of two lines": policy(validations=[check("true", message="a\nb")]),
-    "a reason": policy(validations=[check("true", reason="Unauthorized")]),
+    "an unsupported reason": policy(validations=[check("true", reason="Unauthorized")]),
     "nothing to check": policy(validations=[]),
     "no constraints": policy(matchConstraints=None),
     "no rules": policy(matchConstraints={}),
-    "a failure policy": policy(failurePolicy="Sometimes"),
+    "an unknown failure policy": policy(failurePolicy="Sometimes"),
     "params that are not declared": policy(validations=[check("params.x == 1")]),
     "params without a kind": policy(paramKind={"apiVersion": "v1"}),
     "a condition without a name": policy(matchConditions=[named("", "true")]),
     "a condition with a bad name": policy(matchConditions=[named("a b", "true")]),
     "two conditions of one name": policy(matchConditions=[named("a", "true"), named("a", "true")]),
-    "a condition that is no bool": policy(matchConditions=[named("a", "1")]),
+    "a condition that is not a bool": policy(matchConditions=[named("a", "1")]),
     "a condition that reads variables": policy(variables=[named("x", "1")], matchConditions=[named("a", "variables.x == 1")]),
     "an empty condition": policy(matchConditions=[named("a", "")]),
     "a variable with a bad name": policy(variables=[named("a-b", "1")]),
@@ -485,8 +487,8 @@ WRONG: dict[str, Manifest] = {
     "two annotations of one key": policy(
         auditAnnotations=[{"key": "a", "valueExpression": "'x'"}, {"key": "a", "valueExpression": "'y'"}]
     ),
-    "an annotation that is no text": policy(auditAnnotations=[{"key": "a", "valueExpression": "1"}]),
-    "an operation": over(resourceRules=rules(operations="PATCH")),
+    "an annotation that is not a string": policy(auditAnnotations=[{"key": "a", "valueExpression": "1"}]),
+    "an unknown operation": over(resourceRules=rules(operations="PATCH")),
     "all operations and one": over(resourceRules=rules(operations="* CREATE")),
     "all groups and one": over(resourceRules=rules(apiGroups=["*", "apps"])),
     "all versions and one": over(resourceRules=rules(apiVersions=["*", "v1"])),
@@ -494,24 +496,24 @@ WRONG: dict[str, Manifest] = {
     "no resources": over(resourceRules=rules(resources="")),
     "all subresources and one": over(resourceRules=rules("pods/* pods/log")),
     "a subresource of all and of one": over(resourceRules=rules("*/log pods/log")),
-    "everything and more": over(resourceRules=rules("*/* pods")),
+    "a full wildcard and a resource": over(resourceRules=rules("*/* pods")),
     "all resources and one": over(resourceRules=rules("* pods")),
-    "a scope": over(resourceRules=rules(scope="Here")),
-    "two names": over(resourceRules=rules(resourceNames=["a", "a"])),
-    "a match policy": over(matchPolicy="Roughly"),
-    "a selector": over(objectSelector={"matchExpressions": [{"key": "a", "operator": "Like"}]}),
+    "an unknown scope": over(resourceRules=rules(scope="Here")),
+    "a duplicate name": over(resourceRules=rules(resourceNames=["a", "a"])),
+    "an unknown match policy": over(matchPolicy="Roughly"),
+    "an invalid selector": over(objectSelector={"matchExpressions": [{"key": "a", "operator": "Like"}]}),
     "a binding": binding(),
     "no policy": binding(policyName=""),
     "a bad policy name": binding(policyName="A_b"),
     "no action": binding(validationActions=[]),
-    "an action": binding(validationActions=["Refuse"]),
+    "an unknown action": binding(validationActions=["Refuse"]),
     "an action twice": binding(validationActions=["Deny", "Deny"]),
     "a denial and a warning": binding(validationActions=["Deny", "Warn"]),
-    "parameters by nothing": binding(paramRef={"parameterNotFoundAction": "Deny"}),
-    "parameters by two ways": binding(paramRef={"name": "a", "selector": {}, "parameterNotFoundAction": "Deny"}),
-    "no action without parameters": binding(paramRef={"name": "a"}),
-    "an action without parameters": binding(paramRef={"name": "a", "parameterNotFoundAction": "Warn"}),
-    "a rule of a binding": binding(matchResources={"resourceRules": rules(operations="PATCH")}),
+    "paramRef without a name or selector": binding(paramRef={"parameterNotFoundAction": "Deny"}),
+    "paramRef with a name and a selector": binding(paramRef={"name": "a", "selector": {}, "parameterNotFoundAction": "Deny"}),
+    "no parameterNotFoundAction": binding(paramRef={"name": "a"}),
+    "an unknown parameterNotFoundAction": binding(paramRef={"name": "a", "parameterNotFoundAction": "Warn"}),
+    "an invalid rule in a binding": binding(matchResources={"resourceRules": rules(operations="PATCH")}),
 }
 
 

@@ -166,15 +166,15 @@ ROWS: dict[str, tuple[Callable[[Scene], Reply], str]] = {
         lambda it: it.api.merge_patch(it.place, NOTED, subresource="status"),
         "UPDATE  v1 Namespace namespaces status $ $ Namespace Namespace - UpdateOptions - - - false 0 false",
     ),
-    "a namespace's end": (
+    "a namespace is finalized": (
         _finalize,
         "UPDATE  v1 Namespace namespaces finalize $ $ Namespace Namespace - UpdateOptions - - - false 0 false",
     ),
-    "a namespace goes": (
+    "a namespace is deleted": (
         lambda it: it.api.delete(it.place),
         "DELETE  v1 Namespace namespaces - $ $ - Namespace - DeleteOptions - - - false 0 true",
     ),
-    "of the cluster": (
+    "a cluster-scoped object": (
         lambda it: it.api.create(it.thing(RBAC, "ClusterRole", "seen-new", clustered=True)),
         "CREATE rbac.authorization.k8s.io v1 ClusterRole clusterroles - seen-new - ClusterRole - - CreateOptions"
         " - - - false 0 false",

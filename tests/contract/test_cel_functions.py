@@ -345,8 +345,8 @@ LATE = "we find it when the expression is evaluated"
 MORE = "the server does not have this library, or an older one"
 
 DIFFERENCES = {
-    '"abc".indexOf("c", 4) == -1': "the specification of CEL has an error behind the end of the text",
-    '"abc".lastIndexOf("c", 4) == -1': "the specification of CEL has an error behind the end of the text",
+    '"abc".indexOf("c", 4) == -1': "in the CEL specification, an index beyond the end of the string is an error",
+    '"abc".lastIndexOf("c", 4) == -1': "in the CEL specification, an index beyond the end of the string is an error",
     '"%s".format([["a"]]) == "[a]"': NEWER,
     '"%s".format([1e21]) == "1000000000000000000000"': NEWER,
     '"%e".format([2.5]) == "2.500000e+00"': NEWER,
@@ -361,9 +361,9 @@ DIFFERENCES = {
     'base64.encode(b"a") == "YQ=="': MORE,
     'regex.extract("a", "a").hasValue()': MORE,
     "cel.bind(x, 1, x == 1)": MORE,
-    'quantity("1") == quantity("0").add(1)': "the server has no equality with a quantity that was computed",
-    'quantity("1") == dyn("1")': "for the server, a quantity is not even different from a string",
-    'quantity("0").sub(-9223372036854775808).isInteger()': "the server forgets that the least int has no positive counterpart",
+    'quantity("1") == quantity("0").add(1)': "the server cannot test a computed quantity for equality",
+    'quantity("1") == dyn("1")': "the server cannot compare a quantity with a string",
+    'quantity("0").sub(-9223372036854775808).isInteger()': "the server ignores that the smallest int has no positive counterpart",
 }
 """The deliberate differences from the API server, with their reasons. Move an expression up when the results become equal."""
 

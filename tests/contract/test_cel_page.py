@@ -71,5 +71,5 @@ def test_row_of_the_page_has_the_same_result_in_kubernetes(
     verdicts: dict[str, Verdict], row: Row, rule: str, verdict: Verdict
 ) -> None:
     if rule not in verdicts:
-        pytest.skip("the API server guesses that this costs too much for a rule")
+        pytest.skip("the API server estimates that this rule costs too much")
     assert verdicts[rule] is verdict

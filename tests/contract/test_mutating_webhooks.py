@@ -109,14 +109,14 @@ def test_webhook_is_called_before_the_object_has_a_uid_or_a_generated_name(
 
 ANSWERS = [
     pytest.param({"allowed": False, "status": {"message": "no", "code": 403}}, id="denied"),
-    pytest.param({"allowed": False}, id="denied without a word"),
+    pytest.param({"allowed": False}, id="denied without a message"),
     pytest.param({"allowed": True, "warnings": ["careful"]}, id="a warning"),
     pytest.param({"allowed": True, "patch": b64encode(b"[]").decode()}, id="no patchType"),
     pytest.param({"allowed": True, "patchType": "JSONPatch"}, id="no patch"),
 ]
 SAYS = {
     "denied": (403, 'admission webhook "a.tests.example" denied the request: no'),
-    "denied without a word": (400, 'admission webhook "a.tests.example" denied the request without explanation'),
+    "denied without a message": (400, 'admission webhook "a.tests.example" denied the request without explanation'),
     "a warning": (201, ""),
     "no patchType": (500, "received invalid webhook response: webhook returned response.patch but not response.patchType"),
     "no patch": (500, "received invalid webhook response: webhook returned response.patchType but not response.patch"),

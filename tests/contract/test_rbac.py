@@ -187,7 +187,7 @@ def test_random_roles_and_bindings_give_the_same_decisions_on_both_servers(mirro
 
         # The real authorizer learns of roles and bindings a moment after they are stored.
         eventually(same, 5)
-    assert 20 < allowed < 180, "the questions must have both answers"
+    assert 20 < allowed < 180, "the cases must include both allowed and denied requests"
 
 
 # Escalation
@@ -253,13 +253,13 @@ def a_target(*rules: Manifest, cluster: bool = False) -> Callable[[At], Manifest
 
 
 ESCALATIONS = {
-    "a rule that one has": Escalation(a_role(READ_PODS), rules=[READ_PODS]),
-    "a rule that one has in the whole cluster": Escalation(a_role(READ_PODS), cluster=[READ_PODS]),
-    "a rule that one has not": Escalation(a_role(READ_PODS)),
+    "a rule that the user has": Escalation(a_role(READ_PODS), rules=[READ_PODS]),
+    "a rule that the user has cluster-wide": Escalation(a_role(READ_PODS), cluster=[READ_PODS]),
+    "a rule that the user lacks": Escalation(a_role(READ_PODS)),
     "one verb more": Escalation(a_role(rule("pods", "get list watch")), rules=[READ_PODS]),
     "verbs of two rules": Escalation(a_role(rule("pods", "get delete")), rules=[rule("pods", "get"), rule("pods", "delete")]),
-    "a name, with the right to all": Escalation(a_role(READ_POD_ONE), rules=[READ_PODS]),
-    "all, with the right to a name": Escalation(a_role(rule("pods", "get")), rules=[READ_POD_ONE]),
+    "one name, with permission for all names": Escalation(a_role(READ_POD_ONE), rules=[READ_PODS]),
+    "all names, with permission for one name": Escalation(a_role(rule("pods", "get")), rules=[READ_POD_ONE]),
     "another name": Escalation(a_role(rule("pods", "get", resourceNames=["two", "one"])), rules=[READ_POD_ONE]),
     "a wildcard verb": Escalation(a_role(rule("pods", "*")), rules=[rule("pods", "get list watch create update patch delete")]),
     "with a wildcard verb": Escalation(a_role(READ_PODS), rules=[rule("pods", "*")]),
@@ -268,7 +268,7 @@ ESCALATIONS = {
     "a subresource": Escalation(a_role(rule("pods/log", "get")), rules=[rule("pods", "get")]),
     "a subresource by wildcard": Escalation(a_role(rule("pods/log pods/exec", "get")), rules=[rule("*/log", "get")]),
     "another group": Escalation(a_role(rule("pods", "get", "apps")), rules=[rule("pods", "get")]),
-    "many things at once": Escalation(
+    "many permissions at once": Escalation(
         a_role(rule("pods secrets", "get list", "core apps"), rule("configmaps", "get", resourceNames=["one", "two"])),
         rules=[rule("pods", "get")],
     ),
@@ -277,12 +277,14 @@ ESCALATIONS = {
     "with escalate on roles": Escalation(a_role(READ_PODS), rules=[rule("roles", "escalate", GROUP)]),
     "with escalate on another name": Escalation(a_role(READ_PODS), rules=[rule("roles", "escalate", GROUP, resourceNames=["z"])]),
     "with escalate on cluster roles only": Escalation(a_role(READ_PODS), cluster=[rule("clusterroles", "escalate", GROUP)]),
-    "a cluster role that one has": Escalation(a_cluster_role(READ_PODS), cluster=[READ_PODS]),
-    "a cluster role that one has in a namespace": Escalation(a_cluster_role(READ_PODS), rules=[READ_PODS]),
+    "a cluster role that the user has": Escalation(a_cluster_role(READ_PODS), cluster=[READ_PODS]),
+    "a cluster role that the user has in a namespace": Escalation(a_cluster_role(READ_PODS), rules=[READ_PODS]),
     "paths": Escalation(a_cluster_role(path_rule("/metrics /logs/*", "get post")), cluster=[path_rule("/logs/*", "get")]),
-    "paths that one has": Escalation(a_cluster_role(path_rule("/logs/a /logs/b/*", "get")), cluster=[path_rule("/logs/*", "*")]),
+    "paths that the user has": Escalation(
+        a_cluster_role(path_rule("/logs/a /logs/b/*", "get")), cluster=[path_rule("/logs/*", "*")]
+    ),
     "aggregation": Escalation(a_cluster_role(**AGGREGATION)),
-    "aggregation by one who may everything": Escalation(a_cluster_role(**AGGREGATION), cluster=EVERYTHING),
+    "aggregation by a user with all permissions": Escalation(a_cluster_role(**AGGREGATION), cluster=EVERYTHING),
     "aggregation with escalate": Escalation(a_cluster_role(**AGGREGATION), cluster=[rule("clusterroles", "escalate", GROUP)]),
     "a wider role": Escalation(a_role(READ_PODS), old=a_role(rule("pods", "get"))),
     "the same role": Escalation(a_role(READ_PODS), old=a_role(READ_PODS)),
@@ -292,11 +294,11 @@ ESCALATIONS = {
     "a role, with escalate on its name": Escalation(
         a_role(READ_PODS), old=a_role(), rules=[rule("roles", "escalate", GROUP, resourceNames=["$"])]
     ),
-    "aggregation taken away": Escalation(a_cluster_role(), old=a_cluster_role(**AGGREGATION)),
-    "a binding to a role that one has": Escalation(a_binding("Role/$"), rules=[READ_PODS], target=a_target(READ_PODS)),
-    "a binding to a role that one has not": Escalation(a_binding("Role/$"), target=a_target(READ_PODS)),
-    "a binding to no role": Escalation(a_binding("Role/$")),
-    "a binding to no role, with bind": Escalation(a_binding("Role/$"), rules=[rule("roles", "bind", GROUP)]),
+    "aggregation removed": Escalation(a_cluster_role(), old=a_cluster_role(**AGGREGATION)),
+    "a binding to a role that the user has": Escalation(a_binding("Role/$"), rules=[READ_PODS], target=a_target(READ_PODS)),
+    "a binding to a role that the user lacks": Escalation(a_binding("Role/$"), target=a_target(READ_PODS)),
+    "a binding to a missing role": Escalation(a_binding("Role/$")),
+    "a binding to a missing role, with bind": Escalation(a_binding("Role/$"), rules=[rule("roles", "bind", GROUP)]),
     "a binding to a cluster role": Escalation(a_binding("ClusterRole/$"), target=a_target(READ_PODS, cluster=True)),
     "a binding with bind on cluster roles here": Escalation(
         a_binding("ClusterRole/view"), rules=[rule("clusterroles", "bind", GROUP)]
@@ -314,7 +316,7 @@ ESCALATIONS = {
         a_binding("ClusterRole/cluster-admin", cluster=True), cluster=[rule("clusterroles", "bind", GROUP)]
     ),
     "a cluster binding": Escalation(a_binding("ClusterRole/cluster-admin", cluster=True)),
-    "a cluster binding to no role": Escalation(a_binding("ClusterRole/$", cluster=True)),
+    "a cluster binding to a missing role": Escalation(a_binding("ClusterRole/$", cluster=True)),
     "a label on a binding": Escalation(
         a_binding("Role/$", labels={"a": "b"}), old=a_binding("Role/$"), target=a_target(READ_PODS)
     ),
@@ -422,19 +424,19 @@ ON_REVIEW = "impersonate-on:{}:create"
 EXTRA = "Impersonate-Extra-Copyhold.dev%2fparent"
 
 ACTINGS = {
-    "nobody else": Acting({}),
-    "a user, without rights": Acting({"Impersonate-User": "zoe"}),
+    "no impersonation": Acting({}),
+    "a user, without permission": Acting({"Impersonate-User": "zoe"}),
     "a user": Acting({"Impersonate-User": "zoe"}, cluster=[may("users")]),
     "a user by name": Acting({"Impersonate-User": "zoe"}, cluster=[may("users", "zoe")]),
     "another user": Acting({"Impersonate-User": "zed"}, cluster=[may("users", "zoe")]),
-    "a user, with rights in a namespace only": Acting({"Impersonate-User": "zoe"}, rules=[may("users")]),
+    "a user, with permission in a namespace only": Acting({"Impersonate-User": "zoe"}, rules=[may("users")]),
     "a user with groups": Acting(
         {"Impersonate-User": "zoe", "Impersonate-Group": ["a", "b"]}, cluster=[may("users"), may("groups")]
     ),
     "one group too many": Acting(
         {"Impersonate-User": "zoe", "Impersonate-Group": ["a", "b"]}, cluster=[may("users"), may("groups", "a")]
     ),
-    "groups of the old way, user of the new": Acting(
+    "legacy permission for the groups, constrained permission for the user": Acting(
         {"Impersonate-User": "zoe", "Impersonate-Group": "a"},
         cluster=[may("users", groups=IDENTITY, verb="impersonate:user-info"), may("groups")],
     ),
@@ -446,36 +448,38 @@ ACTINGS = {
     ),
     "anonymous": Acting({"Impersonate-User": "system:anonymous"}, cluster=[may("users")]),
     "masters": Acting({"Impersonate-User": "zoe", "Impersonate-Group": "system:masters"}, cluster=[may("users groups")]),
-    "an account, without rights": Acting({"Impersonate-User": ROBOT}),
-    "an account": Acting({"Impersonate-User": ROBOT}, rules=[may("serviceaccounts")]),
-    "an account by name": Acting({"Impersonate-User": ROBOT}, rules=[may("serviceaccounts", "robot")]),
-    "an account, with a right to users": Acting({"Impersonate-User": ROBOT}, cluster=[may("users")]),
-    "an account of another namespace": Acting(
+    "a ServiceAccount, without permission": Acting({"Impersonate-User": ROBOT}),
+    "a ServiceAccount": Acting({"Impersonate-User": ROBOT}, rules=[may("serviceaccounts")]),
+    "a ServiceAccount by name": Acting({"Impersonate-User": ROBOT}, rules=[may("serviceaccounts", "robot")]),
+    "a ServiceAccount, with permission for users": Acting({"Impersonate-User": ROBOT}, cluster=[may("users")]),
+    "a ServiceAccount of another namespace": Acting(
         {"Impersonate-User": "system:serviceaccount:default:default"}, rules=[may("serviceaccounts")]
     ),
-    "an account with groups": Acting(
+    "a ServiceAccount with groups": Acting(
         {"Impersonate-User": ROBOT, "Impersonate-Group": "a"}, cluster=[may("serviceaccounts groups")]
     ),
-    "no valid account": Acting({"Impersonate-User": "system:serviceaccount:Bad_:x"}, cluster=[may("serviceaccounts")]),
+    "an invalid ServiceAccount name": Acting(
+        {"Impersonate-User": "system:serviceaccount:Bad_:x"}, cluster=[may("serviceaccounts")]
+    ),
     "a name of five parts": Acting({"Impersonate-User": "system:serviceaccount:a:b:c"}, cluster=[may("users")]),
     "an extra": Acting(
         {"Impersonate-User": ROBOT, EXTRA: "x"},
         cluster=[may("serviceaccounts"), may("userextras/copyhold.dev/parent", groups=IDENTITY)],
     ),
-    "an extra without the right": Acting({"Impersonate-User": ROBOT, EXTRA: "x"}, cluster=[may("serviceaccounts")]),
-    "an extra with the right to another key": Acting(
+    "an extra without permission": Acting({"Impersonate-User": ROBOT, EXTRA: "x"}, cluster=[may("serviceaccounts")]),
+    "an extra with permission for another key": Acting(
         {"Impersonate-User": ROBOT, EXTRA: "x"}, cluster=[may("serviceaccounts"), may("userextras/parent", groups=IDENTITY)]
     ),
-    "an extra with the right to all": Acting(
+    "an extra with permission for all keys": Acting(
         {"Impersonate-User": "zoe", EXTRA: ["x", "y"]}, cluster=[may("users"), may("userextras/*", groups=IDENTITY)]
     ),
-    "an extra with the right to userextras": Acting(
+    "an extra with permission for userextras": Acting(
         {"Impersonate-User": "zoe", EXTRA: "x"}, cluster=[may("users"), may("userextras", groups=IDENTITY)]
     ),
-    "an extra with the right to everything": Acting(
+    "an extra with permission for everything": Acting(
         {"Impersonate-User": "zoe", EXTRA: "x"}, cluster=[may("users"), may("*", groups=IDENTITY)]
     ),
-    "an extra with the right to one value": Acting(
+    "an extra with permission for one value": Acting(
         {"Impersonate-User": "zoe", EXTRA: ["x", "y"]},
         cluster=[may("users"), may("userextras/copyhold.dev/parent", "x", groups=IDENTITY)],
     ),
@@ -483,7 +487,7 @@ ACTINGS = {
         {"Impersonate-User": "zoe", "Impersonate-Extra-A%zz": "x"}, cluster=[may("users"), may("*", groups=IDENTITY)]
     ),
     "a uid": Acting({"Impersonate-User": "zoe", "Impersonate-Uid": "u-1"}, cluster=[may("users"), may("uids", groups=IDENTITY)]),
-    "a uid without the right": Acting({"Impersonate-User": "zoe", "Impersonate-Uid": "u-1"}, cluster=[may("users")]),
+    "a uid without permission": Acting({"Impersonate-User": "zoe", "Impersonate-Uid": "u-1"}, cluster=[may("users")]),
     "a group without a user": Acting({"Impersonate-Group": "a"}, cluster=[may("*", groups="*")]),
     "an extra without a user": Acting({EXTRA: ["x", "y"]}, cluster=[may("*", groups="*")]),
     "a uid without a user": Acting({"Impersonate-Uid": "u"}, cluster=[may("*", groups="*")]),
@@ -519,7 +523,7 @@ ACTINGS = {
             may("groups", "*", groups=IDENTITY, verb="impersonate:user-info"),
         ],
     ),
-    "a constrained account": Acting(
+    "a constrained ServiceAccount": Acting(
         {"Impersonate-User": ROBOT},
         rules=[may("serviceaccounts", groups=IDENTITY, verb="impersonate:serviceaccount")],
         cluster=[may("selfsubjectreviews", groups=IDENTITY, verb=ON_REVIEW.format("serviceaccount"))],
@@ -532,7 +536,7 @@ ACTINGS = {
             may("nodes", groups=IDENTITY, verb="impersonate:arbitrary-node"),
         ],
     ),
-    "a node without rights": Acting({"Impersonate-User": "system:node:n1"}),
+    "a node without permission": Acting({"Impersonate-User": "system:node:n1"}),
 }
 
 

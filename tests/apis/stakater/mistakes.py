@@ -47,7 +47,7 @@ MISTAKES = (
     Mistake("sync as text", instance(sync="true"), "spec.sync", "without quotes"),
     Mistake("a number as value", instance(parameters=[{"name": "A", "value": 1}]), "spec.parameters[0].value", "in quotes"),
     Mistake(
-        "an operator that is none",
+        "an unknown operator",
         _selector(operator="Is", values=["a"]),
         "spec.selector.matchExpressions[0].operator",
         "In, NotIn",
@@ -64,14 +64,14 @@ MISTAKES = (
         None,
     ),
     Mistake(
-        "a key that is no label",
+        "an invalid label key",
         cluster_instance(selector={"matchLabels": {"a b": "c"}}),
         "spec.selector.matchLabels",
         "label key",
         None,
     ),
     Mistake(
-        "a value that is no label",
+        "an invalid label value",
         cluster_instance(selector={"matchLabels": {"a": "b c"}}),
         "spec.selector.matchLabels",
         "label value",
@@ -91,14 +91,14 @@ MISTAKES = (
     ),
     # B15
     Mistake(
-        "required and not to be set",
+        "required and not overridable",
         _declared({"name": "a", "required": True, "disableOverride": True}),
         GIVEN,
         "cannot be both required and non-overridable",
     ),
     Mistake("a parameter twice", _declared({"name": "a"}, {"name": "a"}), "spec.parameters", "same name", "spec.parameters[1]"),
     Mistake("a parameter without name", _declared({"name": ""}), "spec.parameters[0].name", "must not be empty"),
-    Mistake("a type that is none", _declared({"name": "a", "type": "int"}), "spec.parameters[0].type", "'string', 'number'"),
+    Mistake("an unknown type", _declared({"name": "a", "type": "int"}), "spec.parameters[0].type", "'string', 'number'"),
     Mistake("a list as value", _given(value=["b"]), f"{GIVEN}.value", "a string, a number"),
     Mistake("a map as value", _given(value={"b": "c"}), f"{GIVEN}.value", "a string, a number"),
     # B16
@@ -123,14 +123,17 @@ MISTAKES = (
         "must match",
     ),
     Mistake("a long release name", v2_template(helm=chart(releaseName="a" * 54)), "spec.helm.releaseName", "at most 53"),
-    Mistake("a third version of Helm", v2_template(helm=chart() | {"version": "v2"}), "spec.helm.version", "'v3' or 'v4'"),
-    Mistake("a mode that is none", v2_template(sync={"mode": "on"}), "spec.sync.mode", "'off', 'revert' or 'strict'"),
-    Mistake("an output of nothing", _output(), "spec.outputs[0]", "exactly one of from and fromAll"),
+    Mistake("an unknown Helm version", v2_template(helm=chart() | {"version": "v2"}), "spec.helm.version", "'v3' or 'v4'"),
+    Mistake("an unknown mode", v2_template(sync={"mode": "on"}), "spec.sync.mode", "'off', 'revert' or 'strict'"),
+    Mistake("an output without a source", _output(), "spec.outputs[0]", "exactly one of from and fromAll"),
     Mistake(
-        "an output of both", _output(**{"from": SERVICE, "fromAll": EVERY}), "spec.outputs[0]", "exactly one of from and fromAll"
+        "an output with from and fromAll",
+        _output(**{"from": SERVICE, "fromAll": EVERY}),
+        "spec.outputs[0]",
+        "exactly one of from and fromAll",
     ),
     Mistake(
-        "a list in many objects", _output(fromAll=EVERY, forEach="{.a}"), "spec.outputs[0].forEach", "add from, or remove forEach"
+        "forEach with fromAll", _output(fromAll=EVERY, forEach="{.a}"), "spec.outputs[0].forEach", "add from, or remove forEach"
     ),
     Mistake("an output without fields", _output(fromAll=EVERY, fields=[]), "spec.outputs[0].fields", "at least 1"),
     Mistake(
@@ -154,7 +157,7 @@ MISTAKES = (
         GIVEN,
     ),
     Mistake("a default alone", _given(defaultValue="b"), GIVEN, "exactly one of value and valueFrom"),
-    Mistake("a source of nothing", _given(valueFrom={}), f"{GIVEN}.valueFrom", "exactly one of secretKeyRef"),
+    Mistake("an empty valueFrom", _given(valueFrom={}), f"{GIVEN}.valueFrom", "exactly one of secretKeyRef"),
     Mistake("two sources", _given(valueFrom=SECRET | CONFIG), f"{GIVEN}.valueFrom", "exactly one of secretKeyRef"),
     Mistake("a list given as value", _given(value=[1]), f"{GIVEN}.value", "a string, a number"),
     Mistake("a map given as default", _given(valueFrom=SECRET, defaultValue={}), f"{GIVEN}.defaultValue", "a string, a number"),

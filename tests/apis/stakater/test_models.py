@@ -38,7 +38,7 @@ def test_a_mistake_is_named_with_object_field_and_remedy(mistake: Mistake) -> No
     assert title == kind_of(mistake.manifest).title(mistake.manifest)
     assert said.startswith(f"{mistake.field}: ")
     assert mistake.says in said
-    assert "; " not in said, "one mistake is one error"
+    assert "; " not in said, "one mistake must cause exactly one error"
 
 
 @pytest.mark.parametrize("manifest", PUBLISHED, ids=lambda manifest: f"{manifest['apiVersion']} {manifest['metadata']['name']}")
