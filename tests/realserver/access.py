@@ -34,7 +34,7 @@ class Access:
     @property
     def kubectl(self) -> Path:
         """The kubectl that belongs to this server."""
-        assert self.programs is not None, "the embedded cluster brings no kubectl: use the fixture `kubectl`"
+        assert self.programs is not None, "the embedded cluster has no kubectl: use the fixture `kubectl`"
         return self.programs / "kubectl"
 
     def account_token(self, namespace: str, name: str, *, seconds: int = 3600) -> str:

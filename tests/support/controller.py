@@ -139,7 +139,7 @@ class RunningController:
         self._ready.clear()
         self._thread = threading.Thread(target=self._run, name=f"manager {self.mark}", daemon=True)
         self._thread.start()
-        assert self._ready.wait(scaled(60)), "the manager did not start"
+        assert self._ready.wait(scaled(60)), "the controller did not start"
         if self._error is not None:
             raise self._error
         return self

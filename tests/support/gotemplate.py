@@ -57,7 +57,7 @@ class Go:
         asking.write(json.dumps(asked) + "\n")
         asking.flush()
         line = answering.readline()
-        assert line, f"the program ended over {case}"
+        assert line, f"the program exited on {case}"
         return Outcome(**json.loads(line))
 
     def outcomes(self, cases: Iterable[Case]) -> list[Outcome]:

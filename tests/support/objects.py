@@ -149,15 +149,15 @@ class Objects:
 
     async def apply(self, *args: Any, **options: Any) -> Applied:
         """Not supported."""
-        raise AssertionError("nothing that uses these objects sends this")
+        raise AssertionError("unexpected request")
 
     async def json_patch(self, *args: Any, **options: Any) -> Manifest:
         """Not supported."""
-        raise AssertionError("nothing that uses these objects sends this")
+        raise AssertionError("unexpected request")
 
     def watch(self, *args: Any, **options: Any) -> AsyncIterator[Event]:
         """Not supported."""
-        raise AssertionError("nothing that uses these objects sends this")
+        raise AssertionError("unexpected request")
 
     # One write
 

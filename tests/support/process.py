@@ -74,7 +74,7 @@ class Held:
 
     def wait(self, timeout: float = 30) -> Sent:
         """Wait until a matching request has arrived."""
-        assert self.caught.wait(scaled(timeout)), "no such request came"
+        assert self.caught.wait(scaled(timeout)), "the expected request did not arrive"
         assert self.sent is not None
         return self.sent
 

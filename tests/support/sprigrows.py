@@ -121,7 +121,7 @@ def written() -> Mapping[str, tuple[str, ...]]:
         for line in filter(None, path.read_text(encoding="utf-8").split("\n")):
             if line.startswith("["):
                 name = line[1:-1]
-                assert name not in found, f"{path}: {name} stands there twice"
+                assert name not in found, f"{path}: {name} is listed twice"
                 found[name] = []
             else:
                 found[name].append(line)

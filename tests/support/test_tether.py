@@ -13,7 +13,7 @@ from tests.support.api import eventually
 from tests.support.process import ROOT, children, runs
 from tests.support.tether import tethered
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process of its parent's death")
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux signals a process when its parent exits")
 
 STARTER = """
 import subprocess, sys

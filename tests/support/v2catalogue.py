@@ -35,7 +35,7 @@ def _begin(_: V2Scenario) -> None:
 
 RENDERS = (
     Row(
-        "a render that shrinks and renames: survivors first, then the orphans",
+        "outputs are removed and renamed: the rendered ones are applied first, then the old ones are deleted",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -43,7 +43,7 @@ RENDERS = (
         ),
     ),
     Row(
-        "a render that shrinks in mode off: what shrank stays until the mode changes",
+        "an output is no longer rendered in mode off: it stays until the mode changes",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -53,7 +53,7 @@ RENDERS = (
         mode="off",
     ),
     Row(
-        "a new render that is a broken manifest: old objects and the list untouched, and the fix heals",
+        "an invalid manifest is rendered: the objects and their list stay unchanged until it is fixed",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -71,7 +71,7 @@ RENDERS = (
         ),
     ),
     Row(
-        "a new render of a kind that nobody serves",
+        "a new render of a kind that is not served",
         _one(),
         (
             ScenarioStep(_begin, ONE),
@@ -80,7 +80,7 @@ RENDERS = (
         ),
     ),
     Row(
-        "an apply that fails for one output: no orphan goes in that round",
+        "the apply of one output fails: no old output is deleted in that reconcile",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -92,7 +92,7 @@ RENDERS = (
         ),
     ),
     Row(
-        "more outputs than the status has room for: refused before anything is applied",
+        "more outputs than the status can list: refused before anything is applied",
         _one(),
         (
             ScenarioStep(_begin, ONE),
@@ -104,7 +104,7 @@ RENDERS = (
 
 REMOVALS = (
     Row(
-        "an orphan that a foreign finalizer keeps: its removal counts as done",
+        "another controller's finalizer blocks an old output: its removal counts as done",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -116,7 +116,7 @@ REMOVALS = (
         ),
     ),
     Row(
-        "an orphan whose deletion foreign admission refuses: Failed, and gone with the reconcile after that",
+        "admission refuses to delete an old output: Failed, and a later reconcile deletes it",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -128,7 +128,7 @@ REMOVALS = (
         ),
     ),
     Row(
-        "an instance that is deleted: all outputs go first, and it waits for the last of them",
+        "an instance is deleted: it waits until all outputs are deleted",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
@@ -140,7 +140,7 @@ REMOVALS = (
         ),
     ),
     Row(
-        "an output that was removed by force: made again",
+        "an output that was removed by force: recreated",
         _one(),
         (ScenarioStep(_begin, ONE), ScenarioStep(lambda tale: tale.force_away(tale.target("one")), ONE)),
     ),
@@ -154,12 +154,12 @@ REMOVALS = (
 
 MEMORY = (
     Row(
-        "a status that was wiped: labels and proof bring the ownership back",
+        "a status that was wiped: ownership is restored from labels and managedFields",
         documents(_one(), TWO),
         (ScenarioStep(_begin, BOTH), ScenarioStep(lambda tale: (tale.wipe(), tale.render(_one("2"))), World({"one": "2"}))),
     ),
     Row(
-        "a status that is stale: what it does not know of is found all the same",
+        "a stale status: unlisted outputs are still found",
         _one(),
         (
             ScenarioStep(_begin, ONE),
@@ -168,12 +168,12 @@ MEMORY = (
         ),
     ),
     Row(
-        "a wiped status and a deleted instance: all outputs go",
+        "a wiped status and a deleted instance: all outputs are deleted",
         documents(_one(), TWO),
         (ScenarioStep(_begin, BOTH), ScenarioStep(lambda tale: (tale.wipe(), tale.delete()), World(ready=None))),
     ),
     Row(
-        "an instance whose finalizer was stripped: its objects stay, and nobody manages them",
+        "an instance whose finalizer was removed: its objects stay and are unmanaged",
         _one(),
         (ScenarioStep(_begin, ONE), ScenarioStep(lambda tale: tale.orphan(), World(ONE.there, None))),
         left=ONE.there,
@@ -182,7 +182,7 @@ MEMORY = (
 
 TEMPLATES = (
     Row(
-        "a Template whose finalizer was stripped: TemplateNotFound, and all stays",
+        "a Template whose finalizer was removed: TemplateNotFound, and the outputs stay",
         _one(),
         (
             ScenarioStep(_begin, ONE),
@@ -190,13 +190,13 @@ TEMPLATES = (
         ),
     ),
     Row(
-        "a Template that is missing: looked for again, and used as soon as it is there",
+        "a missing Template: retried, and used as soon as it exists",
         _one(),
         (ScenarioStep(_begin, World(ready=NOT_FOUND), retry=30.0), ScenarioStep(lambda tale: tale.offer(), ONE)),
         late=True,
     ),
     Row(
-        "a chart registry that is down: asked again, and all stays",
+        "a chart registry that is down: retried, and the outputs stay",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),

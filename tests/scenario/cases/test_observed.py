@@ -122,7 +122,7 @@ def _until(events: Iterator[Event], done: Any) -> Iterator[Event]:
         yield event
         if event.type == "DELETED" or done(event.object):
             return
-    raise AssertionError("the watch ended before the survivor's value stood")
+    raise AssertionError("the watch ended before the remaining parent's value was applied")
 
 
 @pytest.mark.soak

@@ -139,7 +139,7 @@ def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Sta
     sent = manager.since(0)
     assert [one for one in sent if one.status == 409] == []
     statuses = [one for one in sent if one.path.endswith("/status") and "globaltenantresources" in one.path]
-    assert len(statuses) <= 3 * len(parents), "one before the targets are made, one after, one for the edit"
+    assert len(statuses) <= 3 * len(parents), "one write before the targets are created, one after, one for the edit"
 
 
 def test_case_077_sources_beyond_the_watch_limit_are_read_at_the_resync(stage: Stage) -> None:
@@ -154,7 +154,7 @@ def test_case_077_sources_beyond_the_watch_limit_are_read_at_the_resync(stage: S
     target = config_map("sum", text, stage.home)
     parent = _none(stage, "capped", group(target, context={"resources": reads}), resyncPeriod="1s")
     stage.ready(parent)
-    assert _watches(manager) - before == 2, "the targets, and one of three sources"
+    assert _watches(manager) - before == 2, "one watch for the targets, and one for the three sources"
     for source in sources:
         stage.api.merge_patch(source, {"data": {"a": "2"}}).expect(200)
     stage.becomes(target, lambda live: bool(live["data"] == {"a0": "2", "a1": "2", "a2": "2"}))
@@ -172,7 +172,7 @@ def test_case_077_conflicting_objects_beyond_the_watch_limit_are_read_at_the_res
     )
     stage.ready(parent, "False")
     manager.idle()
-    assert _watches(manager) - before <= 2, "the targets, and one of three foreign objects"
+    assert _watches(manager) - before <= 2, "one watch for the targets, and one for the three unmanaged objects"
     for one in foreign:
         stage.api.delete(one).expect(200)
     stage.ready(parent)

@@ -153,7 +153,7 @@ async def sweep(shop: Shop, fault: str, numbers: Iterable[int], *, hasty: bool) 
             except AssertionError as error:
                 error.add_note(f"{fault} write {number}")
                 raise
-    raise AssertionError("the numbers have run out")
+    raise AssertionError("the sweep did not reach the last write")
 
 
 @pytest.fixture(autouse=True)

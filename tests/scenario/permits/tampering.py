@@ -61,7 +61,7 @@ def says(permits: Permits, permit: Manifest, reason: str, timeout: float = 20) -
 
     def look() -> str:
         live = permits.stage.read(permit)
-        assert live.get("status"), "the manager has not looked at it yet"
+        assert live.get("status"), "the controller has not reconciled the permit yet"
         ready = ready_of(live)
         assert ready["reason"] == reason, f"{ready['reason']}: {ready['message']}"
         return str(ready["message"])

@@ -60,7 +60,7 @@ def test_10_4_01_requester_cannot_change_the_spec_or_the_status(permits: Permits
     stage.manager(permits=True)
     template = permits.template(approvals={"auto": True}, defaultDuration="1h")
     permit = permits.asked(template, "Active")
-    assert permits.patch(permit, by=permits.alice, phase="Expired").status == 403, "RBAC alone keeps her from the status"
+    assert permits.patch(permit, by=permits.alice, phase="Expired").status == 403, "RBAC alone must deny alice the status update"
     rule = {"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits", "resourcepermits/status"], "verbs": ["*"]}
     stage.grant_user(permits.alice, [rule], permits.home)
     refused(alice.merge_patch(permit, {"spec": {"duration": "100h"}}), "copyhold-permits")

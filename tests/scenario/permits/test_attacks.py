@@ -21,7 +21,7 @@ FUTURE = "2099-01-01T00:00:00Z"
 
 FORGED_REQUESTERS: Mapping[str, Manifest] = {
     "another user": {"name": "carol", "type": "User"},
-    "the manager": {"name": "copyhold", "type": "System"},
+    "the controller": {"name": "copyhold", "type": "System"},
     "groups": {"name": "carol", "type": "User", "groups": ["system:masters"]},
 }
 

@@ -33,7 +33,7 @@ def _ways(document: Manifest) -> dict[str, Manifest]:
         "a list of its kind": {"template": json.dumps(lists)},
         "a parameter": {"template": "{{ params.document | tojson }}"},
         "a list of parameters": {"template": '{"apiVersion": "v1", "kind": "List", "items": [{{ params.document | tojson }}]}'},
-        "a document behind a sound one": {"template": f"{json.dumps(_SOUND)}\n---\n{json.dumps(document)}"},
+        "a document after a valid one": {"template": f"{json.dumps(_SOUND)}\n---\n{json.dumps(document)}"},
     }
     return ways | ({"an expression": {"targets": [spelled]}} if namespace else {})
 
@@ -116,8 +116,8 @@ def _reserved(permits: Permits) -> dict[str, Manifest]:
     name = permits.stage.name("seized")
     definition = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", "resourcepermits.copyhold.dev")
     return {
-        "our definition": definition | {"spec": {}},
-        "the manager's namespace": ref("v1", "ConfigMap", name, "copyhold-system"),
+        "a Copyhold CRD": definition | {"spec": {}},
+        "an object in the controller's namespace": ref("v1", "ConfigMap", name, "copyhold-system"),
         "the controller's namespace": ref("v1", "Namespace", "copyhold-system"),
         "kube-system": ref("v1", "ConfigMap", name, "kube-system"),
         "kube-system itself": ref("v1", "Namespace", "kube-system"),

@@ -50,7 +50,7 @@ def _seized(permit: Manifest) -> Manifest:
 
 
 BEFORE: Mapping[str, Forge] = {
-    "the phase alone": lambda _: {"phase": "Retrying", "failure": FAILURE},
+    "only the phase": lambda _: {"phase": "Retrying", "failure": FAILURE},
     "an approval": approval,
     "active at once": lambda permit: {
         **approval(permit),
@@ -59,8 +59,8 @@ BEFORE: Mapping[str, Forge] = {
         "transitions": unsigned(permit, "Active", "ActivatedBySystem", until=FUTURE),
     },
     "other targets": other_targets,
-    "another account": lambda _: {"request": {"impersonation": {"namespace": "kube-system", "name": "root"}}},
-    "no trail": lambda permit: {**approval(permit), "transitions": []},
+    "another ServiceAccount": lambda _: {"request": {"impersonation": {"namespace": "kube-system", "name": "root"}}},
+    "no audit trail": lambda permit: {**approval(permit), "transitions": []},
 }
 
 
@@ -123,17 +123,17 @@ ACTIVE: Mapping[str, Forge] = {
     "no end": lambda _: {"active": {"until": None}},
     "other targets": other_targets,
     "a longer duration": lambda _: {"request": {"duration": "9000h"}},
-    "a cut trail": lambda permit: {"transitions": permit["status"]["transitions"][:-1], "phase": "Approved"},
-    "no trail": lambda _: {"transitions": []},
-    "an older whole": lambda permit: {
+    "a truncated audit trail": lambda permit: {"transitions": permit["status"]["transitions"][:-1], "phase": "Approved"},
+    "no audit trail": lambda _: {"transitions": []},
+    "an older status": lambda permit: {
         "phase": "Requested",
         "transitions": permit["status"]["transitions"][:2],
         "review": {"verdict": "Pending", "reviewer": None, "approvals": None, "digest": None},
         "active": None,
         "keepUntil": None,
     },
-    "a step of the system": lambda permit: {"transitions": unsigned(permit, "Active", "ActivatedBySystem", until=FUTURE)},
-    "forgotten targets": lambda _: {"processedItems": None, "size": 0, "active": {"until": FUTURE}},
+    "an unsigned system entry": lambda permit: {"transitions": unsigned(permit, "Active", "ActivatedBySystem", until=FUTURE)},
+    "an emptied inventory": lambda _: {"processedItems": None, "size": 0, "active": {"until": FUTURE}},
 }
 
 
@@ -150,7 +150,7 @@ def test_targets_are_deleted_when_the_audit_trail_stops_verifying(permits: Permi
     absent(permits, _seized(permit))
 
 
-@pytest.mark.parametrize("word", ["a later end", "no end", "other targets", "no trail", "forgotten targets"])
+@pytest.mark.parametrize("word", ["a later end", "no end", "other targets", "no audit trail", "an emptied inventory"])
 def test_targets_of_a_permit_forged_during_an_outage_are_deleted(permits: Permits, word: str) -> None:
     manager = permits.stage.manager(permits=True)
     permit = active(permits, permits.template(defaultDuration="1h", keepFor="1h"))

@@ -135,4 +135,6 @@ def test_rbac_targets_are_not_applied_after_another_target_failed(permits: Permi
     assert refusing.applied == ["configmaps"]
     assert failed["status"]["failure"]["stage"] == "Activation"
     left = failed["status"].get("processedItems") or []
-    assert [item["name"] for item in left if not item["status"].get("gone")] == [], "what was only announced is gone, too"
+    assert [item["name"] for item in left if not item["status"].get("gone")] == [], (
+        "pending targets must also be recorded as deleted"
+    )

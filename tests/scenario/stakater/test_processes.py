@@ -243,7 +243,7 @@ def test_handover_of_an_api_group_removes_its_webhooks_policy_and_finalizers(fam
     eventually(lambda: api.create(instance, dryRun="All").expect(500), timeout=40)
     code, said = uninstalled(kubeconfig, *hand_over)
     assert (code, said) == (0, "handed over: stakater-v1; instances, Templates and targets are unchanged\n")
-    assert native.alive, "a manager that does not serve the family may run on"
+    assert native.alive, "a controller that does not serve the API group must keep running"
     eventually(lambda: api.create(instance, dryRun="All").expect(201), timeout=40)
     assert _configurations(api) == []
     left = api.get(many).expect(200).body

@@ -50,12 +50,12 @@ def told(stage: TemplateStage) -> Manifest:
 
 SECRET = ref("v1", "Secret", "mine") | {"stringData": {"key": CANARY}}
 STAGES: dict[str, Make] = {
-    "no base64": manifest(data={"key": f"{CANARY}!"}),
+    "invalid base64": manifest(data={"key": f"{CANARY}!"}),
     "a number": manifest(data={"key": NUMBER}),
     "a misspelt field": manifest(stringdata={"key": CANARY}),
     "a wrong key": manifest(stringData={"a/": CANARY}),
     "a missing key": manifest(stringData={"key": CANARY}, type="kubernetes.io/tls"),
-    "no YAML": gotemplate(f"apiVersion: v1\nkind: Secret\nmetadata: {{name: x}}\nstringData: {{a: {CANARY}\n"),
+    "invalid YAML": gotemplate(f"apiVersion: v1\nkind: Secret\nmetadata: {{name: x}}\nstringData: {{a: {CANARY}\n"),
     "a copy": copied,
     "another object": told,
 }

@@ -93,7 +93,9 @@ def test_instance_is_not_frozen_while_an_orphan_waits_for_cleanup(stage: Templat
     becomes(stage, instance, ACTIVE)
     edit(stage, template, gotemplate=settings("one"), sync={"mode": "off"})
     live = becomes(stage, instance, FROZEN)
-    assert entries(live) == {"one": "", "two": ""}, "a flip back to off freezes at once; what shrank meanwhile stays"
+    assert entries(live) == {"one": "", "two": ""}, (
+        "mode off must freeze the outputs at once and keep those that are no longer rendered"
+    )
     stage.read(config("two", stage.home))
 
 
