@@ -60,11 +60,9 @@ def test_the_default_service_account_can_be_named(installed: tuple[Access, Api, 
 def test_a_strict_template_reports_that_its_webhook_is_refused(installed: tuple[Access, Api, Manifest], tmp_path: Path) -> None:
     """The API server calls no webhook for webhook configurations, so a restricted role simulates GKE Autopilot."""
     access, api, pod = installed
-    role = api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRole", "copyhold-manager")).expect(200).body
-    (rule,) = [
-        each for each in role["rules"] if "mutatingwebhookconfigurations" in each["resources"] and "create" in each["verbs"]
-    ]
-    rule["resourceNames"] = ["copyhold"]
+    role = api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRole", "copyhold-stakater-v2")).expect(200).body
+    (rule,) = [each for each in role["rules"] if "validatingwebhookconfigurations" in each["resources"]]
+    rule["verbs"].remove("create")
     api.replace(role).expect(200)
     template, instance = v2_objects()
     template["spec"]["sync"]["mode"] = "strict"

@@ -102,5 +102,7 @@ def test_pods_keep_working_after_an_etcd_restore(cluster: Cluster, tmp_path: Pat
     # A replica may be unready until it has listed again.
     eventually(lambda: api.as_user("alice").create(permit("another"), dryRun="All").expect(201))
     assert_revokes(cluster)
+    # A restarted API server can need 30 seconds to discover the `paramKind` of a policy, and refuses namespaces until then.
+    eventually(lambda: api.create(ref("v1", "Namespace", "solar-prod"), dryRun="All").expect(201), timeout=60)
     assert_distributes(api, "solar-prod")
     assert cluster.exit_codes() == []
