@@ -13,7 +13,7 @@ from apis.kind import EVERY, kinds
 from manager.cli.commands import main
 from tests.docs.pages import ROOT
 
-KUBERNETES = ("manager/embedded/", "policy/cel/")
+KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
 OTHER_FLAGS = {"--cascade", "--field-selector", "--for", "--replicas", "--server-side", "--show-managed-fields"}
