@@ -40,7 +40,8 @@ serviceAccount:
   automountServiceAccountToken: true
 
 rbac:
-  # With false, the chart creates no roles, no bindings and no uninstall Job. You must then create the roles yourself.
+  # With false, the chart creates no roles, no bindings and no uninstall Job. You must then create the roles yourself,
+  # and run `copyhold uninstall` before `helm uninstall`, or active permits do not end.
   create: true
 
 # Limits the ServiceAccounts that the controller may impersonate. By default it may impersonate all, and so has the permissions
@@ -131,7 +132,7 @@ permits:
   kinds:
   - apiGroup: rbac.authorization.k8s.io
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
-  # Grants the controller the verb `bind`. In the same situation, it needs that verb to empty a binding that a finalizer blocks.
+  # Grants the controller the verb `bind`. Without it, only the permit's ServiceAccount can empty a binding that a finalizer blocks.
   # The verb allows privilege escalation, so it is never granted if `impersonation` is limited.
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.

@@ -132,7 +132,7 @@ async def _attempt(cluster: ApiCluster, options: ExecuteOptions, owner: Owner, r
     if decision.writes and (problem := (await execute_one(options, owner, decision)).problem) is not None:
         raise problem
     if decision.verb == Verb.REMOVE or decision.reason == Reason.TERMINATING:
-        await empty(cluster, replace(record, uid=live.uid), owner.parent)
+        await empty(cluster, replace(record, uid=live.uid), owner)
 
 
 async def _record_end(cluster: ApiCluster, permit: Parent, keyring: Keyring, now: datetime, warn: Tell) -> None:

@@ -195,11 +195,11 @@ class LeftoverLoop:
         decisions = {one: decide_leftover(item, one, deleted, now, plan_ctx.accounts.manager_namespace) for one in deleted}
         for permit, decision in decisions.items():
             if decision.writes:
-                await _execute(controller.ctx, plan_ctx, permit, decision)
+                await _write(plan_ctx, permit, partial(_execute, controller.ctx, plan_ctx, decision))
                 log.info("target of a deleted permit revoked", target=str(key), permit=permit.uid, verb=str(decision.verb))
                 return
         if deleted and live.terminating and all(one.created and has_ended(one, now) for one in deleted):
-            await empty(controller.cluster, record, deleted[0].uid)
+            await _write(plan_ctx, deleted[0], partial(empty, controller.cluster, record))
         for decision in decisions.values():
             if decision.verb == Verb.CONFLICT:
                 raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
@@ -214,18 +214,24 @@ async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: dateti
     return False
 
 
-async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, permit: PermitMarks, decision: Decision) -> None:
+async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, decision: Decision, owner: Owner) -> None:
+    outcome = await execute_one(ExecuteOptions(ctx.cluster, ctx.clock.now, plan_ctx.exists), owner, decision)
+    if outcome.problem is not None:
+        raise outcome.problem
+
+
+async def _write(plan_ctx: PlanContext, permit: PermitMarks, write: Callable[[Owner], Awaitable[None]]) -> None:
     """Write as the controller, and if that is forbidden as the permit's ServiceAccount. Raises the problem of the last attempt.
 
     Without an origin, the annotation of the ServiceAccount may be older than the admission policy that guards it.
     """
-    options = ExecuteOptions(ctx.cluster, ctx.clock.now, plan_ctx.exists)
-    problem = (await execute_one(options, Owner(permit.manager, permit.uid, "", temporary=True, itself=True), decision)).problem
-    if isinstance(problem, Forbidden) and permit.title and (named := account_of(permit.user)) is not None:
-        account = resolve_account(named, "", plan_ctx.accounts, "spec.impersonation")
-        owner = Owner(permit.manager, permit.uid, f"{account.namespace}/{account.name}", temporary=True)
-        problem = (await execute_one(options, owner, decision)).problem
-    if isinstance(problem, Forbidden):
+    try:
+        try:
+            await write(Owner(permit.manager, permit.uid, "", temporary=True, itself=True))
+        except Forbidden:
+            if not permit.title or (named := account_of(permit.user)) is None:
+                raise
+            account = resolve_account(named, "", plan_ctx.accounts, "spec.impersonation")
+            await write(Owner(permit.manager, permit.uid, f"{account.namespace}/{account.name}", temporary=True))
+    except Forbidden as problem:
         raise Forbidden(f"{problem}: add the kind to the chart value permits.kinds, or delete the object") from problem
-    if problem is not None:
-        raise problem

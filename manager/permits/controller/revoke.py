@@ -11,7 +11,7 @@
 from dataclasses import replace
 
 from apis.meta import Key, Manifest
-from apis.problems import Gone, Problem, Stale
+from apis.problems import Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
@@ -20,6 +20,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
 from manager.reconcile.prune import prune_all
+from manager.reconcile.ssa import actor_for, proof_for
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.succession import with_successor
 from policy.plan.decide import Item, Owner, decide
@@ -81,8 +82,12 @@ async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, recor
 
 
 async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
+    owner = Owner(state.parent.manager, state.parent.uid, record.account, temporary=True)
     try:
-        await empty(ctx.cluster, record, state.parent.uid)
+        try:
+            await empty(ctx.cluster, record, replace(owner, itself=True))
+        except Forbidden:  # with limited impersonation, the controller lacks the verb `bind`
+            await empty(ctx.cluster, record, owner)
     except (Gone, Stale):
         return  # the object was deleted or changed, so the next reconcile decides again
     except Problem as problem:
@@ -90,15 +95,16 @@ async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: 
         state.put(record.key, replace(record, message=message))
 
 
-async def empty(cluster: Cluster, record: Record, permit: str) -> None:
-    """Remove the rules of a terminating role or the subjects of a binding, so that it grants nothing. `permit` is a UID."""
-    key = record.key
+async def empty(cluster: Cluster, record: Record, owner: Owner) -> None:
+    """Remove the rules of a terminating role or the subjects of a binding, so that it grants nothing."""
+    key, actor = record.key, actor_for(owner)
     field = _CONTENT.get(key.kind) if key.group == RBAC else None
     if field is None:
         return
-    found = await cluster.get(resource_of(record), key.namespace, key.name)
+    found = await cluster.get(resource_of(record), key.namespace, key.name, actor=actor)
     if found is not None and found["metadata"]["uid"] == record.uid and not _is_empty(found, field):
-        await cluster.json_patch(resource_of(record), key.namespace, key.name, _emptying_patch(found, field), proof=permit)
+        patch = _emptying_patch(found, field)
+        await cluster.json_patch(resource_of(record), key.namespace, key.name, patch, actor=actor, proof=proof_for(owner))
 
 
 def _emptying_patch(found: Manifest, field: str) -> list[Manifest]:

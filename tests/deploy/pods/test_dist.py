@@ -7,6 +7,7 @@ import pytest
 from tests.deploy.image import make_dist
 from tests.deploy.pods.cluster import NAMESPACE, Cluster
 from tests.deploy.pods.workload import (
+    BINDING,
     HOME,
     PARENTS,
     TARGETS,
@@ -96,6 +97,17 @@ def test_a_later_limit_keeps_the_targets_and_still_ends_access(cluster: Cluster,
     cluster.helm("upgrade", str(chart), f"--set=impersonation.serviceAccounts={{{HOME}/runner}}")
     eventually(lambda: not exists(api, PARENTS[1]), timeout=90)
     assert not exists(api, TARGETS[1])
+
+
+def test_a_finalizer_does_not_prolong_access_under_limited_impersonation(cluster: Cluster, chart: Path) -> None:
+    cluster.install("impersonation.serviceAccounts={*/runner}", chart=chart)
+    api = cluster.api
+    populate(api)
+    api.merge_patch(BINDING, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+
+    cluster.copyhold("permit", "expire", "debug", "--namespace", HOME)
+
+    eventually(lambda: not api.get(BINDING).expect(200).body.get("subjects"), timeout=30)
 
 
 def test_the_limited_controller_cannot_point_its_webhooks_at_other_kinds(cluster: Cluster, chart: Path) -> None:

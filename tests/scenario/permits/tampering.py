@@ -3,6 +3,7 @@
 from typing import Any
 
 from apis.meta import PARENT_EXTRA
+from apis.problems import Forbidden
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.permits import LOCAL, Permits
@@ -14,6 +15,19 @@ TARGET = "temporary"
 
 ALL = [{"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits", "resourcepermits/status"], "verbs": ["*"]}]
 """All permissions on permits and their status."""
+
+
+def without_bind(cluster: Any) -> Any:
+    """Refuse the controller's own patches of RoleBindings, as the API server does if impersonation is limited."""
+    json_patch = cluster.json_patch
+
+    async def checked(resource: Any, *args: Any, **options: Any) -> Any:
+        if resource.kind == "RoleBinding" and options.get("actor") is None:
+            raise Forbidden("attempting to grant RBAC permissions not currently held")
+        return await json_patch(resource, *args, **options)
+
+    cluster.json_patch = checked
+    return cluster
 
 
 def given(permits: Permits, name: str = TARGET) -> Manifest:

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from apis.intent import Identity
-from tests.scenario.permits.tampering import absent, active, given, look, refused, says
+from tests.scenario.permits.tampering import absent, active, given, look, refused, says, without_bind
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.permits import Permits, config_map
@@ -236,9 +236,12 @@ def test_deleted_service_account_does_not_prolong_the_access(scene: Scene) -> No
     permits.ended(permit)
 
 
-def test_a_finalizer_does_not_prolong_the_access(scene: Scene) -> None:
-    """The controller empties a binding whose deletion is blocked."""
+@pytest.mark.parametrize("bind", [True, False], ids=["by the controller", "by the ServiceAccount"])
+def test_a_binding_blocked_by_a_finalizer_is_emptied(scene: Scene, bind: bool) -> None:
     permits = scene.permits
+    if not bind:
+        scene.manager.wrap = without_bind
+        scene.manager.restart()
     permit = active(permits, scene.template, duration="30m")
     mallory = permits.stage.api.as_user("mallory", groups=["system:masters"])
     mallory.merge_patch(scene.binding, {"metadata": {"finalizers": ["example.com/stay"]}}).expect(200)

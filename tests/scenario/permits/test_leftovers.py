@@ -14,6 +14,7 @@ from manager.permits.controller import leftovers
 from policy.ssa.payload import SERVER_SET
 from policy.ssa.permit_marks import permit_marks
 from tests.scenario.permits.actions import MAPS, clerk, expire, given, strip, target
+from tests.scenario.permits.tampering import without_bind
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController, Sent
 from tests.support.ownership import holders, manager_of, marks
@@ -180,13 +181,16 @@ def test_a_leftover_that_an_existing_permit_continues_stays_until_that_permit_en
 
 
 @pytest.mark.soak
-def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search: Search) -> None:
+@pytest.mark.parametrize("bind", [True, False], ids=["by the controller", "by the ServiceAccount"])
+def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search: Search, bind: bool) -> None:
     """A terminating binding still grants access."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template("viewer", group(binding(permits))))
     stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
     force_away(permits, manager, permit)
+    if not bind:
+        manager.wrap = without_bind
     search.start(manager)
     stage.becomes(binding(permits), lambda live: not live.get("subjects"))
     search.counts(permit)

@@ -24,7 +24,7 @@ FOLLOWED = {
     "remedies/test_blocked.py::test_a_target_without_server_side_apply_is_removed": "ApplyUnsupported",
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
     "permits/test_acceptance_c.py::test_10_4_18_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
-    "permits/test_attacks_after_approval.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
+    "permits/test_attacks_after_approval.py::test_a_binding_blocked_by_a_finalizer_is_emptied": "RevocationIncomplete",
     "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
     "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": "TemplateContextFailed",
     "permits/test_runners.py::test_created_permit_reports_a_missing_runner_and_continues_after_the_fix": "ImpersonationFailed",
