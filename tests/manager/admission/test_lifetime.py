@@ -20,7 +20,7 @@ from tests.support.embedded import beside
 from tests.support.exchange import Broken
 from tests.support.fallback import older_embedded, older_real
 from tests.support.permit_requests import SERVING
-from tests.support.process import install
+from tests.support.process import Replica, install
 from tests.support.process import place as places
 from tests.support.rbac import bind
 from tests.support.stage import RBAC
@@ -76,8 +76,11 @@ def test_no_request_is_refused_after_a_removal_and_a_restart(server: Access, tmp
         before = names(api, BINDING)
         if not running:
             replica.kill()
-        for each in PARTS[part]:
-            api.delete(each).expect(200)
+        if part == "namespace":
+            delete_namespace_with_pod(api, replica)
+        else:
+            for each in PARTS[part]:
+                api.delete(each).expect(200)
         if part == "CRDs":
             eventually(lambda: not names(api, POLICY, MUTATING, VALIDATING))  # a binding without its policy has no effect
         else:
@@ -86,6 +89,21 @@ def test_no_request_is_refused_after_a_removal_and_a_restart(server: Access, tmp
         eventually(lambda: is_ready(api), timeout=60)
         user.create(ref("v1", "Namespace", "shop")).expect(201)
         user.delete(user.create(ref("v1", "ServiceAccount", "app", "shop")).expect(201).body).expect(200)
+
+
+def delete_namespace_with_pod(api: Api, replica: Replica) -> None:
+    """End the replica before its namespace disappears, as the kubelet does. A finalizer stands in for the Pod.
+
+    The API server accepts a deleted ServiceAccount's token for some seconds, so a surviving replica would recreate the bindings.
+    """
+    pod = ref("v1", "ConfigMap", "pod", NAMESPACE)
+    api.create(pod | {"metadata": pod["metadata"] | {"finalizers": ["tests.example/running"]}}).expect(201)
+    api.delete(ref("v1", "Namespace", NAMESPACE)).expect(200)
+    for name in OUTWARD:
+        binding = ref(API_VERSION, BINDING, name)
+        eventually(lambda binding=binding: api.get(binding).body["metadata"]["ownerReferences"][0]["kind"] == "Namespace")
+    replica.kill()
+    api.merge_patch(pod, {"metadata": {"finalizers": None}}).expect(200)
 
 
 def is_ready(api: Api) -> bool:

@@ -22,6 +22,7 @@ from apis.selector import Requirement, Selector
 from manager.render import wire
 from manager.render.documents import Copy, Document, Job
 from manager.render.pool import Renderer
+from tests.support.process import runs
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)
 LIMITS = wire.WorkerLimits(wall=60.0)  # so that valid jobs finish even on a busy machine
@@ -222,17 +223,10 @@ def test_workers_end_when_their_parent_is_killed() -> None:
     )
     child = int(subprocess.run([sys.executable, "-c", code], check=False, stdout=subprocess.PIPE, text=True).stdout)
     for _ in range(500):
-        if not _running(child):
+        if not runs(child):
             return
         time.sleep(0.01)
     raise AssertionError("the worker is still running")
-
-
-def _running(process: int) -> bool:
-    try:
-        return about(process, "stat").rpartition(")")[2].split()[0] != "Z"
-    except FileNotFoundError:
-        return False
 
 
 async def test_cancelling_ends_the_process_and_the_next_batch_has_another(renderer: Renderer) -> None:
