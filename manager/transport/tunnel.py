@@ -35,23 +35,24 @@ class Handshake(asyncio.Protocol):
 
 async def open_tunnel(proxy: Proxy, transport: asyncio.Transport, reader: asyncio.StreamReader, host: str, port: int) -> None:
     """Return when the connection to an HTTP proxy leads to the server. Raises Refused."""
-    try:
-        await _http_connect(proxy, transport, reader, authority(host, port))
-    except (asyncio.IncompleteReadError, asyncio.LimitOverrunError):
-        raise Refused("sent no valid response; check the scheme and the port in the proxy's URL") from None
-
-
-async def _http_connect(proxy: Proxy, transport: asyncio.Transport, reader: asyncio.StreamReader, server: str) -> None:
+    server = authority(host, port)
     transport.write(f"CONNECT {server} HTTP/1.1\r\nHost: {server}\r\nUser-Agent: {USER_AGENT}\r\n{proxy.login}\r\n".encode())
-    status = re.match(rb"HTTP/1\.\d (\d{3})", await reader.readuntil(b"\n"))
+    status = re.match(rb"HTTP/1\.\d (\d{3})", await _read_line(reader))
     if status is None:
         raise Refused("is not an HTTP proxy; check the scheme and the port in the proxy's URL")
     if status[1] == b"407":
         raise Refused(_LOGIN)
     if not status[1].startswith(b"2"):
         raise Refused(f"responded with status {int(status[1])}; {_remedy(proxy)}")
-    while (await reader.readuntil(b"\n")).strip():
+    while (await _read_line(reader)).strip():
         pass  # the headers are not needed
+
+
+async def _read_line(reader: asyncio.StreamReader) -> bytes:
+    try:
+        return await reader.readuntil(b"\n")
+    except (asyncio.IncompleteReadError, asyncio.LimitOverrunError):
+        raise Refused("sent no valid response; check the scheme and the port in the proxy's URL") from None
 
 
 def _remedy(proxy: Proxy) -> str:
