@@ -42,7 +42,7 @@ def _resolve(module: ModuleType, name: str) -> Any:
 def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable[..., Any]:
     """Wrap a function so that it accepts the parameters of an earlier release.
 
-    `following` receives the Result that is now returned.
+    A released function filled its argument `following` in place. The wrapper copies the returned Result into that argument.
     """
     import inspect
 

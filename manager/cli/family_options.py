@@ -36,7 +36,7 @@ def _networks(context: click.Context, param: click.Parameter, words: tuple[str, 
 
 
 def _tenants(_context: click.Context, _param: click.Parameter, word: str | None) -> TenantSource | None:
-    """None without the flag, so that an example folder can choose."""
+    """Return None without the flag, so that an example folder can choose the source of Tenants."""
     from policy.tenancy import TenantSource
 
     return TenantSource(word) if word else None

@@ -32,7 +32,7 @@ from policy.tenancy import select
 class Effect(StrEnum):
     """The effect that changing a parameter has on a field."""
 
-    REACHES = "reaches it"
+    REACHES = "affects it"
     DECIDES = "decides its name, or whether it is created"
     NOT = "does not affect it"
     UNCLEAR = "may affect it: the Template did not render with any other value that was tried"

@@ -41,7 +41,7 @@ async def reconcile_any(ctx: ReconcileContext, state: ParentState, units: frozen
 
 
 async def _reset_status(ctx: ReconcileContext, parent: Parent) -> None:
-    """A restored status would freeze the instance before it has taken over its targets."""
+    """Clear a restored status, which would freeze the instance before it has taken over its targets."""
     resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
     reset = pinned(parent.object, [{"op": "add", "path": "/status", "value": {"observedGeneration": UNOBSERVED}}])
     await ctx.cluster.json_patch(resource, parent.namespace, parent.name, reset, subresource="status")

@@ -1,22 +1,22 @@
 """The decision table, which maps a target to a verb and a reason.
 
-"Ours" means managed by this parent, "going" means being deleted, and "marks" are Copyhold's labels and annotations.
-"Restored" means that the object's origin names this parent, although its managedFields and its UID do not.
+The third column says whether this parent manages the live object. "Restored" means that the object's origin annotation names
+this parent, although its managedFields and its UID do not. "Metadata" means Copyhold's labels and annotations.
 
-| desired | live | ours? | verb, reason |
+| desired | live | managed | verb, reason |
 | --- | --- | --- | --- |
-| yes, condition false | any | any | Skip ConditionNotMet (marks may change) |
-| yes, condition false | yes | restored | Adopt ConditionNotMet (marks only) |
+| yes, condition false | any | any | Skip ConditionNotMet (the metadata may change) |
+| yes, condition false | yes | restored | Adopt ConditionNotMet (metadata only) |
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
-| yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
+| yes | yes | by the Capsule replication that this parent replaces | Adopt Foreign (metadata only if the condition is false) |
 | yes | yes | restored | Apply Restored |
-| yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created; only marks if the condition is false |
-| yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another parent's |
-| yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
+| yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created (only metadata on a false condition) |
+| yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another's target |
+| yes | yes | no | Adopt Foreign or Conflict FieldTaken under Merge; Conflict Foreign under Owner |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
-| yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
-| any | going, and our finalizer holds it | yes | Remove Terminating |
-| no | going, and only other finalizers block it | yes, by a v2 instance | Skip Deleting: the removal counts as done |
+| yes | yes | by another existing parent with the same field manager | Conflict TakenOver |
+| any | terminating, with this parent's finalizer | yes | Remove Terminating |
+| no | terminating, with other finalizers only | yes, by a v2 instance | Skip Deleting: the removal counts as done |
 | no, Orphan | yes | yes | Orphan |
 | no | yes, with an annotation that keeps it | yes, by a v2 instance | Orphan; InvalidDeletionPolicy for an unknown value |
 | no | yes | yes, created | Remove; Release while another parent manages it, or if the cluster needs it |
@@ -25,12 +25,13 @@
 | no | no | - | Skip Absent |
 | not known | any | any | Skip Unresolved |
 
-Related parents ("kin") have the same `Kind.kin`. An object that a related parent offers is adopted like a restored one if the
-condition is false. `removal.py` may delay any pruning, and `cleaned_up.py` skips the Create of a Job that has run.
+Related parents ("kin") have the same `Kind.kin`. An object that a related parent created counts as managed. An object that a
+related parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning, and
+`cleaned_up.py` skips the Create of a Job that has run.
 
 A target's `apis.intent.WriteOptions` change some rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
 Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
-With `once` or `salt`, a restored object is Adopt Restored (marks only). With `spared`, dropped keys are Skip KeptSinceUpgrade.
+With `once` or `salt`, a restored object is Adopt Restored (metadata only). With `spared`, dropped keys are Skip KeptSinceUpgrade.
 """
 
 from dataclasses import dataclass, replace
@@ -241,12 +242,12 @@ def _decide_desired(item: Item, desired: Desired, owner: Owner) -> Decision:
     if item.restored is not None and desired.keeps_content:
         done = record is not None and (record.reason, record.uid) == (Reason.RESTORED, live.uid) and live.held_by(owner.manager)
         return Decision(item, Verb.SKIP if done else Verb.ADOPT, Reason.RESTORED, created=item.restored.created, remark=not done)
-    ours = _is_managed(item, owner)
+    managed = _is_managed(item, owner)
     if _is_earlier_child(item, live, owner):
-        return Decision(item, Verb.APPLY if ours else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
-    if not ours and not item.kin:
+        return Decision(item, Verb.APPLY if managed else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
+    if not managed and not item.kin:
         return _decide_unmanaged(item, desired, live, owner)
-    created = _was_created(item, owner) if ours else True
+    created = _was_created(item, owner) if managed else True
     if not created and desired.policy.creation is Creation.TAKE_OVER:
         return _take_over(item, desired, live, Verb.APPLY, owner)
     mine = live.held_by(owner.manager)
@@ -416,8 +417,8 @@ def _has_lost_ownership(live: Live, owner: Owner) -> bool:
 
 def _is_taken_over(item: Item, owner: Owner) -> bool:
     """Whether another existing parent manages the object with the same field manager. An apply would displace that parent."""
-    ours = field_manager(owner.manager)
-    return any(field_manager(hold.manager) == ours for hold in item.held)
+    manager = field_manager(owner.manager)
+    return any(field_manager(hold.manager) == manager for hold in item.held)
 
 
 def _is_managed(item: Item, owner: Owner) -> bool:

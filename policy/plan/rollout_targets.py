@@ -126,7 +126,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
 
 
 def counts(record: Record) -> bool:
-    """Whether an unfinished target counts against its unit. A namespace can stay cordoned for weeks."""
+    """Whether an unfinished target makes its unit unready. One in a cordoned namespace does not, as that can last for weeks."""
     return record.policy.rollout is Pace.WAVES and record.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
 
 

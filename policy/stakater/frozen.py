@@ -54,13 +54,13 @@ def _deployed(parent: Parent, spaces: Mapping[str, Manifest]) -> frozenset[str]:
     return frozenset(name for name, entry in deployed.items() if _is_same_namespace(entry, spaces.get(name)))
 
 
-def of_original(parent: Parent) -> frozenset[str]:
+def deployed_by_template_operator(parent: Parent) -> frozenset[str]:
     """The namespaces of a cluster-scoped instance that only Template Operator has deployed to. Its entries have no UID."""
     entries = (parent.status.get("deployedNamespaces") or {}) if not parent.kind.namespaced else {}
     return frozenset(name for name, one in entries.items() if one.get("status") == DEPLOYED and not one.get("uid"))
 
 
-def forsaken(deployed: Iterable[str], units: Collection[str], spaces: Mapping[str, Manifest]) -> list[str]:
+def deselected(deployed: Iterable[str], units: Collection[str], spaces: Mapping[str, Manifest]) -> list[str]:
     """The deployed namespaces that are no longer selected. Terminating and deleted ones are skipped, as they need no pruning."""
     return sorted(name for name in deployed if name not in units and name in spaces and not terminating(spaces[name]))
 

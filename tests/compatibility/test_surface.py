@@ -28,7 +28,7 @@ def has_name(module: str, name: str, parameters: str = "") -> bool:
 
 
 def accepts(function: Callable[..., Any], released: list[str]) -> bool:
-    """Whether the released parameters are there in their order, and every new one is optional and displaces none of them."""
+    """Whether the released parameters still exist in the same positions, and all new parameters are optional."""
     now = list(inspect.signature(function).parameters.values())
     positional = [each.name in released for each in now if each.kind <= each.VAR_POSITIONAL]
     required = [

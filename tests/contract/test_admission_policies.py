@@ -23,9 +23,9 @@ ROW = "tests.example/row"
 CONFIG_MAP = VersionedKind("", "v1", "ConfigMap")
 CONFIG_MAPS = VersionedResource("", "v1", "configmaps")
 SERVED = Served("", "v1", "ConfigMap", "configmaps", namespaced=True)
-PATIENCE = 4  # seconds: the real server looks for new policies once a second
+TIMEOUT = 4  # seconds: the real server looks for new policies once a second
 ADMIN = User("admin", "admin", (MASTERS, AUTHENTICATED))
-"""The test administrator as the real server sees it, without one unnamed group."""
+"""The user that the tests authenticate as."""
 
 
 def rules(resources: str = "configmaps", operations: str = "CREATE", **rest: Any) -> list[Manifest]:
@@ -41,7 +41,7 @@ def check(expression: str, **rest: Any) -> Manifest:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A policy, its binding and one request about a ConfigMap of its own, named `subject`; `$` in texts is the namespace."""
+    """A policy, its binding, and one request for a ConfigMap. In all strings, `$` stands for the namespace."""
 
     validations: tuple[Manifest, ...] = ()
     spec: Manifest = field(default_factory=dict)
@@ -50,7 +50,7 @@ class Row:
     operation: Operation = Operation.CREATE
     old: Manifest = field(default_factory=dict)
     new: Manifest = field(default_factory=dict)
-    others: tuple[Manifest, ...] = ()  # further ConfigMaps of the namespace: parameters
+    others: tuple[Manifest, ...] = ()  # ConfigMaps in the namespace that serve as parameters
 
 
 def named(name: str, value: str) -> Manifest:
@@ -84,8 +84,8 @@ ROWS: dict[str, Row] = {
     "a reason": Row((check("false", reason="Forbidden"),)),
     "another reason": Row((check("false", reason="RequestEntityTooLarge"),)),
     "the first of two": Row((check("true"), check("false", message="second"), check("false", message="third"))),
-    "a field that is not there": Row((check("object.data.none == 'x'"),)),
-    "an index that is not there": Row((check("object.metadata.labels['none'] == 'x'"),)),
+    "a missing field": Row((check("object.data.none == 'x'"),)),
+    "a missing index": Row((check("object.metadata.labels['none'] == 'x'"),)),
     "an error that is ignored": Row((check("object.data.none == 'x'"),), {"failurePolicy": "Ignore"}),
     "a denial in spite of Ignore": Row((check("false"),), {"failurePolicy": "Ignore"}),
     "a conversion that fails": Row((check("int(object.data.a) > 0"),)),
@@ -107,7 +107,9 @@ ROWS: dict[str, Row] = {
     "a condition that fails and is ignored": Row(
         (check("false"),), {"matchConditions": [named("bad", "object.data.none == ''")], "failurePolicy": "Ignore"}
     ),
-    "a condition sees no namespace": Row((check("false"),), {"matchConditions": [named("in", "namespaceObject != null")]}),
+    "a condition cannot read namespaceObject": Row(
+        (check("false"),), {"matchConditions": [named("in", "namespaceObject != null")]}
+    ),
     "variables": Row(
         (check("variables.twice == 'aa'", messageExpression="variables.twice + '!'"),),
         {"variables": [named("once", "object.data.a"), named("twice", "variables.once + variables.once")]},
@@ -157,7 +159,7 @@ ROWS: dict[str, Row] = {
     "the object": Row((check("object.kind == 'ConfigMap' && object.apiVersion == 'v1' && oldObject == null"),)),
     "the namespace": Row((check("namespaceObject.metadata.name == '$' && namespaceObject.status.phase == 'Active'"),)),
     "the finalizers of the namespace": Row((check("namespaceObject.spec.finalizers == ['kubernetes']"),)),
-    "rights": Row((check(f"{ALLOWED}", message="may"),)),
+    "permissions": Row((check(f"{ALLOWED}", message="may"),)),
     "permissions of a ServiceAccount": Row(
         (check("authorizer.serviceAccount('$', 'default').group('').resource('configmaps').check('get').allowed()"),)
     ),
@@ -268,17 +270,17 @@ ROWS: dict[str, Row] = {
 }
 
 
-def _written(manifest: Any, namespace: str) -> Any:
+def _with_namespace(manifest: Any, namespace: str) -> Any:
     """The manifest with the namespace's name in place of `$`."""
     if isinstance(manifest, str):
         return manifest.replace("$", namespace)
     if isinstance(manifest, list | tuple):
-        return [_written(each, namespace) for each in manifest]
-    return {key: _written(each, namespace) for key, each in manifest.items()} if isinstance(manifest, dict) else manifest
+        return [_with_namespace(each, namespace) for each in manifest]
+    return {key: _with_namespace(each, namespace) for key, each in manifest.items()} if isinstance(manifest, dict) else manifest
 
 
 @dataclass(frozen=True, slots=True)
-class Ground:
+class Installed:
     """The policies of all rows, on a server and in the embedded engine. Each is bound to the objects with its label."""
 
     api: Api
@@ -299,15 +301,15 @@ class Ground:
 
 
 @pytest.fixture(scope="module")
-def ground(admin: Api) -> Iterator[Ground]:
-    """Write all policies at once: the real server takes a second to see them."""
+def installed(admin: Api) -> Iterator[Installed]:
+    """Create all policies at once, because the real server takes a second to load them."""
     namespace, prefix = fresh("policies"), fresh("row")
     stored = admin.create(ref("v1", "Namespace", namespace)).expect(201).body
     eventually(lambda: admin.get(ref("v1", "ConfigMap", "kube-root-ca.crt", namespace)).status == 200)
     store = Store()
     store.put(StoreKey("namespaces", "", namespace), stored)
-    ground = Ground(admin, namespace, prefix, Policies(store, _served, RbacAuthorizer(store)), store)
-    made = [manifest for name, row in ROWS.items() for manifest in _manifests(ground, name, row)]
+    installed = Installed(admin, namespace, prefix, Policies(store, _served, RbacAuthorizer(store)), store)
+    made = [manifest for name, row in ROWS.items() for manifest in _manifests(installed, name, row)]
     for manifest in made:
         body = admin.create(manifest).expect(201).body
         plural = POLICIES if manifest["kind"] == "ValidatingAdmissionPolicy" else BINDINGS
@@ -325,7 +327,7 @@ def ground(admin: Api) -> Iterator[Ground]:
         store.put(
             StoreKey("configmaps", metadata["namespace"], metadata["name"]), {"apiVersion": "v1", "kind": "ConfigMap"} | each
         )
-    yield ground
+    yield installed
     for manifest in reversed(made):
         admin.delete(manifest).expect(200, 404)
     admin.delete(ref("v1", "Namespace", namespace)).expect(200, 202)
@@ -335,78 +337,80 @@ def _served(group: str, version: str, kind: str) -> Served | None:
     return SERVED if (group, version, kind) == ("", "v1", "ConfigMap") else None
 
 
-def _manifests(ground: Ground, name: str, row: Row) -> tuple[Manifest, Manifest]:
-    title = ground.title(name)
+def _manifests(installed: Installed, name: str, row: Row) -> tuple[Manifest, Manifest]:
+    title = installed.title(name)
     constraints = {
         "resourceRules": rules(operations="CREATE UPDATE DELETE"),
         "objectSelector": {"matchLabels": {ROW: title}},
         **row.constraints,
     }
     policy = ref(API, "ValidatingAdmissionPolicy", title) | {
-        "spec": _written({"matchConstraints": constraints, "validations": row.validations, **row.spec}, ground.namespace)
+        "spec": _with_namespace(
+            {"matchConstraints": constraints, "validations": row.validations, **row.spec}, installed.namespace
+        )
     }
     binding = ref(API, "ValidatingAdmissionPolicyBinding", title) | {
-        "spec": _written({"policyName": title, "validationActions": ["Deny"], **row.binding}, ground.namespace)
+        "spec": _with_namespace({"policyName": title, "validationActions": ["Deny"], **row.binding}, installed.namespace)
     }
     return policy, binding
 
 
 @pytest.mark.parametrize("name", ROWS)
-def test_policy_gives_the_same_response_on_both_servers(ground: Ground, name: str) -> None:
+def test_policy_gives_the_same_response_on_both_servers(installed: Installed, name: str) -> None:
     row = ROWS[name]
     old = None
     subject = "subject"
     if row.operation != Operation.CREATE:
-        subject = f"{ground.title(name)}-subject"
-        old = _prepared(ground, name, row, subject)
-    new = None if row.operation == Operation.DELETE else ground.subject(name, subject, row.new)
-    ours = _ours(ground, row, subject, old, new)
+        subject = f"{installed.title(name)}-subject"
+        old = _create_old_object(installed, name, row, subject)
+    new = None if row.operation == Operation.DELETE else installed.subject(name, subject, row.new)
+    expected = _engine_response(installed, row, subject, old, new)
 
     def same() -> bool:
-        assert _theirs(ground, row, subject, new) == ours
+        assert _server_response(installed, row, subject, new) == expected
         return True
 
-    eventually(same, PATIENCE)
+    eventually(same, TIMEOUT)
 
 
-def _prepared(ground: Ground, name: str, row: Row, subject: str) -> Manifest:
-    """Store the row's object with its label before the policy is bound, because the policy may refuse it."""
-    ground.api.create(ref("v1", "ConfigMap", subject, ground.namespace) | {"data": {"a": "a"}}).expect(201)
-    binding = ref(API, "ValidatingAdmissionPolicyBinding", ground.title(name))
-    spec = ground.api.get(binding).expect(200).body["spec"]
-    ground.api.delete(binding).expect(200)
-    labelled = ground.subject(name, subject, row.old)
+def _create_old_object(installed: Installed, name: str, row: Row, subject: str) -> Manifest:
+    """Label the row's object while its binding is deleted, because the policy may refuse that update."""
+    installed.api.create(ref("v1", "ConfigMap", subject, installed.namespace) | {"data": {"a": "a"}}).expect(201)
+    binding = ref(API, "ValidatingAdmissionPolicyBinding", installed.title(name))
+    spec = installed.api.get(binding).expect(200).body["spec"]
+    installed.api.delete(binding).expect(200)
+    labelled = installed.subject(name, subject, row.old)
 
     def stored() -> Manifest:
-        answer = ground.api.replace(labelled)
+        answer = installed.api.replace(labelled)
         assert answer.status == 200
         body: Manifest = answer.body
         return body
 
     old = eventually(stored, 8)
-    ground.api.create(binding | {"spec": spec}).expect(201)
+    installed.api.create(binding | {"spec": spec}).expect(201)
     return old
 
 
-def _theirs(ground: Ground, row: Row, subject: str, new: Manifest | None) -> Manifest:
+def _server_response(installed: Installed, row: Row, subject: str, new: Manifest | None) -> Manifest:
     match row.operation:
         case Operation.CREATE:
-            answer = ground.api.create(new or {}, dryRun="All")
+            answer = installed.api.create(new or {}, dryRun="All")
         case Operation.UPDATE:
-            answer = ground.api.replace(new or {}, dryRun="All")
+            answer = installed.api.replace(new or {}, dryRun="All")
         case _:
-            answer = ground.api.delete(ref("v1", "ConfigMap", subject, ground.namespace), dryRun="All")
-    return _said(answer)
+            answer = installed.api.delete(ref("v1", "ConfigMap", subject, installed.namespace), dryRun="All")
+    return _summary(answer)
 
 
-def _said(answer: Reply) -> Manifest:
+def _summary(answer: Reply) -> Manifest:
     warnings = [part.split('"')[1] for part in answer.headers.get("warning", "").split(", 299") if '"' in part]
     if answer.status < 400:
         return {"passes": True, "warnings": warnings}
     return {key: answer.body.get(key) for key in ("code", "reason", "message", "details")}
 
 
-def _ours(ground: Ground, row: Row, subject: str, old: Manifest | None, new: Manifest | None) -> Manifest:
+def _engine_response(installed: Installed, row: Row, subject: str, old: Manifest | None, new: Manifest | None) -> Manifest:
     options = {Operation.CREATE: "CreateOptions", Operation.UPDATE: "UpdateOptions"}.get(row.operation, "DeleteOptions")
     request = AdmissionRequest(
         operation=row.operation,
@@ -416,12 +420,12 @@ def _ours(ground: Ground, row: Row, subject: str, old: Manifest | None, new: Man
         object=new,
         old=old,
         name=subject,
-        namespace=ground.namespace,
+        namespace=installed.namespace,
         options={"kind": options, "apiVersion": "meta.k8s.io/v1", "dryRun": ["All"]},
         dry_run=True,
     )
     try:
-        warnings = ground.engine.admit(request)
+        warnings = installed.engine.admit(request)
     except StatusError as error:
         status = error.manifest()
         return {key: status.get(key) for key in ("code", "reason", "message", "details")}
@@ -522,10 +526,10 @@ def test_invalid_policy_is_refused_with_the_same_causes(api: Api, manifest: Mani
     """The messages of the CEL compiler are not compared here."""
     answer = api.create(manifest, dryRun="All")
     judged = check_policy(manifest) if manifest["kind"] == "ValidatingAdmissionPolicy" else check_binding(manifest)
-    ours = [_cause(cause.manifest()) for cause in judged]
+    expected = [_cause(cause.manifest()) for cause in judged]
     theirs = [_cause(cause) for cause in answer.causes] if answer.status == 422 else []
-    assert ours == theirs
-    assert answer.status == (422 if ours else 201)
+    assert expected == theirs
+    assert answer.status == (422 if expected else 201)
 
 
 def _cause(cause: Manifest) -> Manifest:

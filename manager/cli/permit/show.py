@@ -46,7 +46,7 @@ def list_(
 
     A permit must match all filters. Below the table, standard error says why a permit is not ready.
 
-    Without a cluster-wide binding, -A with --mine or --to-review reads the namespaces that it can, and names them.
+    If you may not list permits cluster-wide, -A with --mine or --to-review reads the namespaces that you have access to.
 
     \b
     Examples:
@@ -87,7 +87,7 @@ def list_(
 
 
 async def _list_readable(connection: Session) -> tuple[list[Manifest], str]:
-    """The permits that the user may list. If those are not all, a warning and the second result name the namespaces."""
+    """Return the permits that the user may list. If only some namespaces are readable, also warn and return their names."""
     from manager.cli.permit import client
 
     found = await client.readable_permits(connection)

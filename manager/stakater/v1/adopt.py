@@ -18,7 +18,7 @@ from manager.reconcile.context import ReconcileContext
 from manager.reconcile.state import ParentState
 from policy.account import account
 from policy.ssa.ownership import controller_of
-from policy.stakater.frozen import forsaken, of_original
+from policy.stakater.frozen import deployed_by_template_operator, deselected
 from policy.tenancy import select
 
 log = structlog.get_logger("copyhold")
@@ -36,12 +36,12 @@ async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
     so that the status keeps the namespaces that must still be searched.
     """
     parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
-    deployed = of_original(parent)
+    deployed = deployed_by_template_operator(parent)
     if not deployed:
         return
     intent = parent.intent()
     units = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units.keys()
-    left = forsaken(deployed, units, plan_ctx.tenancy.namespaces)
+    left = deselected(deployed, units, plan_ctx.tenancy.namespaces)
     if not left:
         return
     identity = account(intent, parent.namespace, plan_ctx.accounts)

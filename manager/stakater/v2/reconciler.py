@@ -63,7 +63,7 @@ from policy.withheld import withhold
 log = structlog.get_logger("copyhold")
 
 SLOW_RETRY_DELAY = 60.0
-"""Seconds until an error that seems to need an edit is retried. An edit of a schema or a policy causes no event."""
+"""Seconds until a permanent error is retried. Its fix may be an edit of a schema or a policy, which triggers no reconcile."""
 
 SILENT_ATTEMPTS = 3
 """The number of attempts with a temporary error before the status reports it."""
@@ -257,9 +257,9 @@ class _Reconcile:
             self.state.put(key, None)
 
     def _follow_parameters(self, made: RenderedInstance) -> tuple[str, ...] | None:
-        """The sources of parameters that cannot be watched, or None if there are no sources. A new permission causes no event."""
+        """Return the parameter sources that cannot be watched, or None if no parameter has a source."""
         if any(each.fallback == FallbackReason.ACCESS_DENIED for each in made.parameters):
-            self.result.requeue_after(WHOLE, FORBIDDEN_CAP)
+            self.result.requeue_after(WHOLE, FORBIDDEN_CAP)  # no watch reports that the permission was granted
         if not any(each.source for each in made.parameters):
             return None
         return self.ctx.scheduler.unwatched_sources(self.state.last_plan.sources)
@@ -287,7 +287,7 @@ class _Reconcile:
         return library(self.ctx.scheduler.plan_context(self.state.parent)).templates(instance.template) or {}
 
     def _schedule_retry(self, problems: Iterable[Problem], *, stubborn: bool = False) -> int:
-        """Returns the number of earlier failures. With `stubborn`, errors that seem to need an edit are retried too."""
+        """Schedule a retry, and return the number of earlier failures. `stubborn` also retries permanent errors."""
         attempt = self.state.retries.failed(WHOLE)
         for problem in problems:
             pause = RETRY.get(problem.reason)

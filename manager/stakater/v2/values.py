@@ -88,7 +88,7 @@ class ValueReader:
         return value_of_object(source, await self._one(resource, namespace, source.name))
 
     async def _namespaces(self, source: ObjectRef) -> list[str]:
-        """Only a named ServiceAccount needs the permission to list namespaces. That limits what the instance can see."""
+        """List the selected namespaces as the ServiceAccount that the instance names, or else as the controller."""
         query = Source(NAMESPACES, "", "", str(source.namespaces))
         if self.named:
             return selected(source, await self.inputs.read(query))

@@ -61,7 +61,7 @@ def test_a_field_is_explained_from_files(files: str) -> None:
         "  parent      TemplateInstance build/limits: would create it",
         "    from      Template limits manifests[0]",
         "    written   manifests[0].data.cpu: ${CPU}",
-        "    parameter CPU (set by the instance) reaches it",
+        "    parameter CPU (set by the instance) affects it",
         "    parameter NAME (the value of Template limits) decides its name, or whether it is created",
     ]
 
@@ -73,7 +73,7 @@ def test_missing_object_is_explained_by_the_parent_that_would_create_it(files: s
         "ConfigMap other/limits (does not exist)",
         "  parent      ClusterTemplateInstance limits: would create it",
         "    from      Template limits manifests[0]",
-        "    parameter CPU (the value of Template limits) reaches it: .data.cpu",
+        "    parameter CPU (the value of Template limits) affects it: .data.cpu",
         "    parameter NAME (the value of Template limits) decides its name, or whether it is created",
     ]
 

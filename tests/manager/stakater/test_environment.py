@@ -50,7 +50,7 @@ OLD_KINDS = ("Template", "TemplateInstance", "TemplateGroupInstance")
         ),
     ],
 )
-def test_a_container_runs_what_its_variables_name(
+def test_environment_variables_select_the_api_groups_and_kinds(
     environment: str, families: set[Family], wanted: set[object], keeps: bool
 ) -> None:
     found = switches(dict(pair.split("=") for pair in environment.split()))

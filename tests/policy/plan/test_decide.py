@@ -40,19 +40,19 @@ LINGERING = live(INSTANCE_HOLD, terminating=True, finalizers=(OUTPUT_FINALIZER,)
 FALSE = "yes, condition false | any | any"
 ABSENT = "yes | no | -"
 FOREIGN = "yes | yes | no"
-OURS = "yes | yes | yes"
+MANAGED = "yes | yes | yes"
 ORPHAN = "no, Orphan | yes | yes"
 CREATED = "no | yes | yes, created"
 WAS_ADOPTED = "no | yes | yes, adopted"
 REPLACED = "no | yes | not any more"
 GONE = "no | no | -"
 UNKNOWN = "not known | any | any"
-ANOTHERS = "yes | yes | by the shared manager, for another living parent"
-GOING = "any | going, and our finalizer holds it | yes"
+ANOTHERS = "yes | yes | by another existing parent with the same field manager"
+FINALIZING = "any | terminating, with this parent's finalizer | yes"
 KEPT = "no | yes, with an annotation that keeps it | yes, by a v2 instance"
-LEFT_TO_OTHERS = "no | going, and only other finalizers block it | yes, by a v2 instance"
+LEFT_TO_OTHERS = "no | terminating, with other finalizers only | yes, by a v2 instance"
 RESTORED = "yes | yes | restored"
-INHERITED = "yes | yes | applied by the Capsule replication that it succeeds"
+INHERITED = "yes | yes | by the Capsule replication that this parent replaces"
 TAKING = "yes, TakeOver | yes | no, or adopted"
 EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
@@ -172,7 +172,7 @@ ROWS = [
         owner=HEIR,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE, record(WANT)),
         Verb.APPLY,
         Reason.CHANGED,
@@ -339,7 +339,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE, record(WANT)),
         Verb.SKIP,
         Reason.UNCHANGED,
@@ -347,7 +347,7 @@ ROWS = [
         id="nothing changed",
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE, record(WANT, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
@@ -356,7 +356,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, live(hold(fields="other")), record(WANT)),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -365,7 +365,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, THEIRS, record(WANT)),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -374,7 +374,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE),
         Verb.APPLY,
         Reason.CHANGED,
@@ -383,7 +383,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE, record(WANT, uid="", pending=True, created=False)),
         Verb.APPLY,
         Reason.CHANGED,
@@ -392,7 +392,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(creation="Merge"), ADOPTED, record(WANT, created=False, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
@@ -401,7 +401,7 @@ ROWS = [
         created=False,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, ADOPTED, record(WANT)),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -410,7 +410,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE), message="m")),
         Verb.CONFLICT,
         Reason.FIELD_TAKEN,
@@ -418,7 +418,7 @@ ROWS = [
         id="field taken, nothing new",
     ),
     row(
-        OURS,
+        MANAGED,
         item(
             WANT, live(hold(), version="11"), record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))
         ),
@@ -429,7 +429,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(force=True), MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -438,7 +438,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(body={"data": {"b": "2"}}), MINE, record(WANT, reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))),
         Verb.APPLY,
         Reason.CHANGED,
@@ -447,7 +447,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, live(hold(), terminating=True), record(WANT)),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -455,7 +455,7 @@ ROWS = [
         id="the object is terminating",
     ),
     row(
-        OURS,
+        MANAGED,
         item(WANT, MINE, record(WANT, payload="old"), namespace_terminating=True),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -635,7 +635,7 @@ ROWS = [
         created=True,
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(write_options=WriteOptions(repair=False)), MINE, record(WANT, fields="x")),
         Verb.SKIP,
         Reason.UNCHANGED,
@@ -643,7 +643,7 @@ ROWS = [
         id="drifted, repair disabled",
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(write_options=WriteOptions(repair=False)), THEIRS, record(WANT)),
         Verb.SKIP,
         Reason.UNCHANGED,
@@ -651,7 +651,7 @@ ROWS = [
         id="all fields taken, repair disabled",
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(write_options=WriteOptions(repair=False)), MINE, record(WANT, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
@@ -667,7 +667,7 @@ ROWS = [
         id="deleted, repair disabled",
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=conflict_basis(want(), MINE))),
         Verb.CONFLICT,
         Reason.CONTROLLER_TAKEN,
@@ -675,7 +675,7 @@ ROWS = [
         id="another controller owns it",
     ),
     row(
-        OURS,
+        MANAGED,
         item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=conflict_basis(want(), live(version="9")))),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -730,7 +730,7 @@ ROWS = [
     ),
     *(
         row(
-            GOING,
+            FINALIZING,
             given_,
             Verb.REMOVE,
             Reason.TERMINATING,
@@ -747,7 +747,7 @@ ROWS = [
         }.items()
     ),
     row(
-        OURS,
+        MANAGED,
         item(INSTANCE_WANT, replace(LINGERING, finalizers=("example.com/keep",)), record(INSTANCE_WANT)),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -781,7 +781,13 @@ ROWS = [
                 Reason.INVALID_DELETION_POLICY,
                 "an unknown policy deletes nothing",
             ),
-            (GOING, replace(LINGERING, retention=Retention.KEEP), Verb.REMOVE, Reason.TERMINATING, "a deletion cannot be undone"),
+            (
+                FINALIZING,
+                replace(LINGERING, retention=Retention.KEEP),
+                Verb.REMOVE,
+                Reason.TERMINATING,
+                "a deletion cannot be undone",
+            ),
             (
                 LEFT_TO_OTHERS,
                 replace(LINGERING, finalizers=("example.com/hold",)),
@@ -904,7 +910,7 @@ def _proven(of: Item) -> bool:
     return of.live is not None and of.live.held_by(OWNER.manager) is not None
 
 
-def _ours(of: Item) -> bool:
+def _is_managed(of: Item) -> bool:
     answered = of.record is not None and of.live is not None and bool(of.record.uid) and of.record.uid == of.live.uid
     return _proven(of) or answered
 
@@ -922,7 +928,7 @@ def test_only_an_unshared_created_target_is_removed(of: Item) -> None:
     remembered = of.record is not None and of.live is not None and of.record.uid == of.live.uid and of.record.created
     assert of.desired is None
     assert of.known
-    assert _ours(of)
+    assert _is_managed(of)
     assert not of.held
     assert remembered or (mine is not None and mine.mark == "created")
     assert of.record is None or of.record.policy.deletion is Deletion.REMOVE
@@ -930,7 +936,7 @@ def test_only_an_unshared_created_target_is_removed(of: Item) -> None:
 
 @given(items())
 def test_only_a_managed_object_is_removed_released_or_orphaned(of: Item) -> None:
-    assert decide(of, OWNER).verb not in PRUNES or (_ours(of) and of.desired is None and of.known)
+    assert decide(of, OWNER).verb not in PRUNES or (_is_managed(of) and of.desired is None and of.known)
 
 
 @given(items())
@@ -943,7 +949,7 @@ def test_nothing_is_created_over_a_live_object(of: Item) -> None:
 @given(items())
 def test_unmanaged_object_is_written_only_if_the_policy_allows_it(of: Item) -> None:
     decision = decide(of, OWNER)
-    if decision.writes and of.live is not None and not _ours(of):
+    if decision.writes and of.live is not None and not _is_managed(of):
         assert of.desired is not None
         creation = of.desired.policy.creation
         assert of.kin or creation is Creation.MERGE or (creation is Creation.TAKE_OVER and not of.held)

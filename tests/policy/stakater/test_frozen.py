@@ -8,7 +8,7 @@ from apis.intent import Family, Group, Instance, Intent, Scope, ScopeKind
 from apis.kind import Parent, find
 from apis.meta import Manifest, Ref
 from apis.stakater import LEGACY, V1, V2
-from policy.stakater.frozen import forsaken, frozen_namespaces, of_original
+from policy.stakater.frozen import deployed_by_template_operator, deselected, frozen_namespaces
 from tests.support.build import parent as native
 
 DEPLOYED = {"status": "Deployed"}
@@ -105,11 +105,11 @@ def test_deselected_namespace_deployed_by_template_operator_needs_cleanup() -> N
     entries = {"left": DEPLOYED, "selected": DEPLOYED, "ours": ours, "failed": FAILED, "gone": DEPLOYED, "ending": DEPLOYED}
     spaces: dict[str, Manifest] = {name: {"metadata": {"name": name}} for name in entries if name != "gone"}
     spaces["ending"]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
-    deployed = of_original(parent(V1, "ClusterTemplateInstance", {"deployedNamespaces": entries}))
+    deployed = deployed_by_template_operator(parent(V1, "ClusterTemplateInstance", {"deployedNamespaces": entries}))
     assert deployed == {"left", "selected", "gone", "ending"}
-    assert forsaken(deployed, {"selected"}, spaces) == ["left"]
+    assert deselected(deployed, {"selected"}, spaces) == ["left"]
 
 
 @pytest.mark.parametrize("status", [None, {"deployedNamespaces": {"solar-dev": DEPLOYED}}])
 def test_namespaced_instance_has_no_deselected_namespaces(status: Manifest | None) -> None:
-    assert of_original(parent(V1, "TemplateInstance", status)) == frozenset()
+    assert deployed_by_template_operator(parent(V1, "TemplateInstance", status)) == frozenset()
