@@ -22,6 +22,7 @@ _ABBREVIATION: Final = re.compile(
     r"|[A-Z]{3,4}T(?![A-Z])|WITA(?![A-Z])|[A-Z]{3}(?![A-Z]))"
 )
 _FRACTION: Final = re.compile(r"[.,][0-9]+")
+_FIRST_DIGIT: Final = "[0-9+-]"  # in a short year and a fixed fraction, Go also accepts a sign
 
 
 class Unread(ValueError):
@@ -132,7 +133,9 @@ def _take(reading: _Reading, element: str, following: list[Piece]) -> None:
 
 def _take_fraction(reading: _Reading, element: str) -> None:
     if element[1] == "0":
-        reading.nanos = _nanos(reading.taken(re.compile(f"[.,]{'[0-9]' * (len(element) - 1)}"))[0])
+        reading.nanos = _nanos(reading.taken(re.compile(f"[.,]{_FIRST_DIGIT}[0-9]{{{len(element) - 2}}}"))[0])
+        if reading.nanos < 0:
+            raise _OutOfRange("fractional second")
     elif _FRACTION.match(reading.rest):
         reading.nanos = _nanos(reading.taken(_FRACTION)[0])
 
@@ -168,7 +171,7 @@ def _take_year(reading: _Reading) -> None:
 
 
 def _take_short_year(reading: _Reading) -> None:
-    year = int(reading.taken(re.compile(r"[0-9]{2}"))[0])
+    year = int(reading.taken(re.compile(f"{_FIRST_DIGIT}[0-9]"))[0])
     reading.year = year + (1900 if year >= 69 else 2000)
 
 
