@@ -4,7 +4,6 @@ It never raises for an HTTP status. Check the status explicitly: `api.create(man
 """
 
 import json
-import ssl
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from copy import copy
@@ -14,7 +13,7 @@ from time import monotonic, sleep
 from typing import Any, Self, TypeVar
 from urllib.parse import quote
 
-from tests.support.exchange import Closed, Exchange, lines
+from tests.support.exchange import Closed, Exchange, lines, trusting
 from tests.support.timeouts import scaled
 
 Manifest = dict[str, Any]
@@ -113,8 +112,7 @@ class Api:
         *,
         groups: Sequence[str] = (),
     ) -> None:
-        trust = ssl.create_default_context(cafile=str(ca)) if ca else None
-        self._http = Exchange(url, trust, scaled(30))
+        self._http = Exchange(url, trusting(ca) if ca else None, scaled(30))
         self._resources = _Resources(self._http, token)
         self._token = token
         self._identity = _identity(token, as_user, groups, extra or {})

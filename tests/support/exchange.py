@@ -8,6 +8,7 @@ import ssl
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -44,6 +45,20 @@ class Answer:
         if "json" in self.headers.get("content-type", "") or self.content.startswith(b"{"):
             return json.loads(self.content)
         return self.content.decode(errors="replace")
+
+
+class _TlsSocket(ssl.SSLSocket):
+    """Early releases of Python 3.11 leak the socket if a server that is being killed resets it before the handshake."""
+
+    def __del__(self) -> None:
+        self.close()
+
+
+def trusting(ca: Path) -> ssl.SSLContext:
+    """A client's TLS context for this certificate authority."""
+    context = ssl.create_default_context(cafile=str(ca))
+    context.sslsocket_class = _TlsSocket
+    return context
 
 
 class Exchange:
