@@ -143,18 +143,23 @@ def test_a_stopping_replica_releases_its_shards_and_keeps_serving_the_webhook(pl
     spec = {"resources": [group(config_map("settings"))]}
     parent = ref("copyhold.dev/v1alpha1", "GlobalTenantResource", "a") | {"spec": spec}
     request = {"uid": "1", "operation": "CREATE", "resource": {"resource": "globaltenantresources"}, "object": parent}
-    replica.process.terminate()
-    eventually(lambda: not place.shards(replica))
-    with httpx.Client(verify=trust, trust_env=False, timeout=scaled(10)) as http:
-        answer = http.post(
-            f"https://{replica.told('serving admission')['address']}/parents",
-            json={"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request},
-            extensions={"sni_hostname": f"copyhold-admission.{NAMESPACE}.svc"},
-        )
-    assert (answer.json()["response"]["allowed"], answer.headers["connection"]) == (True, "close")
-    _fails(replica, "running", "stopping")
-    assert replica.metric("copyhold_webhook_requests_total", path="/parents", result="allowed") == 1
+    url, answers = f"https://{replica.told('serving admission')['address']}/parents", []
+
+    def review() -> bool:
+        """The replica stops a few seconds after its last review, so each step of the test sends one."""
+        body = {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request}
+        with httpx.Client(verify=trust, trust_env=False, timeout=scaled(10)) as http:
+            answers.append(http.post(url, json=body, extensions={"sni_hostname": f"copyhold-admission.{NAMESPACE}.svc"}))
+        return answers[-1].json()["response"]["allowed"]
+
     assert replica.metric("copyhold_webhook_certificate_expiry_timestamp_seconds") > 0
+    replica.process.terminate()
+    eventually(lambda: review() and not place.shards(replica))
+    assert review()
+    assert answers[-1].headers["connection"] == "close"
+    _fails(replica, "running", "stopping")
+    assert review()
+    assert replica.metric("copyhold_webhook_requests_total", path="/parents", result="allowed") == len(answers)
     assert replica.process.wait(scaled(20)) == 0
     for kind in ("Mutating", "Validating"):
         place.api.delete(ref("admissionregistration.k8s.io/v1", f"{kind}WebhookConfiguration", "copyhold")).expect(200)

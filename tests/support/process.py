@@ -319,7 +319,8 @@ class Replica:
 
     def probe(self, path: str) -> tuple[int, str]:
         """The status and text of `/healthz`, `/readyz` or `/metrics`."""
-        answer = httpx.get(f"http://{self.address}{path}", trust_env=False, timeout=scaled(10))
+        # Plain HTTP needs no CA bundle, and loading one is slow.
+        answer = httpx.get(f"http://{self.address}{path}", verify=False, trust_env=False, timeout=scaled(10))
         return answer.status_code, answer.text
 
     def ready(self, timeout: float = 40) -> None:
