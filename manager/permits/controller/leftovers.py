@@ -216,6 +216,9 @@ async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: dateti
 
 async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, decision: Decision, owner: Owner) -> None:
     outcome = await execute_one(ExecuteOptions(ctx.cluster, ctx.clock.now, plan_ctx.exists), owner, decision)
+    if isinstance(outcome.problem, Forbidden):
+        remedy = "add the kind to the chart value permits.kinds, or delete the object"
+        raise Forbidden(f"{outcome.problem}: {remedy}") from outcome.problem
     if outcome.problem is not None:
         raise outcome.problem
 
@@ -226,12 +229,9 @@ async def _write(plan_ctx: PlanContext, permit: PermitMarks, write: Callable[[Ow
     Without an origin, the annotation of the ServiceAccount may be older than the admission policy that guards it.
     """
     try:
-        try:
-            await write(Owner(permit.manager, permit.uid, "", temporary=True, itself=True))
-        except Forbidden:
-            if not permit.title or (named := account_of(permit.user)) is None:
-                raise
-            account = resolve_account(named, "", plan_ctx.accounts, "spec.impersonation")
-            await write(Owner(permit.manager, permit.uid, f"{account.namespace}/{account.name}", temporary=True))
-    except Forbidden as problem:
-        raise Forbidden(f"{problem}: add the kind to the chart value permits.kinds, or delete the object") from problem
+        await write(Owner(permit.manager, permit.uid, "", temporary=True, itself=True))
+    except Forbidden:
+        if not permit.title or (named := account_of(permit.user)) is None:
+            raise
+        account = resolve_account(named, "", plan_ctx.accounts, "spec.impersonation")
+        await write(Owner(permit.manager, permit.uid, f"{account.namespace}/{account.name}", temporary=True))

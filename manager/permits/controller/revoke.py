@@ -101,10 +101,13 @@ async def empty(cluster: Cluster, record: Record, owner: Owner) -> None:
     field = _CONTENT.get(key.kind) if key.group == RBAC else None
     if field is None:
         return
-    found = await cluster.get(resource_of(record), key.namespace, key.name, actor=actor)
-    if found is not None and found["metadata"]["uid"] == record.uid and not _is_empty(found, field):
-        patch = _emptying_patch(found, field)
-        await cluster.json_patch(resource_of(record), key.namespace, key.name, patch, actor=actor, proof=proof_for(owner))
+    try:
+        found = await cluster.get(resource_of(record), key.namespace, key.name, actor=actor)
+        if found is not None and found["metadata"]["uid"] == record.uid and not _is_empty(found, field):
+            patch = _emptying_patch(found, field)
+            await cluster.json_patch(resource_of(record), key.namespace, key.name, patch, actor=actor, proof=proof_for(owner))
+    except Forbidden as problem:
+        raise Forbidden(f"{problem}: remove the object's finalizers") from problem
 
 
 def _emptying_patch(found: Manifest, field: str) -> list[Manifest]:

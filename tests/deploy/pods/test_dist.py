@@ -21,6 +21,7 @@ from tests.deploy.pods.workload import (
 )
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.helm import Helm
+from tests.support.rbac import allowed
 
 pytestmark = pytest.mark.soak
 
@@ -108,6 +109,26 @@ def test_a_finalizer_does_not_prolong_access_under_limited_impersonation(cluster
     cluster.copyhold("permit", "expire", "debug", "--namespace", HOME)
 
     eventually(lambda: not api.get(BINDING).expect(200).body.get("subjects"), timeout=30)
+
+
+def test_a_binding_with_a_finalizer_is_emptied_once_its_runner_is_allowed_again(cluster: Cluster, chart: Path) -> None:
+    cluster.install("impersonation.serviceAccounts={*/runner}", chart=chart)
+    api = cluster.api
+    populate(api)
+    api.merge_patch(BINDING, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+    cluster.helm("upgrade", str(chart), "--set=impersonation.limited=true")
+    controller = f"system:serviceaccount:{NAMESPACE}:copyhold"
+    eventually(
+        lambda: not allowed(api, controller, verb="impersonate", resource="serviceaccounts", namespace=HOME, name="runner")
+    )
+
+    cluster.copyhold("permit", "expire", "debug", "--namespace", HOME)
+    permit = ref(VERSION, "ResourcePermit", "debug", HOME)
+    eventually(lambda: reports(api, permit, "False", "remove the object's finalizers"), timeout=30)
+    assert api.get(BINDING).expect(200).body["subjects"]
+
+    cluster.helm("upgrade", str(chart), "--set=impersonation.serviceAccounts={*/runner}")
+    eventually(lambda: not api.get(BINDING).expect(200).body.get("subjects"), timeout=90)
 
 
 def test_the_limited_controller_cannot_point_its_webhooks_at_other_kinds(cluster: Cluster, chart: Path) -> None:

@@ -52,6 +52,14 @@ class Search:
         """Wait until a permit is counted, or is not counted any more."""
         eventually(lambda: (permit["metadata"]["uid"] in self.overdue) is overdue)
 
+    def problem(self, manager: RunningController) -> str:
+        """Wait until the controller fails to revoke a target. Returns the message that it logs."""
+
+        async def logged(controller: Any) -> str:
+            return "".join(target.problem for target in controller.leftovers.targets.values())
+
+        return eventually(lambda: manager.call(logged))
+
 
 @pytest.fixture
 def search(monkeypatch: pytest.MonkeyPatch, permits: Permits) -> Search:
@@ -199,6 +207,24 @@ def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search
 
 
 @pytest.mark.soak
+def test_a_leftover_binding_that_cannot_be_emptied_reports_the_remedy(permits: Permits, search: Search) -> None:
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    account = clerk(permits, {"apiGroups": [RBAC], "resources": ["rolebindings", "clusterroles"], "verbs": ["*"]})
+    permit = given(permits, permits.template("viewer", group(binding(permits)), impersonation={"name": account.name}))
+    stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+    force_away(permits, manager, permit)
+    user = f"system:serviceaccount:{permits.home}:{account.name}"
+    strip(permits, user)
+    eventually(lambda: not allowed(stage.api, user, verb="get", group=RBAC, resource="rolebindings", namespace=permits.home))
+    manager.wrap = without_bind
+    search.start(manager)
+    assert search.problem(manager).endswith(": remove the object's finalizers")
+    stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": None}}).expect(200)
+    search.counts(permit, overdue=False)
+
+
+@pytest.mark.soak
 def test_a_leftover_that_cannot_be_deleted_stays_overdue(permits: Permits, search: Search) -> None:
     stage = permits.stage
     manager, account = stage.manager(permits=True), clerk(permits)
@@ -209,6 +235,7 @@ def test_a_leftover_that_cannot_be_deleted_stays_overdue(permits: Permits, searc
     path = f"/api/v1/namespaces/{permits.home}/configmaps/temporary"
     eventually(lambda: manager.sent.count(Sent("DELETE", path, 403)) >= 2)
     assert permit["metadata"]["uid"] in search.overdue
+    assert search.problem(manager).endswith(": add the kind to the chart value permits.kinds, or delete the object")
 
 
 @pytest.mark.soak
