@@ -525,10 +525,10 @@ WRONG: dict[str, Manifest] = {
 def test_invalid_policy_is_refused_with_the_same_causes(api: Api, manifest: Manifest) -> None:
     """The messages of the CEL compiler are not compared here."""
     answer = api.create(manifest, dryRun="All")
-    judged = check_policy(manifest) if manifest["kind"] == "ValidatingAdmissionPolicy" else check_binding(manifest)
-    expected = [_cause(cause.manifest()) for cause in judged]
-    theirs = [_cause(cause) for cause in answer.causes] if answer.status == 422 else []
-    assert expected == theirs
+    causes = check_policy(manifest) if manifest["kind"] == "ValidatingAdmissionPolicy" else check_binding(manifest)
+    actual = [_cause(cause.manifest()) for cause in causes]
+    expected = [_cause(cause) for cause in answer.causes] if answer.status == 422 else []
+    assert actual == expected
     assert answer.status == (422 if expected else 201)
 
 

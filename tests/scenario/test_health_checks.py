@@ -152,7 +152,6 @@ def test_a_stopping_replica_releases_its_shards_and_keeps_serving_the_webhook(pl
             answers.append(http.post(url, json=body, extensions={"sni_hostname": f"copyhold-admission.{NAMESPACE}.svc"}))
         return answers[-1].json()["response"]["allowed"]
 
-    assert replica.metric("copyhold_webhook_certificate_expiry_timestamp_seconds") > 0
     replica.process.terminate()
     eventually(lambda: review() and not place.shards(replica))
     assert review()
@@ -160,6 +159,8 @@ def test_a_stopping_replica_releases_its_shards_and_keeps_serving_the_webhook(pl
     _fails(replica, "running", "stopping")
     assert review()
     assert replica.metric("copyhold_webhook_requests_total", path="/parents", result="allowed") == len(answers)
+    assert review()
+    assert replica.metric("copyhold_webhook_certificate_expiry_timestamp_seconds") > 0
     assert replica.process.wait(scaled(20)) == 0
     for kind in ("Mutating", "Validating"):
         place.api.delete(ref("admissionregistration.k8s.io/v1", f"{kind}WebhookConfiguration", "copyhold")).expect(200)
