@@ -9,6 +9,7 @@ from typing import Any
 
 import httpx
 from aiohttp import ClientSession, TCPConnector, web
+from aiohttp.connector import Connection
 from aiohttp.test_utils import TestServer
 from anyio.from_thread import start_blocking_portal
 
@@ -35,6 +36,27 @@ class Clock:
     def __call__(self) -> float:
         """Seconds since 1970."""
         return time.time() + self.ahead
+
+
+class _AbortingConnector(TCPConnector):
+    """Aborts every connection when it closes.
+
+    After a cancelled watch, aiohttp waits for the server to end TLS. A busy server may do that after the event loop has ended.
+    """
+
+    def __init__(self, **options: Any) -> None:
+        super().__init__(**options)
+        self._transports: set[Any] = set()
+
+    async def connect(self, *args: Any, **options: Any) -> Connection:
+        connection = await super().connect(*args, **options)
+        self._transports.add(connection.transport)
+        return connection
+
+    async def close(self, **options: Any) -> None:
+        for transport in self._transports - {None}:
+            transport.abort()
+        await super().close(**options)
 
 
 @dataclass
@@ -118,7 +140,7 @@ async def _serving(access: Access, origin: Callable[[int], str], limit: int, cli
     async with AsyncExitStack() as stack:
         clock, now, app = Clock(), datetime.now(UTC), web.Application()
         provider = await stack.enter_async_context(providing(clock))
-        upstream = ClientSession(connector=TCPConnector(ssl=client_context(access.ca.read_text())))
+        upstream = ClientSession(connector=_AbortingConnector(ssl=client_context(access.ca.read_text())))
         gateway = Gateway(access, provider, await stack.enter_async_context(upstream))
         app.router.add_route("*", "/{path:.*}", gateway.respond)
         ca = pki.authority("tests", now, timedelta(days=1))
