@@ -11,7 +11,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from tests.compatibility import surface
+from tests.compatibility.changes.record import record_changes
 from tests.compatibility.features.record import record_features
+from tests.compatibility.generated.record import record_generated
 from tests.compatibility.outputs.commands import json_keys
 from tests.compatibility.record_data import record_data
 from tests.compatibility.recordings import HERE, ROOT, numbers
@@ -45,6 +47,8 @@ def main(version: str) -> None:
         shutil.copy(ROOT / "deploy/chart/values.yaml", folder)
         record_data(folder / "data.tar.xz")
         record_features(folder / "features.tar.xz")
+        record_changes(folder / "changes.tar.xz")
+        record_generated(folder / "generated.tar.xz")
         shutil.copytree(folder, target)
 
 

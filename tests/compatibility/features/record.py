@@ -43,7 +43,7 @@ def reconcile(kubeconfig: Path, manifest: Manifest) -> copyhold.Result:
     return asyncio.run(call())
 
 
-def change(api: Api, parent: Manifest, version: str, *others: Manifest, **rollout: str) -> None:
+def change(api: Api, parent: Manifest, version: str, *others: Manifest, **rollout: object) -> None:
     """Roll out a version of the ConfigMap that has the parent's name. It is unhealthy while it has the key `broken`."""
     policy = {"readyExpr": "!has(object.data.broken)", "protect": False}
     resources = [group(config_map(parent["metadata"]["name"], {"v": version}), *others, policy=policy)]
