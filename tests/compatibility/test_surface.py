@@ -55,7 +55,15 @@ def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> 
 
 @pytest.mark.parametrize(
     ("file", "lines"),
-    [("0.1.0/surface.txt", 3759), ("0.2.0/surface.txt", 1653), ("0.2.0/vocabulary.txt", 328), ("0.2.0/json.txt", 754)],
+    [
+        ("0.1.0/surface.txt", 3759),
+        ("0.2.0/surface.txt", 1653),
+        ("0.2.0/vocabulary.txt", 328),
+        ("0.2.0/json.txt", 754),
+        ("0.3.0/surface.txt", 1912),
+        ("0.3.0/vocabulary.txt", 367),
+        ("0.3.0/json.txt", 777),
+    ],
 )
 def test_released_list_cannot_be_shortened(file: str, lines: int) -> None:
     assert len((HERE / "releases" / file).read_text().splitlines()) == lines
