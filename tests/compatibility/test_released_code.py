@@ -28,6 +28,7 @@ from tests.support.v2 import conditions, config, message
 pytestmark = pytest.mark.soak
 
 FIRST, SECOND = "9dc2ae4", "7e1067e"
+THIRD = "8806eb9"
 VIEWER = ref(VERSION, "ResourcePermitTemplate", "viewer", NAMESPACE)
 OBJECTS = {each["metadata"]["name"]: each for each in yaml.safe_load_all((HERE / "upgrade.yaml").read_text())}
 
@@ -71,7 +72,7 @@ class Site:
         self.stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": None}}).expect(200)
 
 
-@pytest.fixture(params=[FIRST, SECOND])
+@pytest.fixture(params=[FIRST, SECOND, THIRD])
 def site(request: pytest.FixtureRequest, server: Access, tmp_path: Path) -> Iterator[Site]:
     """A site for each release."""
     words = ["git", "archive", f"--prefix={request.param}/", request.param, "apis", "policy", "manager", "deploy"]
@@ -108,6 +109,7 @@ def _fill(site: Site) -> None:
         stage.becomes(OBJECTS["departed"], lambda live: not live["status"]["size"])
 
 
+@pytest.mark.parametrize("site", [FIRST, SECOND], indirect=True)
 def test_upgrade_neither_deletes_targets_nor_widens_a_scope_until_an_edit(site: Site) -> None:
     stage, first = site.stage, site.release.name == FIRST
     with site.running(site.release):

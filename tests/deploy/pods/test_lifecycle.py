@@ -25,8 +25,8 @@ from tests.support.required_programs import found
 
 pytestmark = pytest.mark.soak
 
-RELEASED = "7e1067e"
-"""The commit of release 0.2.0."""
+RELEASED = {"0.2.0": "7e1067e", "0.3.0": "8806eb9"}
+"""The commit of each release."""
 
 
 def contents(api: Api) -> list[Manifest]:
@@ -44,10 +44,11 @@ def test_installed_pods_manage_targets_and_permits_with_only_the_charts_permissi
     assert cluster.exit_codes() == []
 
 
+@pytest.mark.parametrize("release", RELEASED)
 def test_upgrade_and_rollback_keep_all_objects_and_the_permit(
-    cluster: Cluster, image: Image, pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory
+    release: str, cluster: Cluster, image: Image, pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    source = found(pytestconfig, lambda: checkout(RELEASED, tmp_path_factory.mktemp("released")))
+    source = found(pytestconfig, lambda: checkout(RELEASED[release], tmp_path_factory.mktemp("released")))
     released = Image(source, tmp_path_factory.mktemp("image"))
     released.build()
     cluster.kubelet.load(released)
