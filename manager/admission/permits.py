@@ -32,7 +32,7 @@ from apis.copyhold import globalresourcepermittemplate, resourcepermit
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.kind import Kind
 from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
-from manager.admission.policies import NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
+from manager.admission.policies import MAY_DELETE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from policy.permits.schedule import UNDECIDED
 
 PLURAL = "resourcepermits"
@@ -82,7 +82,7 @@ def deletion() -> AdmissionPolicy:
             "keepUntil": "oldObject.?status.?keepUntil.orValue('')",
             "undecided": f"variables.phase in {_list(_FREE)}",
             "ended": f"variables.phase == '{Phase.EXPIRED}' || variables.phase == '{Phase.DENIED}' && variables.keepUntil != ''",
-            "exempt": f"{_MAY_DELETE} || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))",
+            "exempt": f"{MAY_DELETE_RECORDS} || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))",
         },
         validations=(
             Validation(
@@ -168,7 +168,7 @@ def _account(name: str, kind: Kind, variables: dict[str, str], message: str, rem
         variables=variables,
         validations=(
             Validation(
-                expression=f"!variables.acts || {ending} || {_MAY_DELETE}",
+                expression=f"!variables.acts || {ending} || {MAY_DELETE_RECORDS}",
                 message=message,
                 explain=(
                     "'ServiceAccount ' + oldObject.metadata.namespace + '/' + oldObject.metadata.name + ' is used by '"
@@ -201,7 +201,6 @@ def _equal_except(new: str, old: str, but: Sequence[str]) -> str:
     )
 
 
-_MAY_DELETE = f"authorizer.group('{GROUP}').resource('records').check('delete').allowed()"
 _BY_REQUESTER = "oldObject.spec.?requester.?name.orValue(request.userInfo.username) == request.userInfo.username"
 
 _VARIABLES = {
@@ -252,7 +251,7 @@ _OWNERS = Validation(
 _FINALIZER = Validation(
     expression=(
         f"request.operation == 'CREATE' || !('{FINALIZER}' in oldObject.metadata.?finalizers.orValue([]))"
-        f" || '{FINALIZER}' in object.metadata.?finalizers.orValue([]) || {is_manager('object')} || {_MAY_DELETE}"
+        f" || '{FINALIZER}' in object.metadata.?finalizers.orValue([]) || {is_manager('object')} || {MAY_DELETE_RECORDS}"
     ),
     message=f"only Copyhold can remove the finalizer {FINALIZER} from a ResourcePermit",
     explain=(

@@ -29,6 +29,9 @@ IS_MANAGER = f"(has(request.userInfo.extra) && '{PARENT_EXTRA}' in request.userI
 MAY_WRITE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('update').allowed()"
 """CEL: the user may write inventories, cluster-wide, and can therefore assign any object to any parent."""
 
+MAY_DELETE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('delete').allowed()"
+"""CEL: the user may delete any permit."""
+
 
 @dataclass(frozen=True, slots=True)
 class ResourceRule:

@@ -8,6 +8,8 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | any, by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
 | any, in a terminating namespace | yes |
 | a restore of a target, or of its managedFields, by a user who may update `records.copyhold.dev` | yes |
+| a restore by that user over an existing target, with a new `velero.io/restore-name` | yes; for a permit, only that label |
+| deletion of a restored target of permits, by a user who may delete `records.copyhold.dev` | yes |
 | any other that makes an unprotected object protected | no |
 | update or deletion by a ServiceAccount that the stored object's annotations list | yes |
 | update of only finalizers, owner references or status | yes |
@@ -41,7 +43,19 @@ from apis.meta import (
     TARGET_PREFIX,
 )
 from manager.admission.placeholders import BLANK_KEYS, only_placeholders
-from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
+from manager.admission.policies import (
+    IS_MANAGER,
+    MAY_DELETE_RECORDS,
+    MAY_WRITE_RECORDS,
+    NOT_SYSTEM,
+    AdmissionPolicy,
+    ResourceRule,
+    Validation,
+)
+from manager.admission.restores import BODY_KEPT, CONTENT_KEPT, NAMES_NEW_RESTORE, SENT_BY_VELERO, restore_name, same
+from policy.kube.contents import STORAGE_KINDS
+from policy.kube.velero import restore_advice
+from policy.ssa.origin import PERMIT_TITLE
 
 NAME = "copyhold-protection"
 MANAGERS = f"{GROUP}/"
@@ -83,10 +97,6 @@ def _is_protected(thing: str, marks: str) -> str:
     return f"{thing} != null && {labelled(thing)} && {marks}.exists(k, {_names_itself(marks)})"
 
 
-def _same(field: str) -> str:
-    return f"object.metadata.?{field}.orValue({{}}) == oldObject.metadata.?{field}.orValue({{}})"
-
-
 _ANY_KEY = f"k.contains('{GROUP}/')"
 _MARK_KEY = f"(k in ['{MANAGED}', '{PROTECTED}'] || k.contains('.{GROUP}/'))"
 
@@ -123,7 +133,38 @@ _ADOPTED_NAMESPACE = (
     f" && oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == optional.of('adopted'))"
 )
 _CREATED = f"variables.parents.all(uid, oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == optional.of('created'))"
-_BODY = "['metadata', 'status']"
+_NOT_VELERO_KEY = "(!k.startsWith('velero.io/'))"
+
+_WATCHED_KINDS = [
+    "ClusterRole",
+    "ClusterRoleBinding",
+    "ConfigMap",
+    "NetworkPolicy",
+    "Role",
+    "RoleBinding",
+    "Secret",
+    "ServiceAccount",
+]
+_ORIGIN = f"variables.marks[?('{ORIGIN_PREFIX}' + uid)]"
+_ITSELF = (
+    "request.kind.kind + '.' + request.kind.group + '/' + object.metadata.?namespace.orValue('') + '/' + object.metadata.name"
+)
+_REVOCABLE = (
+    f"oldObject == null && {SENT_BY_VELERO} && (!{_ORIGIN}.hasValue() || {_ORIGIN}.value().startsWith({_ITSELF} + ' '))"
+    f" && (request.kind.kind in {_WATCHED_KINDS + sorted(STORAGE_KINDS)} || {_ORIGIN}.orValue('').matches(' (adopted|orphan) '))"
+)
+"""CEL: the target of the permit `uid` may be restored, because the controller will find it, or because it has data.
+
+The controller does not find a target in another namespace, and may be unable to list other kinds.
+"""
+
+
+def _names_permit(marks: str) -> str:
+    return (
+        f"{marks}.exists(k, k.startsWith('{ACTIVE_UNTIL_PREFIX}')"
+        f" || (k.startsWith('{ORIGIN_PREFIX}') && {marks}[k].contains(' {PERMIT_TITLE}')))"
+    )
+
 
 _VARIABLES = {
     "self": "request.kind.kind + '.' + request.kind.group + '/' + (object != null ? object : oldObject).metadata.name",
@@ -142,11 +183,7 @@ _VARIABLES = {
         f"k.substring({len(TARGET_PREFIX)}))] == optional.of(request.userInfo.username))"
     ),
     "entriesKept": f"{_parent_entries('object')} == {_parent_entries('oldObject')}",
-    "bodyKept": (
-        f"object.all(f, f in {_BODY} || (f in oldObject && object[f] == oldObject[f]))"
-        f" && oldObject.all(f, f in {_BODY} || f in object)"
-    ),
-    "untouched": f"{_same('labels')} && {_same('annotations')} && variables.entriesKept && variables.bodyKept",
+    "untouched": f"variables.entriesKept && {CONTENT_KEPT}",
     "marksKept": f"{_same_marks('labels', _ANY_KEY)} && {_same_marks('annotations', _ANY_KEY)} && variables.entriesKept",
     "parents": f"variables.oldMarks.filter(k, {_names_itself('variables.oldMarks')}).map(k, k.substring({len(TARGET_PREFIX)}))",
     "deletable": f"has(oldObject.metadata.deletionTimestamp) || variables.parents.all(uid, {_ADOPTED_NAMESPACE})",
@@ -155,7 +192,7 @@ _VARIABLES = {
         f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').matches(' {Protection.FIELDS} [^ ]+$'))"
     ),
     "blankKeys": BLANK_KEYS,
-    "fills": (f"({only_placeholders(_parent_entries('oldObject'), _CREATED)}) && {_same('labels')} && {_same('annotations')}"),
+    "fills": (f"({only_placeholders(_parent_entries('oldObject'), _CREATED)}) && {same('labels')} && {same('annotations')}"),
     # An apply under the name of a parent's field manager changes values, but not the entry.
     "fieldsKept": (
         f"{_same_marks('labels', _MARK_KEY)} && {_same_marks('annotations', _MARK_KEY)}"
@@ -163,16 +200,28 @@ _VARIABLES = {
         f" && variables.parents.all(uid, {_parent_entries('oldObject')}.exists(e, {_UID} == uid))"
         f" && {_parent_entries('oldObject')}.all(e, !({_UID} in variables.parents) || {_ENTRY_KEPT})"
     ),
-    # Temporary access is never restored: no permit would revoke it. Velero merges a ServiceAccount into the existing one.
+    "ends": f"variables.marks.filter(k, k.startsWith('{ACTIVE_UNTIL_PREFIX}')).map(k, k.substring({len(ACTIVE_UNTIL_PREFIX)}))",
+    # Velero merges a ServiceAccount into the existing one.
     "restores": (
-        f"{labelled('object', MANAGED)} && !variables.marks.exists(k, k.startsWith('{ACTIVE_UNTIL_PREFIX}'))"
+        f"{labelled('object', MANAGED)} && variables.ends.all(uid, {_REVOCABLE})"
         f" && (oldObject == null || variables.marks.exists(k, k.startsWith('{ORIGIN_PREFIX}'))) && {MAY_WRITE_RECORDS}"
     ),
-    # Velero restores managedFields in a second request, which may arrive after a new parent has taken the object over.
+    # Velero restores managedFields in a second request, which may arrive after a parent has taken the object over.
     "restoresEntries": (
-        f"{_same('labels')} && {_same('annotations')} && variables.bodyKept && {_parent_entries('object')}.size() > 0"
-        f" && !{_parent_entries('object')}.exists(n, {_parent_entries('oldObject')}.exists(o, o.manager == n.manager))"
+        f"{CONTENT_KEPT} && {_parent_entries('object')}.size() > 0 && ({restore_name('object')} != ''"
+        f" || !{_parent_entries('object')}.exists(n, {_parent_entries('oldObject')}.exists(o, o.manager == n.manager)))"
         f" && {MAY_WRITE_RECORDS}"
+    ),
+    # If the saved content is refused, Velero sets only its labels. A refusal of these would be an error of the restore.
+    "overwrites": (
+        f"{NAMES_NEW_RESTORE} && (!({_names_permit('variables.marks')} || {_names_permit('variables.oldMarks')})"
+        f" || ({_same_marks('labels', _NOT_VELERO_KEY)} && {same('annotations')} && variables.entriesKept && {BODY_KEPT}))"
+        f" && {MAY_WRITE_RECORDS}"
+    ),
+    "restoredAccess": (
+        f"({restore_name('oldObject')} != '' || {_parent_entries('oldObject')}.size() == 0)"
+        f" && variables.parents.all(uid, ('{ACTIVE_UNTIL_PREFIX}' + uid) in variables.oldMarks"
+        f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').contains(' {PERMIT_TITLE}'))"
     ),
     "forged": f"variables.marks.filter(k, {_names_itself('variables.marks')} && k != '{TARGET_PREFIX}' + variables.parent)",
     "place": (
@@ -216,13 +265,23 @@ _VARIABLES = {
         " + variables.there : 'make the change in ' + variables.there + ', or in the source of a copy. '"
         " + 'To edit the object by hand from now on, set policy.protect: false and policy.condition: object == null there'"
     ),
+    "backup": (
+        f"object != null && {NAMES_NEW_RESTORE} ? '{RESTORE_REMEDY}'"
+        " : variables.kind == 'Secret' ? '. " + restore_advice("' + request.namespace + '") + "' : ''"
+    ),
+    "withoutPermit": (
+        "variables.restoredAccess ? 'If a restore has created it, Copyhold revokes it, and an administrator can delete it. '"
+        " : 'If the permit no longer exists, Copyhold revokes the object at its end; to delete it earlier, first run '"
+        " + '`copyhold release ' + variables.kind + ' ' + variables.name + variables.where + '`. '"
+    ),
     "remedy": (
         "(variables.known.size() == variables.holders.size() ? '' : 'find its name with `copyhold explain '"
         " + variables.kind + '/' + variables.name + variables.where + '`; ')"
         " + (variables.permits.size() > 0 || variables.holder.contains('the resourcepermit ')"
-        " ? 'the object cannot be changed while the permit is active. To end the permit, run: copyhold permit expire '"
+        " ? 'the object cannot be changed while the permit is active. ' + variables.withoutPermit"
+        " + 'To end the permit, run: copyhold permit expire '"
         " + (variables.permits.map(t, t[2] + ' --namespace ' + t[1]) + ['NAME --namespace NAMESPACE'])[0]"
-        " : variables.change + '. If the parent no longer exists, run: copyhold release '"
+        " : variables.change + variables.backup + '. If the parent no longer exists, run: copyhold release '"
         " + variables.kind + ' ' + variables.name + variables.where)"
     ),
 }
@@ -232,7 +291,9 @@ _BECOMING = Validation(
     message="only Copyhold can protect an object",
     explain=(
         "variables.what + ' has the metadata of a protected object, which only Copyhold may set: remove the '"
-        f" + 'annotations {TARGET_PREFIX}* and the label {PROTECTED}{RESTORE_REMEDY}'"
+        f" + 'annotations {TARGET_PREFIX}* and the label {PROTECTED}'"
+        " + (variables.ends.size() > 0 ? '. It is the target of a permit: request a new permit instead of restoring it'"
+        f" : '{RESTORE_REMEDY}')"
     ),
 )
 _ADOPTING = Validation(
@@ -248,9 +309,9 @@ _ADOPTING = Validation(
 _WRITING = Validation(
     expression=(
         "variables.ending || !variables.wasHeld || variables.named || variables.subresource != ''"
-        " || (object == null ? variables.deletable"
+        f" || (object == null ? variables.deletable || (variables.restoredAccess && {MAY_DELETE_RECORDS})"
         " : variables.untouched || ((variables.fieldsOnly || variables.fills) && variables.fieldsKept)"
-        " || variables.restoresEntries)"
+        " || variables.restoresEntries || variables.overwrites)"
     ),
     message="the object is protected: make the change in its parent, which `copyhold explain` shows",
     explain="variables.what + ' is protected by ' + variables.holder + ': ' + variables.remedy",

@@ -12,6 +12,9 @@ _DECLARED_GROUPS = frozenset(
 
 _STATEFUL = frozenset({"Namespace", "PersistentVolume", "PersistentVolumeClaim", "StatefulSet"})
 
+STORAGE_KINDS = _STATEFUL | {"CustomResourceDefinition"}
+"""The kinds that are known to contain volumes or other objects."""
+
 
 def is_stateless(key: Key) -> bool:
     """Whether the kind is known to contain neither data nor other objects.

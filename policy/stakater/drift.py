@@ -13,7 +13,8 @@
 | changes only ignored fields, `status` and fields that the server sets | allowed |
 | any other change | denied |
 
-System components and the controller are exempted before the webhook is called (`manager/stakater/admission/hooks.py`).
+System components, the controller and an administrator's restore are exempted before the webhook is called
+(`manager/stakater/admission/hooks.py`).
 """
 
 from collections.abc import Iterator, Sequence
@@ -25,6 +26,7 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.v2templateinstance import KIND
+from policy.kube.velero import restore_advice
 from policy.ssa.ownership import observe
 from policy.ssa.paths import FieldPath, parse
 from policy.stakater.frozen import mode
@@ -89,7 +91,9 @@ def denial(change: RequestedChange, instance: Manifest | None, template: Manifes
     if not places:
         return ""
     listed = ", ".join(map(_format_path, places[:SHOWN])) + (" ..." if len(places) > SHOWN else "")
-    return f"{told}, and {listed} may not change: change the Template, or list the field in its spec.sync.ignoreFields"
+    message = f"{told}, and {listed} may not change: change the Template, or list the field in its spec.sync.ignoreFields"
+    is_secret = (change.old["apiVersion"], change.old["kind"]) == ("v1", "Secret")
+    return f"{message}. {restore_advice(change.old['metadata']['namespace'])}" if is_secret else message
 
 
 def _forbidden_changes(old: Manifest, new: Manifest, owner: OwningInstance, template: Manifest) -> list[Place]:

@@ -17,7 +17,8 @@ from apis.kind import EVERY, NATIVE, Kind, kinds
 from apis.meta import Manifest
 from apis.stakater import V2
 from apis.stakater.marks import STRICT
-from manager.admission.policies import IS_MANAGER, NOT_SYSTEM, VALIDATING
+from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, VALIDATING
+from manager.admission.restores import UPDATES_FROM_BACKUP
 from manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook
 
 DRIFT = "/drift"
@@ -40,6 +41,10 @@ _NOT_SYSTEM_OR_CONTROLLER = [
     {"name": "not-a-system-component", "expression": NOT_SYSTEM},
     {"name": "not-the-manager", "expression": f"!{IS_MANAGER}"},
 ]
+_NOT_A_RESTORE = {
+    "name": "not-a-restore",
+    "expression": f"!(request.operation == 'UPDATE' && {UPDATES_FROM_BACKUP} && {MAY_WRITE_RECORDS})",
+}
 
 
 def asked_kinds(families: frozenset[Family] = EVERY) -> list[Kind]:
@@ -90,7 +95,7 @@ def _drift_webhook(place: Place, bundle: str) -> Manifest:
         "rules": [rule],
         "sideEffects": "None",
         "objectSelector": {"matchLabels": {STRICT: "true"}},
-        "matchConditions": _NOT_SYSTEM_OR_CONTROLLER,
+        "matchConditions": [*_NOT_SYSTEM_OR_CONTROLLER, _NOT_A_RESTORE],
     }
 
 

@@ -6,10 +6,20 @@ from functools import partial
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX
+from apis.meta import (
+    ACCOUNT_PREFIX,
+    ACTIVE_UNTIL_PREFIX,
+    MANAGED,
+    ORIGIN_PREFIX,
+    PARENT_EXTRA,
+    PARENT_PREFIX,
+    PROTECTED,
+    TARGET_PREFIX,
+)
 from manager.admission.protection import NAME, protection
 from tests.manager.admission.actors import Bench, field_manager, title, with_marks, with_metadata
 from tests.realserver.access import Access
+from tests.support import velero
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 from tests.support.policies import refused
@@ -215,11 +225,64 @@ def test_namespace_owner_cannot_create_a_protected_object(bench: Bench) -> None:
 
 
 def test_administrator_can_restore_a_protected_object_but_not_temporary_access(bench: Bench) -> None:
-    """No permit would revoke the restored access."""
+    """Only Velero is known to restore the managedFields that a revocation may need."""
     thing = with_marks(bench.object(), "f00d", bench.named)
     refused(bench.user.create(with_metadata(thing, {}, {f"{ACTIVE_UNTIL_PREFIX}f00d": "2030-01-01T00:00:00Z"})), NAME)
     bench.user.create(thing).expect(201)
     refused(bench.user.delete(thing), NAME)
+
+
+def test_only_an_administrator_can_restore_over_a_protected_object(bench: Bench) -> None:
+    saved = bench.held(bench.object(data={"a": "saved"}), parent="f00d")
+    bench.held(bench.object(saved["metadata"]["name"], data={"a": "new"}), parent="f00d")
+    owner = bench.owner()
+    assert "update on records.copyhold.dev" in refused(velero.overwrite(owner, saved), NAME)
+    assert velero.overwrite(bench.user, saved).expect(200).body["data"] == {"a": "saved"}
+    refused(bench.user.merge_patch(saved, {"data": {"a": "edited"}}), NAME)
+    refused(bench.user.delete(saved), NAME)
+    refused(owner.merge_patch(saved, _metadata(managedFields=saved["metadata"]["managedFields"])), NAME)
+
+
+def _of_permit(bench: Bench, thing: Manifest, word: str = "created", namespace: str = "") -> Manifest:
+    """A protected target that a permit has applied in this namespace."""
+    itself = title(thing).replace("/", f"/{namespace or bench.namespace}/")
+    annotations = {
+        f"{ORIGIN_PREFIX}f00d": f"{itself} {word} Object ResourcePermit/shop/incident",
+        f"{ACTIVE_UNTIL_PREFIX}f00d": "2099-01-01T00:00:00Z",
+    }
+    return with_metadata(with_marks(thing, "f00d", bench.named), {}, annotations)
+
+
+@pytest.mark.parametrize(
+    ("kind", "word", "namespace", "status"),
+    [
+        pytest.param("ConfigMap", "created", "", 201, id="a watched kind"),
+        pytest.param("ConfigMap", "created", "elsewhere", 403, id="from another namespace"),
+        pytest.param("Endpoints", "created", "", 403, id="another kind"),
+        pytest.param("Endpoints", "adopted", "", 201, id="adopted"),
+        pytest.param("Endpoints", "orphan", "", 201, id="Orphan"),
+    ],
+)
+def test_velero_restores_the_target_of_a_permit_if_it_is_revoked_or_has_data(
+    bench: Bench, kind: str, word: str, namespace: str, status: int
+) -> None:
+    sent = velero.labelled(_of_permit(bench, bench.object(kind=kind), word, namespace))
+    bench.owner().create(sent, fieldManager=velero.FIELD_MANAGER).expect(403)
+    bench.user.create(sent, fieldManager=velero.FIELD_MANAGER).expect(status)
+
+
+def test_an_administrator_can_delete_the_restored_target_of_a_permit(bench: Bench) -> None:
+    saved = bench.held(_of_permit(bench, bench.object()), parent="f00d")
+    assert "copyhold release" in refused(bench.user.delete(saved), NAME)
+    bench.account.delete(saved).expect(200)
+    velero.restore(bench.user, saved)
+    assert "an administrator can delete it" in refused(bench.owner().delete(saved), NAME)
+    bench.user.delete(saved).expect(200)
+
+
+def test_a_restore_changes_only_its_own_labels_on_the_target_of_a_permit(bench: Bench) -> None:
+    live = bench.held(_of_permit(bench, bench.object(data={"a": "approved"})), parent="f00d")
+    refused(velero.update(bench.user, live | {"data": {"a": "saved"}}), NAME)
 
 
 def test_object_with_a_generated_name_is_not_protected_by_forged_metadata(bench: Bench) -> None:
