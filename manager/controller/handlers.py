@@ -11,6 +11,7 @@ from manager.controller.cache import Cache
 from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event, Resource
 from manager.reconcile.packed import packed
+from policy.kube import velero
 from policy.plan.deletion import lacks_finalizer
 from policy.tenancy import TenantSource
 
@@ -113,8 +114,16 @@ def resource_of(kind: Kind) -> Resource:
 
 
 def without_managed_fields(manifest: Manifest) -> Manifest:
-    """A Tenant or namespace for the cache. Nothing reads their managedFields, which take more memory than the rest."""
+    """A Tenant or namespace for the cache. Their managedFields take more memory than the rest."""
     return manifest | {"metadata": {key: value for key, value in manifest["metadata"].items() if key != "managedFields"}}
+
+
+def cached_namespace(manifest: Manifest) -> Manifest:
+    """A namespace for the cache. It keeps the name of Velero's field manager, which is the only sign of a restore."""
+    cached = without_managed_fields(manifest)
+    if velero.has_velero_entry(manifest["metadata"]):
+        cached["metadata"]["managedFields"] = [{"manager": velero.FIELD_MANAGER}]
+    return cached
 
 
 def relevant_fields(manifest: Manifest) -> tuple[object, ...]:

@@ -31,7 +31,7 @@ from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older, split_api_version
 from apis.problems import Gone, Problem
 from manager.controller.cache import Cache
-from manager.controller.handlers import EventHandlers, relevant_fields, resource_of, without_managed_fields
+from manager.controller.handlers import EventHandlers, cached_namespace, relevant_fields, resource_of
 from manager.controller.source_watches import SourceWatches
 from manager.controller.triggers import Triggers
 from manager.kube.discovery import REFRESH_INTERVAL
@@ -359,7 +359,7 @@ class Informers:
         if event.type == "DELETED":
             self._cache.namespaces.pop(name, None)
         else:
-            self._cache.namespaces[name] = without_managed_fields(event.object)
+            self._cache.namespaces[name] = cached_namespace(event.object)
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._namespaces.add(name)
             self._schedule_flush()

@@ -1,7 +1,7 @@
 """The decision table, which maps a target to a verb and a reason.
 
 The third column says whether this parent manages the live object. "Restored" means that the object's origin annotation names
-this parent, although its managedFields and its UID do not. "Metadata" means Copyhold's labels and annotations.
+this parent, although its managedFields do not. "Metadata" means Copyhold's labels and annotations.
 
 | desired | live | managed | verb, reason |
 | --- | --- | --- | --- |
@@ -431,23 +431,22 @@ def _is_managed(item: Item, owner: Owner) -> bool:
 
 
 def _restored_origin(item: Item, owner: Owner) -> Origin | None:
-    """The origin that names this parent, on an object that the parent knows neither by managedFields nor by UID.
+    """The origin that names this parent, on an object whose managedFields do not.
 
-    Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor.
+    Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor. On a
+    recorded object only such an origin counts: a restore has written the saved metadata over it.
     """
     live, record = item.live, item.record
     if item.restored is not None:
         return item.restored
     if live is None or not live.origins or not owner.restores or live.held_by(owner.manager) is not None:
         return None
-    # The controller's sweep removes the metadata of a predecessor whose status was restored, but not that of a library's owner.
-    if record is not None and record.uid == live.uid and not owner.library:
-        return None
     house, user = owner.manager.rpartition("/")[0], f"system:serviceaccount:{owner.account.replace('/', ':')}"
+    named = [origin for origin in live.origins if origin.names(item.key, owner.title, user)]
+    if record is not None and record.uid == live.uid and not owner.library:
+        return next((origin for origin in named if origin.title and origin.parent != owner.parent), None)
     others = {hold.parent for hold in live.holdings if hold in item.held or hold.house != house}
-    return next(
-        (one for one in live.origins if one.names(item.key, owner.title, user) and (one.title or one.parent not in others)), None
-    )
+    return next((origin for origin in named if origin.title or origin.parent not in others), None)
 
 
 def _was_created(item: Item, owner: Owner) -> bool:

@@ -9,12 +9,14 @@ from datetime import datetime
 
 from apis.intent import Family
 from apis.kind import Kind, Parent
-from apis.meta import Manifest
+from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
+from policy.kube.velero import RESTORE_LABEL, is_restored_by_velero
 from policy.plan.decide import Decision, Verb
-from policy.ssa.entries import WIPED, below, entries_of
+from policy.ssa.entries import WIPED, below, entries_of, predates_object
 from policy.ssa.ownership import applied_by, field_manager
+from policy.ssa.payload import Desired
 
 CONDITIONAL_WAIT = 60.0
 """The wait in seconds for a target whose content may be generated only once: it has a condition, or its instance freezes."""
@@ -22,7 +24,13 @@ CONDITIONAL_WAIT = 60.0
 PLAIN_WAIT = 10.0
 """The wait in seconds for any other target of a restored parent."""
 
-VELERO_LABEL = "velero.io/restore-name"
+DATA_WAIT = 600.0
+"""Replaces `CONDITIONAL_WAIT` for `DATA_KINDS` in a restored namespace. Velero creates all namespaces first, and then restores
+one kind after the other. A tenant can make a namespace look restored, so a quota or a network policy must not wait that long."""
+
+DATA_KINDS = frozenset({("", "Secret"), ("", "ConfigMap"), ("", "PersistentVolumeClaim")})
+
+VELERO_LABEL = RESTORE_LABEL
 
 
 def origin_title(parent: Parent) -> str:
@@ -39,13 +47,13 @@ def await_restore(
     """Turn the creates that must wait into Skip AwaitingRestore. Also returns the seconds until the first wait ends."""
     if parent.kind.gated or not parent.kind.origins:
         return list(decisions), None
-    plain = PLAIN_WAIT if origin_title(parent) else 0.0  # an instance would overwrite such a target anyway
     parent_age = age(parent.object, now) if is_restored(parent) else None
     result: list[Decision] = []
     waits: list[float] = []
     for decision in decisions:
-        if decision.verb == Verb.CREATE and (left := _seconds_left(decision, parent_age, plain, namespaces, now)) > 0:
-            message = "a restore from a backup may still create it; if not, Copyhold creates it within a minute"
+        if decision.verb == Verb.CREATE and (left := _seconds_left(decision, parent, parent_age, namespaces, now)) > 0:
+            limit = f"{DATA_WAIT / 60:.0f} minutes" if left > CONDITIONAL_WAIT else "a minute"
+            message = f"a restore from a backup may still create it; if not, Copyhold creates it within {limit}"
             decision = Decision(decision.item, Verb.SKIP, Reason.AWAITING_RESTORE, message)
             waits.append(left)
         result.append(decision)
@@ -76,27 +84,40 @@ def was_restored(target: Manifest) -> bool:
     """Whether a target was created after a parent's managedFields entry, as in a restore. The parent may follow much later."""
     metadata = target["metadata"]
     managers = set(map(field_manager, applied_by(target)))
-    applied = (entry.get("time", "") for entry in entries_of(target) if entry.get("manager") in managers)
+    applied = (entry for entry in entries_of(target) if entry.get("manager") in managers)
     if "deletionTimestamp" in metadata:  # the finalizer of a v2 target must not wait for an instance that is never restored
         return False
-    # A create sets the time of its entry first, which can be one second before the creation timestamp.
-    return any(age(target, parse_time(time)) < -1 for time in applied if time)
+    return any(predates_object(entry, metadata) for entry in applied)
 
 
 def _seconds_left(
-    decision: Decision, parent_age: float | None, plain: float, namespaces: Mapping[str, Manifest], now: datetime
+    decision: Decision, parent: Parent, parent_age: float | None, namespaces: Mapping[str, Manifest], now: datetime
 ) -> float:
     desired, record = decision.item.desired, decision.item.record
-    conditional = desired is not None and bool(
-        desired.policy.condition or desired.keeps_content or (desired.write_options.take and desired.write_options.ignore)
-    )
+    conditional = desired is not None and _is_conditional(desired)
     left = 0.0
-    if parent_age is not None and (conditional or plain) and (record is None or not record.uid):
-        left = (CONDITIONAL_WAIT if conditional else plain) - parent_age
+    if parent_age is not None and (record is None or not record.uid):
+        if conditional:
+            left = CONDITIONAL_WAIT - parent_age
+        elif origin_title(parent):  # an instance would overwrite such a target anyway
+            left = PLAIN_WAIT - parent_age
+
     namespace = namespaces.get(decision.key.namespace) if conditional else None
-    if namespace is not None and VELERO_LABEL in (namespace["metadata"].get("labels") or {}):
-        left = max(left, CONDITIONAL_WAIT - age(namespace, now))
+    if namespace is not None and is_restored_by_velero(namespace["metadata"]):
+        left = max(left, _namespace_wait(decision.key, namespace, parent, now) - age(namespace, now))
     return left
+
+
+def _is_conditional(desired: Desired) -> bool:
+    """Whether the parent would keep the content of a restored object."""
+    ignores_fields = desired.write_options.take and desired.write_options.ignore
+    return bool(desired.policy.condition or desired.keeps_content or ignores_fields)
+
+
+def _namespace_wait(key: Key, namespace: Manifest, parent: Parent, now: datetime) -> float:
+    """Velero restores custom resources after `DATA_KINDS`. A parent that it has restored since then shows that they are done."""
+    data_is_restored = VELERO_LABEL in parent.labels and age(parent.object, now) <= age(namespace, now)
+    return DATA_WAIT if (key.group, key.kind) in DATA_KINDS and not data_is_restored else CONDITIONAL_WAIT
 
 
 def age(manifest: Manifest, now: datetime) -> float:

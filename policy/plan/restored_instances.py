@@ -14,18 +14,22 @@ from apis.stakater.marks import INSTANCE_REF
 from policy.plan.decide import Item
 from policy.plan.restore import VELERO_LABEL, age, is_restored, was_restored
 from policy.ssa.origin import Origin
-from policy.ssa.ownership import observe
+from policy.ssa.ownership import Live, observe
 
 RESTORE_TIME = 3600.0
 """For this many seconds after its restore, a cluster-scoped instance is assumed to select the same namespaces as before."""
 
 
 def may_be_restored(item: Item, parent: Parent) -> bool:
-    """Whether the object exists, and the inventory shows no apply to it."""
-    desired, live, record = item.desired, item.live, item.record
-    if desired is None or live is None or live.terminating or (record and record.uid == live.uid and record.payload):
+    """Whether the object exists, and the inventory or its managedFields show no apply to it."""
+    desired, live = item.desired, item.live
+    if desired is None or live is None or live.terminating:
         return False
-    return desired.keeps_content or live.held_by(parent.manager) is None
+    return live.held_by(parent.manager) is None or (desired.keeps_content and not _was_applied(item.record, live))
+
+
+def _was_applied(record: Record | None, live: Live) -> bool:
+    return record is not None and record.uid == live.uid and bool(record.payload)
 
 
 def earlier_instance(
@@ -41,6 +45,9 @@ def earlier_instance(
         # With its owner reference, it is the object of a deleted instance and waits for the garbage collector.
         return uid not in proven or was_restored(found) or (VELERO_LABEL in labels and live.controller != uid)
 
+    overwritten = VELERO_LABEL in labels and bool(marks) and parent.uid not in marks
+    if _was_applied(record, live) and not overwritten:
+        return None
     if parent.uid in marks:
         # An interrupted first apply is repeated, so that all objects get the same generated values.
         interrupted = record is not None and record.pending and not is_from_backup(parent.uid)

@@ -19,6 +19,7 @@ from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
 from apis.problems import Blocked, Conflict
 from apis.reasons import Reason
 from apis.values import value_class
+from policy.kube import velero
 from policy.plan.decide import Decision, Owner, Verb
 from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed, replacing
@@ -89,9 +90,8 @@ def without_former_controller(decision: Decision, found: Manifest) -> list[Manif
 
 def lacks_owner(decision: Decision, problem: Conflict) -> bool:
     """Whether a conflict on a managed object may be caused only by a restore or by lost managedFields."""
-    return decision.verb == Verb.APPLY and any(
-        name in managers for managers in problem.fields.values() for name in (WIPED, UNKNOWN)
-    )
+    accidental = (WIPED, UNKNOWN, velero.FIELD_MANAGER)
+    return decision.verb == Verb.APPLY and any(name in managers for managers in problem.fields.values() for name in accidental)
 
 
 def has_merged(decision: Decision) -> bool:

@@ -10,6 +10,8 @@ from typing import Any
 import orjson
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, Manifest
+from policy.kube import velero
+from policy.kube.timestamps import parse_time
 from policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
 from policy.ssa.payload import is_mark
 
@@ -32,6 +34,14 @@ def entries_of(found: Manifest) -> Entries:
 def is_own(entry: Manifest, holder: str) -> bool:
     """Whether this is the Apply entry of a parent."""
     return (entry.get("manager"), entry.get("operation")) == (field_manager(holder), "Apply") and not entry.get("subresource")
+
+
+def predates_object(entry: Manifest, metadata: Manifest) -> bool:
+    """Whether an entry is older than its object, as after a restore. The entry of a create can be one second older."""
+    written, created = entry.get("time"), metadata.get("creationTimestamp")
+    if not written or not created:
+        return False
+    return (parse_time(created) - parse_time(written)).total_seconds() > 1
 
 
 def replacing(found: Manifest, entries: Entries) -> list[Manifest]:
@@ -126,7 +136,7 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
     for entry in entries_of(found):
         if not is_own(entry, holder) and _is_predecessor(entry, former, metadata.get("labels") or {}):
             inherited = union(inherited, entry["fieldsV1"])
-        elif _is_restore_entry(entry, former) or (created and entry.get("manager") == UNKNOWN):
+        elif _is_restore_entry(entry, former) or (created and entry.get("manager") in (UNKNOWN, velero.FIELD_MANAGER)):
             unknown = union(unknown, reduce(_without, keys, minus(entry["fieldsV1"], manifest, created=created)))
         else:
             kept.append(entry)
@@ -209,7 +219,7 @@ def _is_predecessor(entry: Manifest, former: str, labels: Manifest) -> bool:
     if not manager.startswith(MANAGER_PREFIX) or entry.get("operation") != "Apply":
         return False
     uid = manager.rpartition("/")[2]
-    return _owns_label(entry, f"{PARENT_PREFIX}{uid}") and (uid == former or f"{PARENT_PREFIX}{uid}" not in labels)
+    return uid == former or (_owns_label(entry, f"{PARENT_PREFIX}{uid}") and f"{PARENT_PREFIX}{uid}" not in labels)
 
 
 def _is_restore_entry(entry: Manifest, former: str) -> bool:

@@ -18,12 +18,12 @@ from tests.compatibility.record_data import NAMESPACE, binding, is_ready, parent
 from tests.compatibility.recordings import HERE, ROOT
 from tests.realserver.access import Access
 from tests.scenario.stakater.test_restore import PASSWORD
-from tests.scenario.test_restore import restore
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.embedded import beside
 from tests.support.stage import VERSION
 from tests.support.templates import TemplateStage, labelled
 from tests.support.v2 import conditions, config, message
+from tests.support.velero import restore
 
 pytestmark = pytest.mark.soak
 

@@ -13,26 +13,10 @@ from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.ownership import hold_of, holders, manager_of, marks, owns
 from tests.support.policies import refused
 from tests.support.stage import Stage, config_map, group
+from tests.support.velero import recreate, restore, restore_entries
 
 ONCE = {"condition": "object == null"}
 PASSWORD = ref("v1", "Secret", "db") | {"stringData": {"password": "{{ random_string(24) }}"}}
-
-
-def restore(api: Api, saved: Manifest, *, entries: bool = True) -> Manifest:
-    """Create an object as Velero does: without status, UID or managedFields. A second request restores the managedFields."""
-    kept = ("name", "namespace", "labels", "annotations", "finalizers")
-    bare = {key: value for key, value in saved.items() if key != "status"}
-    bare["metadata"] = {key: value for key, value in saved["metadata"].items() if key in kept}
-    created: Manifest = api.create(bare, fieldManager="velero").expect(201).body
-    if entries:
-        restore_entries(api, saved)
-    return created
-
-
-def restore_entries(api: Api, saved: Manifest) -> None:
-    """Velero's second request."""
-    older = [entry | {"time": "2020-01-01T00:00:00Z"} for entry in saved["metadata"]["managedFields"]]
-    api.merge_patch(saved, {"metadata": {"managedFields": older}}).expect(200)
 
 
 def wipe(api: Api, target: Manifest) -> None:
@@ -69,13 +53,14 @@ class Backup:
 @pytest.mark.parametrize(("parent_first", "entries"), [(False, True), (False, False), (True, True), (True, False)])
 def test_a_restored_parent_takes_over_its_restored_targets(stage: Stage, parent_first: bool, entries: bool) -> None:
     backup = Backup(stage)
+    create = restore if entries else recreate
     if parent_first:
-        parent = restore(stage.api, backup.parent, entries=entries)
+        parent = create(stage.api, backup.parent)
         assert "AwaitingRestore" in stage.ready(parent, "False")["message"]
-    restore(stage.api, backup.secret, entries=entries)
-    restore(stage.api, backup.settings, entries=entries)
+    create(stage.api, backup.secret)
+    create(stage.api, backup.settings)
     if not parent_first:
-        parent = restore(stage.api, backup.parent, entries=entries)
+        parent = create(stage.api, backup.parent)
     for saved in (backup.secret, backup.settings):
         live = stage.becomes(saved, lambda live: holders(live) == {manager_of(parent)} and bool(hold_of(live, parent)))
         assert (live["data"], hold_of(live, parent)) == (saved["data"], "created")
@@ -230,7 +215,7 @@ def test_fields_that_an_earlier_wipe_left_to_the_server_do_not_conflict(stage: S
 def _restored_without_entries(api: Api, target: Manifest) -> None:
     saved = api.get(target).expect(200).body
     api.delete(target).expect(200)
-    restore(api, saved, entries=False)
+    recreate(api, saved)
 
 
 @pytest.mark.parametrize("damage", [wipe, _restored_without_entries])

@@ -5,10 +5,10 @@ from base64 import b64decode
 import pytest
 
 from apis.meta import TENANT_LABEL
-from tests.scenario.test_restore import restore
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, Rollouts, later, running, version
 from tests.support.stage import RBAC, config_map, group
+from tests.support.velero import recreate, restore
 from tests.support.workloads import deployment, report, shows
 
 WAIT = {"wait": True, "protect": False}
@@ -227,7 +227,7 @@ def test_a_namespace_that_leaves_after_a_restore_is_pruned_before_its_wave(stage
         for target in targets:
             restore(stage.api, target)
         saved["metadata"]["finalizers"] = saved["metadata"]["finalizers"] if backup == "velero" else []
-        restore(stage.api, saved, entries=False)
+        recreate(stage.api, saved)
     manager.start()
     shows(stage, fleet.parent, "Progressing", "interval")
     eventually(lambda: len(stage.items(fleet.parent)) == len(targets))

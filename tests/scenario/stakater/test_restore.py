@@ -4,12 +4,13 @@ from itertools import permutations
 
 import pytest
 
-from policy.plan.restore import VELERO_LABEL
-from tests.scenario.test_restore import restore, restore_entries
+from tests.scenario.test_restore import user
 from tests.support.api import Manifest, eventually, ref
+from tests.support.controller import LABEL
 from tests.support.template_webhook import template_webhook
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 from tests.support.v2 import conditions, message
+from tests.support.velero import BACKUP_NAME, RESTORE_NAME, overwrite, recreate, restore, restore_entries, update
 
 PASSWORD = "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\nstringData: {password: 'x{{ randAlphaNum 24 }}'}\n"
 KINDS = ("v1", "v2", "cluster", "legacy", "group")
@@ -55,7 +56,8 @@ class Backup:
         assert live["data"] == self.secret["data"]
         for field in ("labels", "annotations", "ownerReferences", "finalizers"):
             assert str(live["metadata"].get(field)).count(uid) == str(saved.get(field)).count(self.instance["metadata"]["uid"])
-            assert len(live["metadata"].get(field, ())) == len(saved.get(field, ()))
+            own = [key for key in live["metadata"].get(field, ()) if key not in (RESTORE_NAME, BACKUP_NAME)]
+            assert len(own) == len(saved.get(field, ()))
         assert live["metadata"]["labels"][f"parent.copyhold.dev/{uid}"] == "created"
 
 
@@ -127,7 +129,7 @@ def test_an_instance_from_git_keeps_a_restored_password(stage: TemplateStage, ki
     backup = Backup(stage, kind).lose()
     restore(stage.api, backup.secret)
     for saved in (backup.template, backup.instance):
-        restore(stage.api, with_metadata(saved, finalizers=[]), entries=False)
+        recreate(stage.api, with_metadata(saved, finalizers=[]))
     backup.check()
 
 
@@ -169,7 +171,7 @@ def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage:
     backup = Backup(stage, "cluster")
     namespace = stage.read(ref("v1", "Namespace", backup.space))
     stage.delete(namespace)
-    restore(stage.api, with_metadata(namespace, labels={"team": stage.mark, VELERO_LABEL: "monday"}))
+    restore(stage.api, namespace)
     eventually(lambda: "AwaitingRestore" in message(stage.read(backup.instance)))
     restore(stage.api, backup.secret)
     backup.check()
@@ -184,3 +186,35 @@ def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: Temp
     backup.check()
     backup.restore_status()
     backup.check()
+
+
+@pytest.mark.parametrize("kind", ["cluster", "v2"])
+def test_an_update_puts_the_saved_password_back_under_a_frozen_instance(stage: TemplateStage, kind: str) -> None:
+    backup = Backup(stage, kind).lose()
+    for saved in (backup.template, backup.instance):
+        recreate(stage.api, with_metadata(saved, finalizers=[]))
+    stage.ready(backup.instance)
+    update(stage.api, backup.secret).expect(200)
+    backup.manager.restart()
+    backup.manager.idle()
+    stage.ready(backup.instance)
+    assert stage.read(backup.secret)["data"] == backup.secret["data"]
+    stage.delete(backup.instance)
+    stage.gone(backup.secret, timeout=60)
+
+
+@pytest.mark.essential
+def test_only_an_administrator_restores_over_the_object_of_a_strict_instance(stage: TemplateStage) -> None:
+    text = PASSWORD.replace("name: db", f"name: db, labels: {{{LABEL}: {stage.mark}}}")
+    with template_webhook(stage):
+        backup = Backup(stage, "v2", text, mode="strict", ignoreFields=["data.password"]).lose()
+        for saved in (backup.template, backup.instance):
+            recreate(stage.api, with_metadata(saved, finalizers=[]))
+        stage.ready(backup.instance)
+        assert "--existing-resource-policy update" in overwrite(user(stage, backup.space), backup.secret).expect(403).message
+
+        update(stage.api, backup.secret).expect(200)
+        stage.becomes(backup.secret, lambda live: backup.instance["metadata"]["uid"] not in str(live["metadata"]["labels"]))
+        backup.check()
+        stage.api.merge_patch(backup.secret, {"stringData": {"added": "1"}}).expect(403)
+        restore_entries(stage.api, backup.secret)
