@@ -2,7 +2,7 @@
 
 | Leftover | Verb |
 | --- | --- |
-| before its end | Skip; a permit without an end has ended with its deletion |
+| before its end | Skip; a permit without an end has ended with its deletion; see also `with_actual_end` |
 | `deletion: Orphan` | Orphan |
 | created, and no existing permit continues it | Remove, at the last end of its deleted permits |
 | adopted, needed by the cluster, or continued by an existing permit | Release |
@@ -13,10 +13,13 @@ Conflict means that an administrator must decide.
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime
 
+from apis.meta import Key
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
+from policy.kube.contents import STORAGE_KINDS
 from policy.kube.timestamps import parse_time
 from policy.plan.decide import Decision, Item, Verb
 from policy.plan.order import RBAC
@@ -24,6 +27,12 @@ from policy.ssa.permit_marks import PermitMarks
 
 UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"
 UNKNOWN_FIELDS = "its managedFields do not show which fields the permit applied: remove these fields by hand, then keep it"
+
+
+def with_actual_end(permit: PermitMarks, key: Key, *, finished: bool) -> PermitMarks:
+    """Drop the end time if the permit has `finished`, or if the target is restored. Restored storage is not deleted early."""
+    deletes_data = permit.created and key.kind in STORAGE_KINDS
+    return replace(permit, until="") if finished or (permit.restored and not deletes_data) else permit
 
 
 def has_ended(permit: PermitMarks, now: datetime) -> bool:

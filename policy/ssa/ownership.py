@@ -26,8 +26,9 @@ from apis.meta import (
 )
 from apis.stakater.marks import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
 from apis.values import value_class
+from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.fields import at
-from policy.ssa.origin import Origin, origins, protection_in, unguarded
+from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, Origin, origins, protection_in, unguarded
 from policy.ssa.payload import digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
 
@@ -287,6 +288,8 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     for place in ("labels", "annotations"):
         gone = (key for key in metadata.get(place) or {} if is_mark(key) and not staying.need(key))
         operations.extend({"op": "remove", "path": f"/metadata/{place}/{_escape(key)}"} for key in gone)
+    if _is_excluded_by_permit(metadata) and not any(hold.manager.startswith(PERMIT_MANAGER) for hold in others):
+        operations.append({"op": "remove", "path": pointer(("metadata", "labels", EXCLUDE_LABEL))})
     sent = field_manager(manager)
     if any(field_manager(hold.manager) == sent for hold in others):
         return operations
@@ -298,6 +301,12 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
             operations.append({"op": "test", "path": f"/metadata/managedFields/{index}/manager", "value": sent})
             operations.append({"op": "remove", "path": f"/metadata/managedFields/{index}"})
     return operations
+
+
+def _is_excluded_by_permit(metadata: Manifest) -> bool:
+    """Whether backups skip the object because a permit was to delete it. An object that stays must be backed up again."""
+    excluded = (metadata.get("labels") or {}).get(EXCLUDE_LABEL) == "true"
+    return excluded and any(origin.created and origin.title.startswith(PERMIT_TITLE) for origin in origins(metadata))
 
 
 def _remove_v2_metadata(manifest: Manifest) -> list[Manifest]:

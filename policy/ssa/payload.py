@@ -28,8 +28,10 @@ from apis.meta import (
 )
 from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
+from policy.kube.contents import STORAGE_KINDS
 from policy.kube.nulls import without_nulls
-from policy.ssa.origin import origin_value
+from policy.kube.velero import EXCLUDE_LABEL
+from policy.ssa.origin import PERMIT_TITLE, origin_value
 
 # The metadata fields that only the server sets, or that have no effect in an apply.
 SERVER_SET = frozenset(
@@ -203,6 +205,8 @@ def payload(
         "labels": {**(metadata.get("labels") or {}), **labels},
         "annotations": {**(metadata.get("annotations") or {}), **annotations},
     }
+    if created and title.startswith(PERMIT_TITLE) and _is_disposable(desired):
+        marked["labels"].setdefault(EXCLUDE_LABEL, "true")
     if created and desired.write_options.owner is not None and not belongs_to_cluster(desired.key):
         others = (
             owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != desired.write_options.owner["uid"]
@@ -213,6 +217,12 @@ def payload(
     if version:
         marked["resourceVersion"] = version
     return {**desired.manifest, "metadata": marked}
+
+
+def _is_disposable(desired: Desired) -> bool:
+    """Whether a target that a permit has created would be deleted right after a restore, so that no backup needs it."""
+    stays = desired.policy.deletion == Deletion.ORPHAN or belongs_to_cluster(desired.key)
+    return not stays and desired.key.kind not in STORAGE_KINDS
 
 
 def marks_only(desired: Desired, parent: str, account: str, *, created: bool, uid: str, title: str = "") -> Manifest:

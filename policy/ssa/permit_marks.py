@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key, Manifest
+from policy.kube.velero import is_restored_by_velero
+from policy.ssa.entries import predates_object
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins, unnamed_permits
 
 
@@ -21,6 +23,7 @@ class PermitMarks:
     created: bool
     orphan: bool = False
     title: str = ""
+    restored: bool = False  # the object is from a backup, so the permit may have ended before `until`
 
     @property
     def manager(self) -> str:
@@ -40,7 +43,14 @@ def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
         if label is None or user is None:
             continue
         until, origin = annotations.get(f"{ACTIVE_UNTIL_PREFIX}{uid}", ""), named.get(uid)
+        restored = _is_restored(metadata, f"{PERMIT_MANAGER}{uid}")
         if origin is None:
-            yield PermitMarks(uid, user, until, label == "created")
+            yield PermitMarks(uid, user, until, label == "created", restored=restored)
         else:
-            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title)
+            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title, restored)
+
+
+def _is_restored(metadata: Manifest, manager: str) -> bool:
+    """Whether Velero has written the object, or its managedFields show no apply of this field manager since its creation."""
+    entries = [entry for entry in metadata.get("managedFields") or () if entry.get("manager") == manager]
+    return is_restored_by_velero(metadata) or all(predates_object(entry, metadata) for entry in entries)

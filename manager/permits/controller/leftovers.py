@@ -1,6 +1,6 @@
 """Finds the targets of permits that no longer exist, counts those permits as overdue, and revokes the targets at their end.
 
-A permit that has ended and is only kept as a record counts as deleted, and its targets are due at once.
+A permit that has ended and is only kept as a record counts as deleted, and its targets are due at once. So are restored targets.
 
 Roles and bindings are always watched. Another kind is watched if a parent uses it, or if a periodic list finds a target.
 """
@@ -8,7 +8,7 @@ Roles and bindings are always watched. Another kind is watched if a parent uses 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import nullcontext
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
 from itertools import chain, repeat
@@ -36,7 +36,7 @@ from policy.permits.roles import BINDINGS, ROLES
 from policy.permits.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.left_behind import release_command
-from policy.plan.leftovers import decide_leftover, has_ended
+from policy.plan.leftovers import decide_leftover, has_ended, with_actual_end
 from policy.plan.order import RBAC
 from policy.plan.succession import grants_access
 from policy.ssa.ownership import Live, observe
@@ -131,14 +131,12 @@ class LeftoverLoop:
         """Count the deleted permits that still have targets, and revoke the targets that are due. Raises Unavailable."""
         controller.informers.begin(RBAC_KINDS)
         await self._confirm_deleted(controller)
-        left = {key: target for key, target in self.targets.items() if self._deleted_permits(target.permits)}
+        left = [(key, target, self._deleted_permits(key, target.permits)) for key, target in self.targets.items()]
         leads = not self.standby or self.elector.holds(LEFTOVERS)
         if leads:
-            self._report_overdue(
-                {one.uid for target in left.values() for one in self._deleted_permits(target.permits) if not one.orphan}
-            )
-        for key, target in left.items():
-            due = any(has_ended(one, controller.ctx.clock.now()) for one in self._deleted_permits(target.permits))
+            self._report_overdue({permit.uid for _, _, deleted in left for permit in deleted if not permit.orphan})
+        for key, target, deleted in left:
+            due = any(has_ended(permit, controller.ctx.clock.now()) for permit in deleted)
             if due and not leads and not target.retry_at:
                 target.retry_at = monotonic() + standby_delay(0)
             if due and monotonic() >= target.retry_at:
@@ -154,11 +152,9 @@ class LeftoverLoop:
             missing -= {item["metadata"]["uid"] for item in listing.items}
         self._deleted = missing
 
-    def _deleted_permits(self, permits: Iterable[PermitMarks]) -> list[PermitMarks]:
-        finished, deleted = self._finished, self._deleted
-        return [
-            replace(one, until="") if one.uid in finished else one for one in permits if one.uid in finished or one.uid in deleted
-        ]
+    def _deleted_permits(self, key: Key, permits: Iterable[PermitMarks]) -> list[PermitMarks]:
+        deleted = (permit for permit in permits if permit.uid in self._finished or permit.uid in self._deleted)
+        return [with_actual_end(permit, key, finished=permit.uid in self._finished) for permit in deleted]
 
     def _report_overdue(self, overdue: set[str]) -> None:
         """Report a deleted permit under its UID, because a restored permit may have its name."""
@@ -188,7 +184,7 @@ class LeftoverLoop:
         if found is None:
             return
         plan_ctx, live, now = controller.scheduler.plan_context(), observe(found), controller.ctx.clock.now()
-        deleted = self._deleted_permits(permit_marks(key, found["metadata"]))
+        deleted = self._deleted_permits(key, permit_marks(key, found["metadata"]))
         ref = Ref(key.group, resource.version, key.kind, key.namespace, key.name)
         record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=live.uid)
         item = Item(key, None, live, record, successor=await _is_continued(plan_ctx, key, live, now))

@@ -5,12 +5,16 @@ from datetime import UTC, datetime
 
 import pytest
 
-from apis.meta import Key
+from apis.intent import Deletion
+from apis.meta import Key, Manifest
+from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
 from policy.plan.decide import Item, Verb
-from policy.plan.leftovers import decide_leftover
+from policy.plan.leftovers import decide_leftover, has_ended, with_actual_end
 from policy.plan.order import RBAC
-from policy.ssa.ownership import Holding, Live
-from policy.ssa.permit_marks import PermitMarks
+from policy.ssa.ownership import Holding, Live, orphan_patch
+from policy.ssa.payload import payload
+from policy.ssa.permit_marks import PermitMarks, permit_marks
+from tests.support.build import want
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 ENDED = PermitMarks("p", "system:serviceaccount:shop:runner", "2026-03-01T12:00:00Z", True, title="ResourcePermit/shop/p")
@@ -45,3 +49,45 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
 )
 def test_leftover_gets_the_decision_in_the_table(item: Item, deleted: list[PermitMarks], verb: Verb) -> None:
     assert decide_leftover(item, deleted[0], deleted, NOW).verb == verb
+
+
+def applied(kind: str, *, created: bool = True, deletion: Deletion = Deletion.REMOVE, title: str = ENDED.title) -> Manifest:
+    """The metadata of a target whose permit has not reached its end."""
+    desired = want(deletion=deletion)
+    desired = replace(desired, ref=replace(desired.ref, kind=kind), until=RUNNING.until)
+    metadata: Manifest = payload(desired, "p", "shop/runner", created=created, uid="u", version="1", title=title)["metadata"]
+    entry = {"manager": ENDED.manager, "time": "2026-03-01T11:00:00Z"}
+    return metadata | {"creationTimestamp": "2026-03-01T11:00:01Z", "managedFields": [entry]}
+
+
+@pytest.mark.parametrize(
+    ("kind", "created", "change", "ended"),
+    [
+        pytest.param("Secret", True, {}, False, id="not restored"),
+        pytest.param("Secret", True, {"labels": applied("Secret")["labels"] | {RESTORE_LABEL: "r"}}, True, id="by Velero"),
+        pytest.param("Secret", True, {"managedFields": []}, True, id="without managedFields"),
+        pytest.param("Secret", True, {"creationTimestamp": "2026-03-01T11:30:00Z"}, True, id="with the saved managedFields"),
+        pytest.param("PersistentVolumeClaim", True, {"managedFields": []}, False, id="storage is not deleted early"),
+        pytest.param("PersistentVolumeClaim", False, {"managedFields": []}, True, id="adopted storage is only released"),
+    ],
+)
+def test_a_restored_leftover_has_ended(kind: str, created: bool, change: Manifest, ended: bool) -> None:
+    key = want().key._replace(kind=kind)
+    (permit,) = permit_marks(key, applied(kind, created=created) | change)
+    assert has_ended(with_actual_end(permit, key, finished=False), NOW) == ended
+
+
+@pytest.mark.parametrize(
+    ("metadata", "excluded"),
+    [
+        pytest.param(applied("Secret"), True, id="created"),
+        pytest.param(applied("Secret", created=False), False, id="adopted"),
+        pytest.param(applied("Secret", deletion=Deletion.ORPHAN), False, id="Orphan"),
+        pytest.param(applied("Namespace"), False, id="storage"),
+        pytest.param(applied("Secret", title="TenantResource/shop/p"), False, id="not of a permit"),
+    ],
+)
+def test_only_a_disposable_target_is_excluded_from_backups_until_it_is_unlocked(metadata: Manifest, excluded: bool) -> None:
+    assert (EXCLUDE_LABEL in metadata["labels"]) == excluded
+    unlock = orphan_patch({"metadata": metadata}, ENDED.manager, exists=lambda _uid: False)
+    assert any("exclude-from-backup" in operation["path"] for operation in unlock) == excluded

@@ -22,6 +22,7 @@ from tests.support.permits import Permits, config_map
 from tests.support.policies import refused
 from tests.support.rbac import allowed
 from tests.support.stage import RBAC, group
+from tests.support.velero import restore_entries
 
 HOUR: dict[str, Any] = {"defaultDuration": "1h"}
 VIEW = {
@@ -109,19 +110,17 @@ def force_away(permits: Permits, manager: RunningController, permit: Manifest) -
         pytest.param(False, True, marks=pytest.mark.soak, id="of an earlier release, with managedFields"),
     ],
 )
-def test_a_restored_role_binding_is_deleted_at_its_end(permits: Permits, search: Search, origin: bool, entries: bool) -> None:
+def test_a_restored_role_binding_is_deleted_at_once(permits: Permits, search: Search, origin: bool, entries: bool) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template("viewer", group(binding(permits), policy={"protect": False}), **HOUR)
     permit, live = backup(permits, template, binding(permits))
     stage.delete(ref("v1", "ServiceAccount", permits.account, permits.home))
-    search.start(manager)
+    manager.stop()
     stage.api.create(saved(live, origin=origin)).expect(201)
     if entries:
-        stage.api.merge_patch(live, {"metadata": {"managedFields": live["metadata"]["managedFields"]}}).expect(200)
-    search.counts(permit)
-    eventually(lambda: allowed(stage.api, "carol", verb="get", resource="pods", namespace=permits.home))
-    manager.clock.forward(hours=1)
+        restore_entries(stage.api, live)
+    search.start(manager)
     stage.gone(live)
     search.counts(permit, overdue=False)
 
@@ -153,6 +152,8 @@ def test_the_protected_targets_of_a_permit_whose_finalizer_was_removed_are_delet
 
     assert not manager.call(collect)
     assert not [each for each in manager.sent if each.status == 403 and not each.writes], "only allowed kinds are listed"
+    search.counts(permit)
+    stage.read(binding(permits))
     manager.clock.forward(hours=1)
     stage.gone(target(permits))
     stage.gone(binding(permits))

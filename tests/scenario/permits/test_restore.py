@@ -1,0 +1,78 @@
+"""Velero's backups and restores of the targets of permits."""
+
+import pytest
+
+from tests.scenario.permits.actions import expire, given, target
+from tests.scenario.permits.test_leftovers import HOUR, Search, backup, binding, search
+from tests.support import velero
+from tests.support.api import Manifest
+from tests.support.ownership import holders, manager_of, marks
+from tests.support.permits import Permits, config_map
+from tests.support.stage import group
+
+__all__ = ["search"]
+
+
+def without_exclusion(saved: Manifest) -> Manifest:
+    """The target as release 0.3.0 wrote it."""
+    labels = {key: value for key, value in saved["metadata"]["labels"].items() if key != velero.EXCLUDE}
+    return saved | {"metadata": saved["metadata"] | {"labels": labels}}
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("protect", [True, False])
+def test_a_restored_binding_is_revoked_at_once(permits: Permits, search: Search, protect: bool) -> None:
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    template = permits.template("viewer", group(binding(permits), policy={"protect": protect}), **HOUR)
+    _, saved = backup(permits, template, binding(permits))
+    search.start(manager)
+    velero.restore(stage.api, without_exclusion(saved))
+    stage.gone(saved)
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(("policy", "kept"), [({"creation": "Merge"}, {"theirs"}), ({"deletion": "Orphan"}, {"for"})])
+def test_a_backup_has_the_data_of_an_active_permit_but_not_its_access(
+    permits: Permits, search: Search, policy: dict[str, str], kept: set[str]
+) -> None:
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    if "creation" in policy:
+        stage.create(target(permits) | {"data": {"theirs": "1"}})
+    permit = given(permits, permits.template("kept", config_map(**policy), group(binding(permits)), **HOUR))
+    objects = velero.back_up(stage.api, permit, target(permits), binding(permits))
+    assert [saved["kind"] for saved in objects] == ["ConfigMap", "ResourcePermit"]
+    permits.patch(permit, phase="Expired").expect(200)
+    stage.gone(permit)
+    stage.delete(target(permits))
+
+    search.start(manager)
+    for saved in objects:
+        velero.restore(stage.api, saved)
+    assert set(stage.becomes(target(permits), lambda live: not marks(live))["data"]) == kept
+    stage.gone(permit)
+    stage.api.get(binding(permits)).expect(404)
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("protect", [True, False])
+@pytest.mark.parametrize("earlier", [False, True], ids=["its own backup", "the backup of an earlier permit"])
+def test_an_update_does_not_end_the_access_of_an_active_permit(
+    permits: Permits, search: Search, protect: bool, earlier: bool
+) -> None:
+    stage = permits.stage
+    manager = search.start(stage.manager(permits=True))
+    template = permits.template("viewer", group(binding(permits), policy={"protect": protect}), keepFor="1h", **HOUR)
+    permit = given(permits, template)
+    saved = stage.read(binding(permits))
+    if earlier:
+        expire(permits, permit)
+        permit = given(permits, template)
+
+    velero.update(stage.api, without_exclusion(saved))
+    stage.becomes(saved, lambda live: manager_of(permit) in holders(live) and len(marks(live)) == len(marks(saved)))
+    manager.call(lambda controller: controller.leftovers.revoke(controller))
+    assert stage.read(saved)["subjects"] == saved["subjects"]
+    expire(permits, permit)
+    stage.gone(saved)
