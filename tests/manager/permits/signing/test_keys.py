@@ -19,6 +19,7 @@ from manager.permits.signing.ed25519 import key_id
 from manager.permits.signing.keys import LIFETIME, NAME, STRANGE_BOUND, Keyring, public_keys
 from manager.transport.client import Client
 from tests.realserver.access import Access
+from tests.support import velero
 from tests.support.api import Api, ref
 from tests.support.controller import endpoint
 from tests.support.objects import Objects
@@ -309,3 +310,15 @@ async def test_cache_of_unknown_key_ids_is_limited():
 def test_invalid_or_misnamed_key_is_rejected(data: dict[str, str]):
     """With a wrong name, one key could be mistaken for another."""
     assert public_keys({"data": data}) == {}
+
+
+async def test_a_restore_after_a_new_installation_keeps_the_new_key_unless_it_updates(world: World, api: Api):
+    old = await world.opened()
+    backup = velero.back_up(api, *(ref("v1", kind, NAME, world.namespace) for kind in ("Secret", "ConfigMap")))
+    for saved in backup:
+        api.delete(saved).expect(200)
+    new = await world.opened()
+    for restore, kept in ((velero.restore, new), (velero.update, old)):
+        for saved in backup:
+            restore(api, saved)
+        assert (await world.opened()).public == kept.public
