@@ -1,7 +1,9 @@
 """Removes the values of Secrets from a message that other code has written."""
 
-from base64 import b64encode
+from base64 import b64decode, b64encode
 from collections.abc import Iterable
+
+from apis.meta import Manifest
 
 
 def withhold(text: str, values: Iterable[str]) -> str:
@@ -15,3 +17,10 @@ def withhold(text: str, values: Iterable[str]) -> str:
     for part in sorted(parts, key=len, reverse=True):
         text = text.replace(part, "(withheld)")
     return text
+
+
+def secret_values(manifest: Manifest) -> set[str]:
+    """The values in `data` of a Secret, encoded and decoded. Other kinds have none."""
+    data = manifest.get("data") if manifest.get("kind") == "Secret" and manifest.get("apiVersion") == "v1" else None
+    encoded = {value for value in (data or {}).values() if isinstance(value, str)}
+    return encoded | {b64decode(value).decode(errors="replace") for value in encoded}

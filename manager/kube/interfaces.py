@@ -134,6 +134,10 @@ class Cluster(ClusterReader, Protocol):
     extra, by which admission recognizes the controller.
     """
 
+    async def get_raw(self, path: str, *, accept: str = "application/json") -> bytes:
+        """The body of a GET on a path that is no resource, such as discovery."""
+        ...
+
     async def apply(
         self,
         resource: Resource,

@@ -1,4 +1,4 @@
-"""Finds the installed helm binaries, and runs `helm template` offline, with limits and without this process's environment."""
+"""Finds the installed helm binaries, and runs `helm template` with limits and without this process's environment."""
 
 import asyncio
 import errno
@@ -8,6 +8,7 @@ import resource
 import shutil
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import AsyncExitStack
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -16,6 +17,7 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from manager import processes
 from manager.confine import confine_child
+from manager.render.helm.api_stub import ApiStub, Lookup
 from manager.render.helm.chart import Release
 from policy.withheld import withhold
 
@@ -28,6 +30,8 @@ OLDEST: Final = (3, 16)
 
 MESSAGE: Final = 1024
 """The maximum number of characters of helm's error output in a message."""
+
+_OUTPUT_DIR: Final = "output"
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +85,10 @@ class Programs:
             f" install it on the controller's PATH{f' as helm{major}' if major else ''}, or name it with --helm PATH",
         )
 
+    def major(self, program: str) -> int:
+        """The major version of a program that `of` has returned."""
+        return self._versions[program][0]
+
     def _candidates(self) -> list[str]:
         if not self._named:
             return [path for name in NAMES if (path := shutil.which(name))]
@@ -105,18 +113,32 @@ def _format_version(version: tuple[int, int]) -> str:
     return ".".join(map(str, version))
 
 
-async def template(program: str, release: Release, archive: Path, limits: HelmLimits, *, skip_schema: bool) -> str:
+async def template(
+    program: str,
+    release: Release,
+    archive: Path,
+    limits: HelmLimits,
+    *,
+    skip_schema: bool,
+    lookup: Lookup | None = None,
+    major: int = OLDEST[0],
+) -> str:
     """Return the output of `helm template` for a release, with CRDs and hooks but without tests. Raises Invalid, OSError.
 
     Helm runs in a folder next to the archive. `skip_schema` disables the validation of the values, during which helm might fetch
     the schema's external references.
     """
-    with tempfile.TemporaryDirectory(prefix="copyhold-helm-", dir=archive.parent) as folder:
+    stub = ApiStub(release.capabilities, lookup) if release.capabilities else None
+    async with AsyncExitStack() as stack:
+        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="copyhold-helm-", dir=archive.parent))
         os.link(archive, Path(folder, "chart.tgz"))  # the link survives if the archive is evicted meanwhile
         schema = ["--skip-schema-validation"] if skip_schema else []
         try:
             options = [*_options(release, folder), *schema]
+            if stub is not None:
+                options += _server_options(await stack.enter_async_context(stub.serving()), folder, major)
             said = await run([program, "template", *options, "--", release.name, "./chart.tgz"], folder, limits)
+            output = await asyncio.to_thread(_written_output, folder, said.output, limits.output) if stub else said.output
         except ValueError:
             raise _invalid(release, "a value contains a NUL character") from None
         except TimeoutError:
@@ -127,21 +149,50 @@ async def template(program: str, release: Release, archive: Path, limits: HelmLi
             if error.errno != errno.E2BIG:
                 raise
             raise _invalid(release, "a value to set is longer than an argument can be; put it into `values`") from None
+    if stub is not None and stub.problem is not None:
+        raise stub.problem
+    if said.code != 0 and "no space left on device" in said.errors:  # another chart has filled the folder, so a retry can work
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
     if said.code != 0:
-        raise _invalid(release, summarize_error(said.code, said.errors, release.withheld, limits))
+        withheld = release.withheld | stub.withheld if stub else release.withheld
+        raise _invalid(release, summarize_error(said.code, said.errors, withheld, limits))
     try:
-        return said.output.decode()
+        return output.decode()
     except UnicodeDecodeError:
         raise _invalid(release, "the output of helm is not UTF-8") from None
+
+
+def _server_options(kubeconfig: str, folder: str, major: int) -> list[str]:
+    """The options with which helm asks a server.
+
+    Without --validate, helm 3 offers APIs that Kubernetes has removed. Without --output-dir, helm also checks the objects against
+    the server, and rejects a custom resource beside its CRD.
+    """
+    _write_private(Path(folder, "kubeconfig"), kubeconfig)
+    validate = ["--validate"] if major == OLDEST[0] else []
+    return ["--kubeconfig=kubeconfig", "--dry-run=server", f"--output-dir={_OUTPUT_DIR}", *validate]
+
+
+def _written_output(folder: str, printed: bytes, bound: int) -> bytes:
+    """The files in the output folder, in the order in which helm has announced them. Raises _OutputTooLarge."""
+    files = [path for path in Path(folder, _OUTPUT_DIR).rglob("*") if path.is_file()]
+    if sum(path.stat().st_size for path in files) >= bound:
+        raise _OutputTooLarge
+    order = {line: number for number, line in enumerate(dict.fromkeys(printed.splitlines()))}
+    files.sort(key=lambda path: order.get(b"wrote " + bytes(path.relative_to(folder)), len(order)))
+    return b"".join(path.read_bytes() for path in files)
+
+
+def _write_private(path: Path, text: str) -> None:
+    with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as file:
+        file.write(text)
 
 
 def _options(release: Release, folder: str) -> Iterable[str]:
     """Yield the options for a release. Its values are written to a file, because every user of the host can see arguments."""
     yield from ("--include-crds", "--skip-tests", f"--namespace={release.namespace}")
     if release.values.strip():
-        descriptor = os.open(Path(folder, "values.yaml"), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
-            file.write(release.values)
+        _write_private(Path(folder, "values.yaml"), release.values)
         yield "--values=values.yaml"
     for name, value, as_string in release.sets:
         yield f"--set{'-string' if as_string else ''}={name}={value}"
@@ -179,7 +230,8 @@ async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Resul
         cwd=folder,
     )
     try:
-        confine_child({resource.RLIMIT_DATA: limits.data, resource.RLIMIT_CPU: limits.cpu, resource.RLIMIT_CORE: 0}, process.pid)
+        sizes = {resource.RLIMIT_DATA: limits.data, resource.RLIMIT_FSIZE: limits.output, resource.RLIMIT_CORE: 0}
+        confine_child({**sizes, resource.RLIMIT_CPU: limits.cpu}, process.pid)
         if process.stdout is None or process.stderr is None:
             raise OSError("no pipes")
         async with asyncio.timeout(limits.wall), asyncio.TaskGroup() as group:

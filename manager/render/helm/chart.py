@@ -8,6 +8,8 @@ from urllib.parse import urlsplit
 
 import orjson
 
+from policy.kube.capabilities import Capabilities
+
 _EXACT: Final = re.compile(r"v?(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?")
 
 
@@ -59,7 +61,8 @@ class Release:
     """The inputs of `helm template`.
 
     `values` is a YAML mapping or empty. `sets` are (name, value, whether to force a string). `major` is the major version of
-    helm, or None for any. `withheld` are values from a Secret, which no message may quote.
+    helm, or None for any. `withheld` are values from a Secret, which no message may quote. Without `capabilities`,
+    the chart sees those that are built into helm.
     """
 
     chart: ChartRef
@@ -69,3 +72,4 @@ class Release:
     sets: tuple[tuple[str, str, bool], ...] = field(default=(), repr=False)
     major: int | None = None
     withheld: frozenset[str] = field(default=frozenset(), repr=False)
+    capabilities: Capabilities | None = field(default=None, repr=False)

@@ -11,6 +11,7 @@ import orjson
 from apis.problems import Unavailable
 from manager.progress import rendering
 from manager.render.helm import binary
+from manager.render.helm.api_stub import Lookup
 from manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
 from manager.render.helm.chart import ChartRef, Release
 from manager.render.helm.pull import job as pulling
@@ -83,6 +84,20 @@ class Charts:
             self._results.move_to_end(key)
             return self._results[key]
 
+    async def render_anew(self, release: Release, lookup: Lookup | None = None) -> str:
+        """Like `render`, without the cache. `lookup` needs a release with capabilities. Also raises the problems of `lookup`."""
+        with rendering():
+            program = await self._programs.of(release.major)
+            await self._archives.get(release.chart)  # a pull must not occupy a slot
+            async with self._runs:
+                return await self._run_helm(program, release, await self._archives.get(release.chart), lookup)
+
+    async def digest(self, release: Release) -> str:
+        """The digest of the chart's archive. Raises like `render`, without running helm."""
+        with rendering():
+            await self._programs.of(release.major)
+            return (await self._archives.get(release.chart)).digest
+
     async def check(self, chart: ChartRef) -> None:
         """Check that the chart can be pulled. Raises RepositoryUnreachable and Invalid."""
         await self._archives.get(chart)
@@ -91,9 +106,17 @@ class Charts:
         """Cancel the running pulls and remove all archives. Safe to call again."""
         await self._archives.close()
 
-    async def _run_helm(self, program: str, release: Release, archive: Archive) -> str:
+    async def _run_helm(self, program: str, release: Release, archive: Archive, lookup: Lookup | None = None) -> str:
         try:
-            return await binary.template(program, release, archive.path, self._limits, skip_schema=archive.remote_schema)
+            return await binary.template(
+                program,
+                release,
+                archive.path,
+                self._limits,
+                skip_schema=archive.remote_schema,
+                lookup=lookup,
+                major=self._programs.major(program),
+            )
         except OSError as error:
             raise Unavailable(f"{release.chart}: helm cannot be run: {error.strerror or type(error).__name__}") from error
 
@@ -105,5 +128,5 @@ class Charts:
 
 
 def _key(program: str, release: Release, archive: Archive) -> str:
-    parts = (program, archive.digest, release.name, release.namespace, release.values, release.sets)
+    parts = (program, archive.digest, release.name, release.namespace, release.values, release.sets, hash(release.capabilities))
     return sha256(orjson.dumps(parts)).hexdigest()
