@@ -65,6 +65,7 @@ nav:
       - reference/templates.md
       - reference/cel.md
       - reference/template-operator.md
+      - reference/generated-values.md
       - reference/labels.md
       - reference/cli.md
       - reference/python.md

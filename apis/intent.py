@@ -174,6 +174,7 @@ class WriteOptions:
     once: bool = field(default=False, compare=False)  # the instance freezes after this apply
     # Set while a v1 instance is unedited since an upgrade. Its dropped keys stay, and a null removes none of these strings.
     spared: frozenset[str] | None = field(default=None, compare=False)
+    generated: bool = field(default=False, compare=False)  # it has generated values, which a restore may bring back
 
 
 @dataclass(frozen=True, slots=True)

@@ -29,6 +29,8 @@ CONFIRM_PRUNE = f"{GROUP}/confirm-prune"
 RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
 PAUSE_ROLLOUT = f"{GROUP}/pause-rollout"
 PROMOTE_ROLLOUT = f"{GROUP}/promote-rollout"
+KEEP_GENERATED = f"{GROUP}/keep-generated"
+ROTATE_GENERATED = f"{GROUP}/rotate-generated"
 SUCCEEDS = f"{GROUP}/succeeds"
 PARENT_EXTRA = f"{GROUP}/parent"
 

@@ -74,6 +74,10 @@ class InstanceStatus(Published):
     """The `metadata.generation` that was last reconciled."""
     kept_for: str | None = None
     """The generations of the Template and the instance for which Copyhold keeps what an earlier release applied."""
+    offline_for: str | None = None
+    """The generations of the Template and the instance for which a chart is rendered without the cluster, as before 0.4.0."""
+    rendering_stored: bool | None = None
+    """Whether Copyhold has stored a rendering of this instance, to keep its generated values."""
     phase: str | None = None
     """`Ready` or `Failed`."""
     resolved_parameters: tuple[ResolvedParameter, ...] = ()

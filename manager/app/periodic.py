@@ -13,6 +13,7 @@ from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.snapshot import secrets
 from manager.reconcile.index import TargetIndex
+from manager.stakater.generated.store import sweep_renderings
 
 log = structlog.get_logger("copyhold")
 
@@ -26,8 +27,13 @@ KEYS_PERIOD = 3600.0
 """Seconds between two checks of the keys that sign permits."""
 
 
-async def sweeping(cluster: Cluster, index: TargetIndex, cache: Cache, elector: Elector, permits: Permits | None) -> None:
-    """Clean up after deleted parents, until cancelled. Only one replica does this."""
+async def sweeping(
+    cluster: Cluster, index: TargetIndex, cache: Cache, elector: Elector, permits: Permits | None, renderings: str = ""
+) -> None:
+    """Clean up after deleted parents, until cancelled. Only one replica does this.
+
+    `renderings` is the namespace of the stored renderings, if Template instances are served.
+    """
     while True:
         await asyncio.sleep(SWEEP_PERIOD)
         if not elector.holds(SWEEP):
@@ -37,6 +43,8 @@ async def sweeping(cluster: Cluster, index: TargetIndex, cache: Cache, elector: 
                 cleared = await sweep(cluster, index, cache.living)
                 if permits is not None:
                     cleared += await secrets.sweep(cluster, permits.namespace, cache.living)
+                if renderings:
+                    cleared += await sweep_renderings(cluster, renderings, cache.living)
         except Problem as problem:
             log.warning("sweep not finished", reason=str(problem.reason), message=str(problem))
             continue

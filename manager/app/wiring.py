@@ -16,6 +16,7 @@ from manager.controller.status_loop import StatusLoop
 from manager.controller.tenant_status import TenantStatusLoop
 from manager.controller.triggers import Listeners
 from manager.election.elector import Elector, NoElection, ShardedElection
+from manager.kube.capabilities import CapabilityReader
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import Permits
 from manager.permits.controller.leftovers import LeftoverLoop
@@ -29,6 +30,7 @@ from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
+from manager.stakater.generated.store import RenderingStore
 from manager.stakater.rendering import TemplateSource
 from manager.stakater.v1.hooks import HOOKS
 from policy.tenancy import TenantSource
@@ -57,7 +59,11 @@ class WiredController(Controller):
         common = cluster, cache, elector, now
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
         reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
-        tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [lambda: sweeping(cluster, self.index, cache, elector, permits)]
+        renderings = RenderingStore(cluster, options.accounts.manager_namespace, writer=cluster)
+        swept = renderings.namespace if options.families & DROP_IN else ""
+        tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [
+            lambda: sweeping(cluster, self.index, cache, elector, permits, swept)
+        ]
         listeners = Listeners()
         status_loops: list[StatusLoop[Any]] = []
         if options.keeps and options.tenants is TenantSource.COPYHOLD:
@@ -91,7 +97,13 @@ class WiredController(Controller):
         for loop in status_loops:
             loop.observer = observer
             tasks.append(loop.run)
-        source = TemplateSource(cache.template, partial(catch_up, cluster, cache), charts)
+        source = TemplateSource(
+            cache.template,
+            partial(catch_up, cluster, cache),
+            charts,
+            capabilities=CapabilityReader(cluster),
+            renderings=renderings,
+        )
         pruners = dict.fromkeys(parents(DROP_IN - {Family.V2}), HOOKS.finalize) | {PERMIT: revoke}
         standby = PermitStandby(permits.keyring) if permits is not None and shared else None
         extensions = Extensions(reconcilers, tasks, source, listeners, pruners, standby)

@@ -144,10 +144,12 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
     from manager.dryrun.validation import Validating
     from manager.inspect.inputs import check_enabled, parent_names
     from manager.inspect.plan import Planner
+    from manager.kube.capabilities import CapabilityReader
     from manager.kube.interfaces import ClusterReader
     from manager.render.coercion import Schemas
     from manager.render.helm.charts import Charts
     from manager.render.pool import Renderer
+    from manager.stakater.generated.store import RenderingStore
 
     found = _read(view, needs_parent=needs_parent)
     folder = Folder(found)
@@ -158,6 +160,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             await _check_permit_templates(found, renderer)
         reader: ClusterReader
         preview: Previewer
+        capabilities = renderings = None
         if view.offline:
             reader, schemas = folder, Schemas(openapi(folder))
             preview = no_preview if view.render_only else OfflinePreview(folder)
@@ -167,13 +170,26 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
             reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw)
             preview = no_preview if view.render_only else DryRun(cluster)
+            capabilities = CapabilityReader(cluster)
+            renderings = RenderingStore(cluster, view.accounts.manager_namespace)
             if found:
                 check_enabled(found, {(each.group, each.kind) for each in await cluster.served()})
         charts = Charts(view.helm, allowed=view.chart_addresses, allow_digest_mismatch=view.allow_chart_digest_mismatch)
         stack.push_async_callback(charts.close)
         names = parent_names(found) if view.render_only else ()
         yield Planner(
-            reader, renderer, schemas, view.accounts, preview, datetime.now(UTC), progress, charts, names, view.tenant_source
+            reader,
+            renderer,
+            schemas,
+            view.accounts,
+            preview,
+            datetime.now(UTC),
+            progress,
+            charts,
+            names,
+            view.tenant_source,
+            capabilities,
+            renderings,
         )
 
 

@@ -72,6 +72,7 @@ async def _build(sources: PlanSources, names: tuple[str, ...]) -> RbacOutput:
     from manager.inspect import rbac as builder
     from manager.inspect.inputs import check_served
     from manager.inspect.plan import Planner
+    from manager.kube.capabilities import CapabilityReader
     from manager.kube.interfaces import ClusterReader
     from manager.render.coercion import Schemas
     from manager.render.helm.charts import Charts
@@ -87,14 +88,26 @@ async def _build(sources: PlanSources, names: tuple[str, ...]) -> RbacOutput:
     async with AsyncExitStack() as stack:
         reader: ClusterReader = folder
         schemas = Schemas(openapi(folder))
+        capabilities = None
         if not sources.offline:
             cluster = await stack.enter_async_context(connect(sources.kubeconfig, sources.context, allow_as=True))
             reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw)
+            capabilities = CapabilityReader(cluster)
         renderer = Renderer(limits=WorkerLimits(template_steps=sources.max_template_steps))
         stack.push_async_callback(renderer.close)
         charts = Charts(sources.helm, allowed=sources.chart_addresses, allow_digest_mismatch=sources.allow_chart_digest_mismatch)
         stack.push_async_callback(charts.close)
         now, tenants = datetime.now(UTC), sources.tenant_source
-        planner = Planner(reader, renderer, schemas, sources.accounts, no_preview, now, charts=charts, tenants=tenants)
+        planner = Planner(
+            reader,
+            renderer,
+            schemas,
+            sources.accounts,
+            no_preview,
+            now,
+            charts=charts,
+            tenants=tenants,
+            capabilities=capabilities,
+        )
         wanted = [await builder.named(reader, name) for name in names] or in_files
         return await builder.rbac(planner, [Ref.of(manifest) for manifest in wanted])

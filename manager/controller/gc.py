@@ -31,7 +31,7 @@ async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -
     cleared = await sweep_shards(cluster, living)
     suspects = [key async for key in _targets_of_unknown_parents(index, living)]
     if suspects:
-        known = frozenset(living) | await _list_parent_uids(cluster)
+        known = frozenset(living) | await list_parent_uids(cluster)
         for key in suspects:
             cleared += await _release(cluster, key, known.__contains__)
     return cleared
@@ -45,7 +45,7 @@ async def _targets_of_unknown_parents(index: TargetIndex, living: Collection[str
                 yield key
 
 
-async def _list_parent_uids(cluster: Cluster) -> frozenset[str]:
+async def list_parent_uids(cluster: Cluster) -> frozenset[str]:
     """List the UIDs of all parents. Raises the cluster's problems, so that a failed list deletes nothing."""
     found: set[str] = set()
     for kind in parents(EVERY):

@@ -64,7 +64,8 @@ class Probe:
 
         `template` replaces the Template that the instance names. Raises the problem that blocks the parent.
         """
-        source = TemplateSource(lambda _ref: template, charts=library(self.plan_ctx).charts)
+        sources = library(self.plan_ctx)
+        source = TemplateSource(lambda _ref: template, charts=sources.charts, capabilities=sources.capabilities)
         plan_ctx = self.plan_ctx if template is None else replace(self.plan_ctx, instances=source)
         identity = account(intent, self.parent.namespace, plan_ctx.accounts)
         selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)

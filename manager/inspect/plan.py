@@ -21,6 +21,7 @@ from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
 from manager.inspect.plan_waves import planned_waves, rollout_notes
 from manager.inspect.prediction import Prediction
 from manager.inspect.unknown_fields import unknown_fields, unknown_template_fields
+from manager.kube.capabilities import CapabilityReader
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.index import TargetIndex
@@ -33,6 +34,7 @@ from manager.reconcile.survey import Survey
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
+from manager.stakater.generated.store import RenderingStore
 from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
@@ -64,6 +66,8 @@ class Planner:
     charts: Charts | None = None
     default_names: tuple[str, ...] = ()  # the parents to plan if none is named; empty means all
     tenants: TenantSource = TenantSource.COPYHOLD
+    capabilities: CapabilityReader | None = None
+    renderings: RenderingStore | None = None
 
 
 async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport, ...]:
@@ -218,7 +222,9 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         created_by=inventory.created_by,
         optimistic=False,
         note=note,
-        instances=TemplateSource(cache.template, charts=planner.charts),
+        instances=TemplateSource(
+            cache.template, charts=planner.charts, capabilities=planner.capabilities, renderings=planner.renderings
+        ),
         parent_of=cache.parents.get,
         reaching=cache.reaching,
         records_of=inventory.of,

@@ -21,6 +21,7 @@ from policy.plan.hints import template_finding, warning_finding
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.prune_budget import is_blocked
+from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit, serves
 
@@ -35,6 +36,7 @@ class Rendering:
     noted: dict[Key, Record] = field(default_factory=dict)
     instances: dict[str, RenderedInstance] = field(default_factory=dict)  # by unit
     failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
+    observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
@@ -104,6 +106,8 @@ async def render(
 def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
     """Record a rendered instance. If some sources failed, the rest is applied and nothing is pruned."""
     result.instances[unit.key] = made
+    if made.generated is not None:
+        result.observed.update(made.generated.observed)
     for problem in made.problems:
         result.fail(unit.key, problem, title)
 

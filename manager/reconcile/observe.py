@@ -33,7 +33,7 @@ async def observe_targets(
     """One item for each target of the requested units."""
     parent, live_reader = inputs.parent, _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
-    staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request)
+    staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
     if inputs.intent.instance is not None:
         unknown = (item for item in staying if may_be_restored(item, parent))
         read = {
@@ -103,6 +103,7 @@ async def _desired_items(
     desired: Sequence[Desired],
     records: Mapping[Key, Record],
     request: PlanRequest,
+    observed: Mapping[Key, Live | None],
 ) -> list[Item]:
     """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
     conditional = [target for target in desired if target.policy.condition]
@@ -115,16 +116,18 @@ async def _desired_items(
     for target in conditional:
         body = bodies[target.key]
         conditions[target.key] = body if isinstance(body, Problem) else _with_field_path(next(verdicts), target)
+    known = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
+    known.update(observed)
     at_once: dict[Key, Item] = {}
     asked_for: list[Desired] = []
     async for target in paced(desired):
-        item = None if (key := target.key) in bodies else _cached_item(live_reader, parent, target, records.get(key), request)
+        item = None if (key := target.key) in known else _cached_item(live_reader, parent, target, records.get(key), request)
         if item is None:
             asked_for.append(target)
         else:
             at_once[key] = item
     read = await gathered(
-        _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
+        _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), known, request)
         for target in asked_for
     )
     return [*at_once.values(), *[await with_succession(plan_ctx, parent, item, request.now) for item in read]]
@@ -166,15 +169,13 @@ async def _item(
     target: Desired,
     record: Record | None,
     condition: bool | Problem,
-    bodies: Mapping[Key, Manifest | Problem | None],
+    known: Mapping[Key, Live | None],
     request: PlanRequest,
 ) -> Item:
-    live: Live | None = None
+    live = known.get(target.key)
     try:
-        if target.key not in bodies:
+        if target.key not in known:
             live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
-        elif isinstance(body := bodies[target.key], dict):
-            live = observe(body)
     except Problem as problem:
         condition = await live_reader.explain(problem)
     held = live_reader.held(live, parent.manager)

@@ -1,4 +1,4 @@
-"""Plans a parent without writing anything: select units, read sources, render, read the live targets, and decide."""
+"""Plans a parent without writing a target: select units, read sources, render, read the live targets, and decide."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -100,7 +100,9 @@ async def plan_units(
     if stays_closed(parent):
         closed = closed_namespaces(intent, records.units)
         units = [unit for unit in units if unit.namespace not in closed]
-    inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=reads)
+    inputs = Inputs(
+        plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=reads, records=records
+    )
     rendering = await render(plan_ctx, inputs, intent, owner, units, records, request.now)
     rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None)
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.

@@ -1,12 +1,13 @@
 """The result of rendering an instance of a Template: its documents, and the details that its status reports."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from apis.meta import Manifest, Ref
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from manager.render.documents import Document
+from policy.ssa.ownership import Live
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +30,17 @@ class MappedObject:
 
 
 @dataclass(frozen=True, slots=True)
+class GeneratedValues:
+    """The findings about the targets that have generated values.
+
+    The plan must use the `observed` state. A newer one could be that of a restore, whose values the apply would overwrite.
+    """
+
+    observed: Mapping[Key, Live | None] = field(default_factory=dict)
+    regenerated: Sequence[Key] = ()  # the Secrets whose values an edit would replace
+
+
+@dataclass(frozen=True, slots=True)
 class RenderedInstance:
     """An instance, rendered for one unit."""
 
@@ -41,3 +53,4 @@ class RenderedInstance:
     unserved: bool = False  # a source's kind is not served, and a default was used instead
     hooks: Sequence[Ref] = ()  # the Helm hooks of the chart, which are not applied
     withheld: frozenset[str] = field(default=frozenset(), repr=False)  # values from Secrets, which no message may quote
+    generated: GeneratedValues | None = None  # None: no rendering is stored

@@ -17,6 +17,7 @@ from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from manager.render.requests import query_problem
 from policy.plan.hints import Finding, copy_finding, keys_finding, query_finding
+from policy.record_index import RecordIndex
 from policy.ssa.payload import SourceUse
 from policy.tenancy import Tenancy, TenantSource, Unit, check_reference
 
@@ -58,6 +59,7 @@ class Inputs:
     _uses: dict[tuple[Source, SourceUse], list[Manifest]] = field(default_factory=dict)
     common: Reads | None = None  # the sources of all units, if several batches share them
     readers: dict[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a `common` source
+    records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""

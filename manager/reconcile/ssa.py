@@ -158,13 +158,13 @@ async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, pro
 async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     """The whole live target, read as the ServiceAccount. Raises Stale if it was deleted or replaced since planning.
 
-    After `reclaim`, any change raises Stale, because a restore may have replaced the rebuilt managedFields.
+    Any change raises Stale if it may be that of a restore.
     """
     key = decision.key
     found = _require_same_object(
         decision, await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
     )
-    if decision.former:
+    if decision.may_be_restored:
         check_unchanged(decision, found)
     return found
 

@@ -92,7 +92,7 @@ class _OverLimit(Invalid):
 
 
 def execute(job: Tree, now: datetime, limits: wire.WorkerLimits, budget: ExecutionBudget | None = None) -> Tree:
-    """The text of one job as {"text", "lines", "inputs"} (`output.RenderedText`).
+    """The text of one job as {"text", "lines", "inputs", "time", "random"} (`output.RenderedText`).
 
     Raises Invalid, which names the template's line and quotes no secret data.
     """
@@ -110,7 +110,13 @@ def run(template: GoTemplate, data: Any, limits: wire.WorkerLimits, budget: Exec
     inputs = len(orjson.dumps(data))
     budget.output = limits.job + inputs
     made = template.execute(decoded(data), budget=budget, **options)
-    return {"text": str(made), "lines": list(made.lines), "inputs": inputs}
+    return {
+        "text": str(made),
+        "lines": list(made.lines),
+        "inputs": inputs,
+        "time": budget.uses_time,
+        "random": budget.uses_random,
+    }
 
 
 def problem_of(error: TemplateError, message: str) -> Invalid:

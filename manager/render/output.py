@@ -13,6 +13,8 @@ class RenderedText(str):
 
     lines: Sequence[int]
     inputs: int  # the bytes of the template's data
+    uses_time = False  # the template has read the time, other than for the validity of a certificate
+    uses_random = False
 
     def __new__(cls, text: str, lines: Sequence[int] = (), inputs: int = 0) -> "RenderedText":
         """Create the text, like `str`."""

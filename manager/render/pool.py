@@ -450,7 +450,10 @@ def _rendered(answer: Manifest | Problem) -> RenderedText | Problem:
         return answer
     if "failure" in answer:
         return Invalid(Reason.RENDER_FAILED, answer["failure"])
-    return RenderedText(answer["text"], answer["lines"], answer["inputs"])
+    text = RenderedText(answer["text"], answer["lines"], answer["inputs"])
+    text.uses_time = answer["time"]
+    text.uses_random = answer["random"]
+    return text
 
 
 def _verdict(answer: bool | Problem) -> bool | Problem:

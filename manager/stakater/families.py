@@ -3,14 +3,17 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
+import structlog
+
 from apis.intent import Family
 from apis.kind import UNOBSERVED, Kind, Parent, kinds
 from apis.meta import Key
-from apis.problems import Stale
+from apis.problems import Problem, Stale
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import NATIVE
 from manager.reconcile.reconciler import ResourceReconciler, reconcile
 from manager.reconcile.state import ParentState
+from manager.stakater.generated.store import delete_renderings
 from manager.stakater.library import TemplateLoop
 from manager.stakater.v1.hooks import HOOKS
 from manager.stakater.v1.templates import V1TemplateLoop
@@ -18,6 +21,9 @@ from manager.stakater.v2 import reconciler as v2
 from manager.stakater.v2.templates import V2TemplateLoop
 from policy.inventory import is_of_predecessor
 from policy.ssa.entries import pinned
+from policy.stakater.generated.status import STORED
+
+log = structlog.get_logger("copyhold")
 
 DROP_IN = frozenset(Family) - {Family.NATIVE}
 """The API groups that `--family` can enable."""
@@ -35,9 +41,19 @@ async def reconcile_any(ctx: ReconcileContext, state: ParentState, units: frozen
     if family in DROP_IN and is_of_predecessor(state.parent.uid, state.parent.status):
         await _reset_status(ctx, state.parent)
         raise Stale(f"the status of {state.parent} came from a backup, and is built again")
+    if state.parent.deleting and state.parent.status.get(STORED):
+        await _delete_renderings(ctx, state.parent)
     if family is Family.V2:
         return await v2.reconcile(ctx, state)
     return await reconcile(ctx, state, units, HOOKS if family in DROP_IN else NATIVE)
+
+
+async def _delete_renderings(ctx: ReconcileContext, parent: Parent) -> None:
+    """A failure must not delay the deletion of the targets. The periodic sweep deletes the rest."""
+    try:
+        await delete_renderings(ctx.cluster, ctx.scheduler.plan_context(parent).accounts.manager_namespace, parent.uid)
+    except Problem as problem:
+        log.warning("stored renderings not deleted", parent=str(parent), reason=str(problem.reason), message=str(problem))
 
 
 async def _reset_status(ctx: ReconcileContext, parent: Parent) -> None:

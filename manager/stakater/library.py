@@ -9,9 +9,12 @@ from apis.meta import Key, Manifest, Ref
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
+from manager.kube.capabilities import CapabilityReader
 from manager.kube.interfaces import Cluster
 from manager.reconcile.plan_context import PlanContext
 from manager.render.helm.charts import Charts
+from manager.stakater.generated.store import RenderingStore
+from policy.kube.capabilities import Capabilities
 from policy.stakater.frozen import mode
 
 T = TypeVar("T")
@@ -25,6 +28,12 @@ class Library:
     catch_up: Callable[[Ref], Awaitable[None]] | None = None  # waits for the cache; None if there is no watch that can lag
     charts: Charts | None = None  # None: charts are not rendered
     unregistered: set[str] = field(default_factory=set)  # the webhook configurations that are not registered
+    capabilities: CapabilityReader | None = None  # None: there is no cluster
+    renderings: RenderingStore | None = None  # None: each rendering generates new values
+
+    async def read_capabilities(self) -> Capabilities | None:
+        """The capabilities of the cluster, if there is one. Raises Unavailable."""
+        return await self.capabilities.read() if self.capabilities else None
 
 
 def library(plan_ctx: PlanContext) -> Library:

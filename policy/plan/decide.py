@@ -205,6 +205,11 @@ class Decision:
         return self.remark and self.reason == Reason.RESTORED
 
     @property
+    def may_be_restored(self) -> bool:
+        """Whether a restore may write what the apply must keep: rebuilt managedFields, or generated values."""
+        return bool(self.former) or (self.item.desired is not None and self.item.desired.write_options.generated)
+
+    @property
     def writes(self) -> bool:
         """Whether executing the decision writes to the target."""
         return self.verb in WRITES or self.remark
@@ -483,7 +488,7 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER
-    binding = desired.policy.condition or decision.former or takes or owner.predecessor or desired.peers
+    binding = desired.policy.condition or decision.may_be_restored or takes or owner.predecessor or desired.peers
     version = live.version if pinned and binding else ""
     return payload(
         desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version, title=owner.title

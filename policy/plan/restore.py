@@ -19,7 +19,7 @@ from policy.ssa.ownership import applied_by, field_manager
 from policy.ssa.payload import Desired
 
 CONDITIONAL_WAIT = 60.0
-"""The wait in seconds for a target whose content may be generated only once: it has a condition, or its instance freezes."""
+"""The wait in seconds for a target whose content may be generated only once: see `_is_conditional`."""
 
 PLAIN_WAIT = 10.0
 """The wait in seconds for any other target of a restored parent."""
@@ -111,7 +111,7 @@ def _seconds_left(
 def _is_conditional(desired: Desired) -> bool:
     """Whether the parent would keep the content of a restored object."""
     ignores_fields = desired.write_options.take and desired.write_options.ignore
-    return bool(desired.policy.condition or desired.keeps_content or ignores_fields)
+    return bool(desired.policy.condition or desired.keeps_content or ignores_fields or desired.write_options.generated)
 
 
 def _namespace_wait(key: Key, namespace: Manifest, parent: Parent, now: datetime) -> float:

@@ -1,4 +1,4 @@
-"""Keeps the meaning that release 0.1.0 gave to a stored Template or instance, until a user edits it.
+"""Keeps the meaning that an earlier release gave to a stored Template or instance, until a user edits it.
 
 The first reconcile after the upgrade recognises the old status, and stores its finding for the current generations.
 """
@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 import orjson
 
+from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.reasons import Reason
@@ -16,6 +17,9 @@ from policy.substitution import EXPRESSION, is_null
 
 KEPT_FOR = "keptFor"
 """The status field with the generations of the Template and the instance at the upgrade."""
+
+OFFLINE_FOR = "offlineFor"
+"""Like `KEPT_FOR`, for the upgrade from a release that rendered charts without `lookup` and the cluster's capabilities."""
 
 OLD_LISTS = (
     "parameters that list objects have the values of release 0.1.0, in which jsonPath .items is a list inside a list:"
@@ -37,12 +41,26 @@ def stays_closed(template: Manifest) -> bool:
 
 def v1_kept_for(parent: Parent, template: Manifest | None) -> str | None:
     """The value of `KEPT_FOR` for a v1 or legacy instance: "" if it is new or edited, and None until its Template is rendered."""
+    return _unedited_for(parent, template, KEPT_FOR)
+
+
+def offline_for(parent: Parent, template: Manifest | None) -> str | None:
+    """The value of `OFFLINE_FOR` for an instance of any API group, with the meanings of `v1_kept_for`."""
+    if parent.kind.family is not Family.V2:
+        return _unedited_for(parent, template, OFFLINE_FOR)
+    rendered = parent.status.get("resolvedTemplateRef")
+    first = generations(parent, rendered) if rendered and has_condition(parent, "Ready") else ""
+    kept: str = parent.status.get(OFFLINE_FOR, first)
+    return kept if template is None or kept == generations(parent, template["metadata"]) else ""
+
+
+def _unedited_for(parent: Parent, template: Manifest | None, field: str) -> str | None:
     if "records" not in parent.status or not is_unedited(parent):
         return ""
     if template is None:
-        return parent.status.get(KEPT_FOR)
-    current = _generations(parent, template["metadata"])
-    return current if parent.status.get(KEPT_FOR, current) == current else ""
+        return parent.status.get(field)
+    current = generations(parent, template["metadata"])
+    return current if parent.status.get(field, current) == current else ""
 
 
 def v2_kept_for(parent: Parent, template: Manifest | None) -> str | None:
@@ -52,11 +70,12 @@ def v2_kept_for(parent: Parent, template: Manifest | None) -> str | None:
     synced = any((each["type"], each["status"]) == ("Synced", "True") for each in status.get("conditions") or ())
     first = synced and "records" in status and is_unedited(parent) and not has_condition(parent, "ParameterWatchesActive")
     if first and any(source and not source.get("name") for source in sources):
-        kept = _generations(parent, status.get("resolvedTemplateRef") or {})
-    return kept if template is None or kept == _generations(parent, template["metadata"]) else None
+        kept = generations(parent, status.get("resolvedTemplateRef") or {})
+    return kept if template is None or kept == generations(parent, template["metadata"]) else None
 
 
-def _generations(parent: Parent, template: Manifest) -> str:
+def generations(parent: Parent, template: Manifest) -> str:
+    """The generations of a Template, from its metadata, and of its instance."""
     return f"{template.get('generation', 0)}/{parent.generation}"
 
 

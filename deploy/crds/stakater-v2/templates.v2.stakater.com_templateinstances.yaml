@@ -217,6 +217,13 @@ spec:
                 description: The generations of the Template and the instance for which Copyhold keeps what an earlier release
                   applied.
                 type: string
+              offlineFor:
+                description: The generations of the Template and the instance for which a chart is rendered without the cluster,
+                  as before 0.4.0.
+                type: string
+              renderingStored:
+                description: Whether Copyhold has stored a rendering of this instance, to keep its generated values.
+                type: boolean
               phase:
                 description: '`Ready` or `Failed`.'
                 type: string

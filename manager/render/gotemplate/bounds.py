@@ -39,7 +39,8 @@ class ExecutionBudget:
     output: int = LONGEST  # bytes
     depth: int = 64  # the remaining depth of nested template calls
     checkpoint: Callable[[], None] = field(default=lambda: None, kw_only=True)  # can wait, or raise Exceeded
-    repeatable: bool = field(default=True, init=False)  # false after the time or a random value was used
+    uses_time: bool = field(default=False, init=False)
+    uses_random: bool = field(default=False, init=False)
     limit: int = field(init=False)
     due: int = field(init=False)  # `check` is called when `steps` falls below this
     stretch: int = field(init=False)  # `steps` when the latest block or iteration began
@@ -48,6 +49,11 @@ class ExecutionBudget:
     def __post_init__(self) -> None:
         self.limit = self.stretch = self.steps
         self.due = max(self.steps - INTERVAL, 0)
+
+    @property
+    def repeatable(self) -> bool:
+        """Whether the same data gives the same output."""
+        return not (self.uses_time or self.uses_random)
 
     def step(self, count: int = 1) -> None:
         """Charge `count` steps."""

@@ -27,14 +27,13 @@ class CallContext:
         """Return the time, with its zone. Raises NeedsClock if the execution has no clock."""
         if self.time is None:
             raise NeedsClock("the time is not available here")
-        self.budget.repeatable = False
         return self.time
 
     def source(self) -> Callable[[int], bytes]:
         """Return the source of random bytes. Raises NeedsClock if the execution may not use random values."""
         if self.random is None:
             raise NeedsClock("random values are not available here")
-        self.budget.repeatable = False
+        self.budget.uses_random = True
         return self.random
 
     def bytes(self, count: int) -> bytes:

@@ -1,60 +1,75 @@
 """Renders the chart in `resources.helm` for each namespace, as `helm template` does."""
 
-import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.template import SetValue
+from manager.pacing import gathered
 from manager.reconcile.plan_context import PlanContext
 from manager.render.documents import ChartJob, ChartTexts, Document
+from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import ChartRef, Release
 from manager.stakater.errors import with_reason
+from manager.stakater.generated.keeper import Keeper
+from manager.stakater.generated.sources import ChartSource, Output, chart_basis
 from manager.stakater.library import library
 from manager.stakater.v1.request import REPOSITORY, RenderRequest
 from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import Answers, objects
+from policy.kube.capabilities import Capabilities
 from policy.stakater.hooks import installs
 from policy.stakater.keys import ENCODED, text
 from policy.substitution import EXPRESSION, is_null
 
 
-async def render_releases(plan_ctx: PlanContext, originals: SourceObjects, asks: Sequence[RenderRequest]) -> Answers:
+async def render_releases(
+    plan_ctx: PlanContext, originals: SourceObjects, asks: Sequence[RenderRequest], keeper: Keeper | None = None
+) -> Answers:
     """The documents of the chart for each render request."""
     jobs = {at: ChartJob(one.chosen.chart, one.values) for at, one in enumerate(asks) if one.chosen.chart is not None}
-    texts = await plan_ctx.renderer.charts(list(jobs.values()))
-    printed = await asyncio.gather(
-        *(_helm_output(plan_ctx, originals, asks[at], one) for at, one in zip(jobs, texts, strict=True))
-    )
-    rendered = dict(zip(jobs, printed, strict=True))
-    outputs = {at: text for at, text in rendered.items() if isinstance(text, str)}
-    read = await plan_ctx.renderer.manifests(list(outputs.values()), "helm")
-    documents = {at: _installed_documents(asks[at], answer) for at, answer in zip(outputs, read, strict=True)}
-    problems = {at: answer for at, answer in rendered.items() if isinstance(answer, Problem)}
-    return [problems.get(at) or documents.get(at, []) for at in range(len(asks))]
+    texts = dict(zip(jobs, await plan_ctx.renderer.charts(list(jobs.values())), strict=True))
+
+    async def answer(request: RenderRequest, chart: ChartTexts | Problem) -> list[Document] | Problem:
+        if isinstance(chart, Problem):
+            return _helm_error(request, chart)
+        try:
+            return await _render_chart(plan_ctx, originals, request, chart, keeper)
+        except Problem as problem:
+            return _helm_error(request, problem)
+
+    answers = dict(zip(jobs, await gathered(answer(asks[at], texts[at]) for at in jobs), strict=True))
+    return [answers.get(at, []) for at in range(len(asks))]
 
 
-def _installed_documents(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
-    """Keep only the objects that helm would install. Other hooks would run immediately, at the wrong time."""
-    if isinstance(answer, Problem):
-        return _helm_error(one, answer)
-    found = objects([document for document in answer if installs(document.manifest)])
-    return _helm_error(one, found) if isinstance(found, Problem) else found
-
-
-async def _helm_output(
-    plan_ctx: PlanContext, originals: SourceObjects, one: RenderRequest, texts: ChartTexts | Problem
-) -> str | Problem:
-    if isinstance(texts, Problem):
-        return _helm_error(one, texts, texts.reason)
+async def _render_chart(
+    plan_ctx: PlanContext, originals: SourceObjects, request: RenderRequest, texts: ChartTexts, keeper: Keeper | None
+) -> list[Document]:
     charts = library(plan_ctx).charts
     if charts is None:
-        message = "the controller has no helm program: add it to the image, or pass its path with --helm"
-        return _helm_error(one, Blocked(Reason.HELM_FAILED, message))
-    try:
-        return await charts.render(await _release(originals, one, texts))
-    except Problem as problem:
-        return _helm_error(one, problem, problem.reason)
+        raise Blocked(Reason.HELM_FAILED, "the controller has no helm program: add it to the image, or pass its path with --helm")
+    release = await _release(originals, request, texts)
+    if keeper is None:
+        release = replace(release, capabilities=await library(plan_ctx).read_capabilities())
+        return await _installed_documents(plan_ctx, await charts.render(release))
+
+    async def render(capabilities: Capabilities | None, lookup: Lookup | None) -> Output:
+        output = await charts.render_anew(replace(release, capabilities=capabilities), lookup)
+        return await _installed_documents(plan_ctx, output), ()
+
+    documents, _ = await keeper.render(request.unit, ChartSource(chart_basis(release, await charts.digest(release)), render))
+    return list(documents)
+
+
+async def _installed_documents(plan_ctx: PlanContext, output: str) -> list[Document]:
+    """Keep only the objects that helm would install. Other hooks would run immediately, at the wrong time."""
+    (answer,) = await plan_ctx.renderer.manifests([output], "helm")
+    if not isinstance(answer, Problem):
+        answer = objects([document for document in answer if installs(document.manifest)])
+    if isinstance(answer, Problem):
+        raise with_reason(answer, Reason.HELM_FAILED)
+    return answer
 
 
 async def _release(originals: SourceObjects, one: RenderRequest, texts: ChartTexts) -> Release:
@@ -98,5 +113,5 @@ async def _credential(originals: SourceObjects, one: RenderRequest, texts: Chart
         raise with_reason(problem, Reason.HELM_FAILED, f"{place}: Secret {namespace}/{name}: {problem}") from problem
 
 
-def _helm_error(one: RenderRequest, problem: Problem, reason: Reason = Reason.HELM_FAILED) -> Problem:
-    return with_reason(problem, reason, f"{one.chosen.at('helm')}: {problem}")
+def _helm_error(one: RenderRequest, problem: Problem) -> Problem:
+    return with_reason(problem, problem.reason, f"{one.chosen.at('helm')}: {problem}")

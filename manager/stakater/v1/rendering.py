@@ -13,12 +13,14 @@ from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
+from manager.stakater.generated.keeper import Keeper, keeper_for
 from manager.stakater.library import library
 from manager.stakater.v1.mappings import Copies, copies
 from manager.stakater.v1.releases import render_releases
 from manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
 from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import gotemplates, manifests
+from policy.stakater.frozen import may_freeze
 from policy.stakater.upgrade import former_texts, v1_kept_for
 from policy.stakater.v1write_options import write_options
 from policy.tenancy import Unit
@@ -36,16 +38,18 @@ async def render_instances(
     prepared = [_render_request(chosen[id(group)], unit, inputs) for unit, group in pairs]
     asks = [one for one in prepared if isinstance(one, RenderRequest)]
     originals = SourceObjects(inputs, plan_ctx.reserved)
+    frozen = may_freeze(inputs.parent, inputs.intent)
+    keeper = keeper_for(plan_ctx, inputs, asks[0].chosen.manifest, now, frozen=frozen) if asks else None
     sources = (
         await manifests(plan_ctx.renderer, asks),
-        await gotemplates(plan_ctx.renderer, asks, now),
-        await render_releases(plan_ctx, originals, asks),
+        await gotemplates(plan_ctx.renderer, asks, now, keeper),
+        await render_releases(plan_ctx, originals, asks, keeper),
     )
     mapped = await copies(originals, asks)
     rendered = [_join_sources(parts) for parts in zip(*sources, strict=True)]
     wide = await _cluster_scoped(plan_ctx.reader, rendered)
     found = zip(asks, rendered, mapped, strict=True)
-    answers = (_rendered_instance(one, documents, copied, inputs, wide) for one, documents, copied in found)
+    answers = (_rendered_instance(one, documents, copied, inputs, wide, keeper) for one, documents, copied in found)
     return [next(answers) if isinstance(one, RenderRequest) else one for one in prepared]
 
 
@@ -85,7 +89,12 @@ async def _cluster_scoped(reader: ClusterReader, rendered: Iterable[list[Documen
 
 
 def _rendered_instance(
-    one: RenderRequest, rendered: list[Document] | Problem, mapped: Copies, inputs: Inputs, wide: frozenset[tuple[str, str]]
+    one: RenderRequest,
+    rendered: list[Document] | Problem,
+    mapped: Copies,
+    inputs: Inputs,
+    wide: frozenset[tuple[str, str]],
+    keeper: Keeper | None,
 ) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
         return rendered
@@ -95,11 +104,14 @@ def _rendered_instance(
         manifest = document.manifest
         scoped = (manifest["apiVersion"], manifest["kind"]) in wide
         how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
-        return replace(document, write_options=replace(how, spared=spared))
+        return replace(document, write_options=replace(how, spared=spared, generated=document.write_options.generated))
 
     # A copy follows its source, so that a key that was removed there, such as a revoked password, is removed here too.
     documents = [written(document, retain=True) for document in rendered]
     documents += [written(document, retain=False) for document in mapped.documents]
     parameters = [ResolvedParameter(name, value) for name, value in one.chosen.given.items()]
     space = (inputs.tenancy.namespaces.get(one.unit.namespace) or {}).get("metadata", {}).get("uid", "")
-    return RenderedInstance(one.chosen.manifest, documents, parameters, mapped.mapped, mapped.problems, space)
+    generated = keeper.results.get(one.unit.key) if keeper else None
+    return RenderedInstance(
+        one.chosen.manifest, documents, parameters, mapped.mapped, mapped.problems, space, generated=generated
+    )

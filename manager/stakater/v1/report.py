@@ -5,7 +5,7 @@ the time of the last apply, and Ready contains no duration, so that a reconcile 
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from apis.meta import Key, Manifest
@@ -14,6 +14,7 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.reconcile.rendered import MappedObject, RenderedInstance
 from manager.reconcile.status import StatusInput, condition, conditions, failed_to, line
+from manager.stakater.generated.report import rendering_fields, warning
 from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
 from policy.stakater.upgrade import KEPT_FOR, v1_kept_for
@@ -33,9 +34,14 @@ from policy.stakater.v1status import (
 
 def report(standing: StatusInput) -> Manifest:
     """Build the status, without the inventory fields."""
+    rendered = standing.instances.values()
+    frozen = not (standing.parent.object.get("spec") or {}).get("sync")
+    if regenerated := warning(standing.parent, rendered, frozen=frozen):
+        standing = replace(standing, warnings=(*standing.warnings, (Reason.REGENERATED_ON_EDIT, regenerated)))
     seen = _group_by_namespace(standing)
     status = _namespaced_status(seen) if standing.parent.kind.namespaced else _cluster_scoped_status(seen)
-    kept = v1_kept_for(standing.parent, next((made.template for made in standing.instances.values()), None))
+    status |= rendering_fields(standing.parent, rendered)
+    kept = v1_kept_for(standing.parent, next((made.template for made in rendered), None))
     return status if kept is None else status | {KEPT_FOR: kept}
 
 

@@ -5,9 +5,13 @@ from datetime import datetime
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from manager.pacing import gathered
 from manager.render.documents import Document, GoJob, SubstitutionJob
+from manager.render.output import RenderedText
 from manager.render.pool import Renderer
 from manager.stakater.errors import with_reason
+from manager.stakater.generated.keeper import Keeper
+from manager.stakater.generated.sources import GoSource, Output, go_basis
 from manager.stakater.v1.request import RenderRequest
 from policy.plan.placement import check_document
 
@@ -40,13 +44,39 @@ def _check_manifests(one: RenderRequest, answer: list[Document] | Problem) -> li
     return with_reason(found, found.reason, f"{one.chosen.at('manifests')}: {found}") if isinstance(found, Problem) else found
 
 
-async def gotemplates(renderer: Renderer, asks: Sequence[RenderRequest], now: datetime) -> Answers:
+async def gotemplates(renderer: Renderer, asks: Sequence[RenderRequest], now: datetime, keeper: Keeper | None = None) -> Answers:
     """Render `resources.gotemplate`. It can use the parameters and the predefined values. Any other root field is an error."""
     jobs = {at: _job(one, text) for at, one in enumerate(asks) if (text := one.chosen.resources.gotemplate)}
     rendered = dict(zip(jobs, await renderer.gotemplates(list(jobs.values()), now), strict=True))
     texts = {at: answer for at, answer in rendered.items() if isinstance(answer, str)}
     read = dict(zip(texts, await renderer.manifests(list(texts.values()), "gotemplate"), strict=True))
-    return [_check_gotemplate(one, rendered.get(at, ""), read.get(at, [])) for at, one in enumerate(asks)]
+    answers = [_check_gotemplate(one, rendered.get(at, ""), read.get(at, [])) for at, one in enumerate(asks)]
+    if keeper is None:
+        return answers
+
+    generating = [at for at, text in texts.items() if text.uses_random]
+    kept = await gathered(_keep_generated(keeper, asks[at], jobs[at], texts[at], answers[at]) for at in generating)
+    for at, answer in zip(generating, kept, strict=True):
+        answers[at] = answer
+    return answers
+
+
+async def _keep_generated(
+    keeper: Keeper, request: RenderRequest, job: GoJob, text: RenderedText, first: list[Document] | Problem
+) -> list[Document] | Problem:
+    async def render() -> Output:
+        (answer,) = await gotemplates(keeper.plan_ctx.renderer, [request], keeper.now)
+        if isinstance(answer, Problem):
+            raise answer
+        return answer, ()
+
+    if isinstance(first, Problem):
+        return first
+    try:
+        documents, _ = await keeper.render(request.unit, GoSource(go_basis(job, request.chosen.given, text), (first, ()), render))
+    except Problem as problem:
+        return problem
+    return list(documents)
 
 
 def _check_gotemplate(one: RenderRequest, text: str | Problem, documents: list[Document] | Problem) -> list[Document] | Problem:

@@ -117,4 +117,4 @@ def _engines(plan_ctx: PlanContext, template: Manifest, now: datetime) -> Engine
         resource = await plan_ctx.reader.resource("v1", "Secret")
         return await plan_ctx.reader.get(resource, namespace, name, actor=actor)
 
-    return Engines(plan_ctx.renderer, library(plan_ctx).charts, secret, now)
+    return Engines(plan_ctx.renderer, library(plan_ctx).charts, secret, now, library(plan_ctx))

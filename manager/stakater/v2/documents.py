@@ -1,21 +1,28 @@
 """Renders a v2 Template with resolved parameters into documents, from a Go template or a Helm chart."""
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import datetime
+from functools import partial
 from typing import Any
 
-from apis.meta import Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, TemplateSpec
 from manager.render.documents import Document, GoJob
+from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
+from manager.render.output import RenderedText
 from manager.render.pool import Renderer
 from manager.stakater.errors import with_reason
+from manager.stakater.generated.sources import ChartSource, GoSource, Output, chart_basis, go_basis
+from manager.stakater.library import Library
 from manager.stakater.v2.release import ReadSecret, chart_of, release_of
+from policy.kube.capabilities import Capabilities
 from policy.plan.placement import check_document
+from policy.ssa.payload import digest_of
+from policy.stakater.generated.stored import Basis
 from policy.stakater.hooks import crd_files, hook_ref, is_hook
 
 MOST = 500
@@ -51,18 +58,28 @@ class Engines:
     charts: Charts | None
     secret: ReadSecret
     now: datetime
+    sources: Library = field(default_factory=Library)
+    keep: Callable[[GoSource | ChartSource], Awaitable[Output]] | None = None  # None: generated values are not kept
 
     async def documents(self, spec: TemplateSpec, context: TemplateData) -> Sequence[Document]:
         """The documents, each with an identity. Raises problems with reason TemplateExecutionFailed or RepositoryUnreachable."""
         return (await self.render(spec, context))[0]
 
-    async def render(self, spec: TemplateSpec, context: TemplateData) -> tuple[Sequence[Document], tuple[Ref, ...]]:
+    async def render(self, spec: TemplateSpec, context: TemplateData) -> Output:
         """The `documents`, and the Helm hooks that are left out of them."""
         if spec.helm is None:
-            return _check_documents(
-                await self._parse(await self._render_text(context.job(GOTEMPLATE, spec.gotemplate or "")), GOTEMPLATE)
-            ), ()
-        text = await self._render_chart(spec.helm, context)
+            return await self._render_template(context.job(GOTEMPLATE, spec.gotemplate or ""), context)
+        return await self._render_chart(spec.helm, context)
+
+    async def _render_template(self, job: GoJob, context: TemplateData) -> Output:
+        text = await self._render_text(job)
+        output = _check_documents(await self._parse(text, GOTEMPLATE)), ()
+        if self.keep is None or not text.uses_random:
+            return output
+        render = partial(replace(self, keep=None)._render_template, job, context)
+        return await self.keep(GoSource(go_basis(job, dict(context.parameters), text), output, render))
+
+    async def _chart_output(self, text: str) -> Output:
         found = await self._parse(text, "helm")
         annotated = any(is_hook(one.manifest) and one.manifest.get("kind") == "CustomResourceDefinition" for one in found)
         crds = len(await self._parse(crd_files(text), "helm")) if annotated else 0
@@ -75,10 +92,10 @@ class Engines:
             raise executing(found)
         return found
 
-    async def values(self, helm: Helm, context: TemplateData) -> str:
+    async def values(self, helm: Helm, context: TemplateData) -> RenderedText:
         """The YAML mapping of a release's values. Raises Invalid, Unavailable."""
         if helm.values_template is None:
-            return ""
+            return RenderedText("")
         text = await self._render_text(context.job(VALUES, helm.values_template))
         (problem,) = await self.renderer.mappings([text], VALUES)
         if problem is not None:
@@ -99,19 +116,40 @@ class Engines:
                 problem, Reason.REPOSITORY_UNREACHABLE, f"failed to pull chart: its credentials: {problem}"
             ) from problem
 
-    async def _render_chart(self, helm: Helm, context: TemplateData) -> str:
+    async def _render_chart(self, helm: Helm, context: TemplateData) -> Output:
         values = await self.values(helm, context)
         charts, chart = await self.chart(helm)
+        release = release_of(helm, chart, context.name, context.namespace, str(values), context.withheld)
+
+        async def render(capabilities: Capabilities | None, lookup: Lookup | None) -> Output:
+            text = await self.values(helm, context) if values.uses_random else values
+            return await self._chart_output(
+                await charts.render_anew(replace(release, values=text, capabilities=capabilities), lookup)
+            )
+
         try:
-            return await charts.render(release_of(helm, chart, context.name, context.namespace, values, context.withheld))
+            if self.keep is None:
+                return await self._chart_output(
+                    await charts.render(replace(release, capabilities=await self.sources.read_capabilities()))
+                )
+            basis = chart_basis(release, await charts.digest(release), _changing_values(helm, context, values))
+            return await self.keep(ChartSource(basis, render))
         except Problem as problem:
             raise executing(problem) from problem
 
-    async def _render_text(self, job: GoJob) -> str:
+    async def _render_text(self, job: GoJob) -> RenderedText:
         (text,) = await self.renderer.gotemplates([job], self.now)
         if isinstance(text, Problem):
             raise executing(text)
         return text
+
+
+def _changing_values(helm: Helm, context: TemplateData, values: RenderedText) -> Basis | None:
+    """The basis of a `valuesTemplate` whose output changes without an edit."""
+    if not values.uses_random and not values.uses_time:
+        return None
+    basis = go_basis(context.job(VALUES, helm.values_template or ""), dict(context.parameters), values)
+    return basis if values.uses_random else replace(basis, context=digest_of(str(values)))
 
 
 def executing(problem: Problem) -> Problem:

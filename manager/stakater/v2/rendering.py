@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from apis.intent import Group, Instance, Intent, ParameterValue
+from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
@@ -16,6 +17,7 @@ from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
+from manager.stakater.generated.keeper import keeper_for
 from manager.stakater.library import library
 from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
@@ -60,11 +62,20 @@ async def _render_unit(
         secrets = [parameters[one.name] for one in instance.parameters if _is_from_secret(one)]
         withheld = frozenset(_texts(secrets))
         context = TemplateData(parameters, inputs.parent.name, unit.namespace, inputs.parent.labels, bool(secrets), withheld)
-        documents, hooks = await _documents(plan_ctx, reader, spec, instance, context, now)
+        options = write_options(spec.sync)
+        keeper = keeper_for(plan_ctx, inputs, template, now, frozen=options.once, ignored=options.ignore)
+        keep = partial(keeper.render, unit) if keeper else None
+        # Chart credentials are read only from the Template's namespace, as the ServiceAccount of the v2 API group.
+        credentials = partial(reader.secret, instance.template.namespace)
+        engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, credentials, now, library(plan_ctx), keep)
+        documents, hooks = await _documents(plan_ctx, engines, spec, inputs.parent, context)
     except Problem as problem:
         return problem.reworded(withhold(problem.message, withheld))  # an object's name may come from a Secret
     resolved = tuple(_resolved_parameters(inputs, instance, parameters, read))
-    return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks, withheld=withheld)
+    generated = keeper.results.get(unit.key) if keeper else None
+    return RenderedInstance(
+        template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks, withheld=withheld, generated=generated
+    )
 
 
 def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
@@ -81,16 +92,8 @@ def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
 
 
 async def _documents(
-    plan_ctx: PlanContext,
-    reader: ValueReader,
-    spec: TemplateSpec,
-    instance: Instance,
-    context: TemplateData,
-    now: datetime,
+    plan_ctx: PlanContext, engines: Engines, spec: TemplateSpec, parent: Parent, context: TemplateData
 ) -> tuple[Sequence[Document], Sequence[Ref]]:
-    """Chart credentials are read only from the Template's namespace, as the ServiceAccount of the v2 API group."""
-    parent = reader.inputs.parent
-    engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, partial(reader.secret, instance.template.namespace), now)
     documents, hooks = await engines.render(spec, context)
     for document in documents:
         check_output(Ref.of(document.manifest), plan_ctx.reserved, document.source)
@@ -99,7 +102,10 @@ async def _documents(
         replace(
             document,
             manifest=add_labels(document.manifest, parent.object, spec.mode),
-            write_options=write_options(spec.sync, secret=context.secret, manifest=document.manifest),
+            write_options=replace(
+                write_options(spec.sync, secret=context.secret, manifest=document.manifest),
+                generated=document.write_options.generated,
+            ),
         )
         for document in documents
     ], hooks

@@ -80,7 +80,8 @@ def test_a_restore_in_veleros_order_keeps_the_password(stage: TemplateStage, kin
             stage.edit(backup.template, sync={"mode": "revert"})
         else:
             stage.edit(backup.instance, sync=True)
-        stage.becomes(backup.secret, lambda live: live["data"] != backup.secret["data"])
+        stage.becomes(backup.instance, lambda live: "RegeneratedOnEdit" in conditions(live))
+        backup.check()
 
 
 @pytest.mark.soak

@@ -23,8 +23,9 @@ subjects:
   name: copyhold
   namespace: copyhold-system
 ---
-# The controller stores its webhook certificate, the keys that sign permits, and the Secret values of permits in this
-# namespace. Anyone who can read Secrets here can forge approvals, so grant users no permissions in it.
+# The controller stores its webhook certificate, the keys that sign permits, the Secret values of permits and the
+# renderings of Templates in this namespace. Anyone who can read Secrets here can forge approvals, so grant users no
+# permissions in it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

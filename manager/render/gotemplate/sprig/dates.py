@@ -22,6 +22,7 @@ _DAY: Final = "2006-01-02"
 def now(context: CallContext) -> Time:
     """The time of the execution."""
     since = context.now() - _EPOCH
+    context.budget.uses_time = True
     return Time(Moment(since // timedelta(seconds=1), since.microseconds * 1000))
 
 

@@ -1,0 +1,1 @@
+"""Keeps the random values, keys and certificates of charts and Go templates (ADR 47)."""

@@ -1,0 +1,181 @@
+"""Returns the stored rendering while its inputs are unchanged, and otherwise renders again and stores the result.
+
+A rendering is stored before any of its objects is applied, so a crash cannot leave objects with different values.
+"""
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from time import monotonic
+
+from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
+from apis.record import SHARED
+from manager.kube.capabilities import CapabilityReader
+from manager.pacing import gathered
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.rendered import GeneratedValues
+from manager.reconcile.sources import Inputs
+from manager.render.documents import Document
+from manager.stakater.generated.objects import OwnObjects
+from manager.stakater.generated.probing import ChartProbe, probe_template
+from manager.stakater.generated.sources import ChartSource, GoSource, Output
+from manager.stakater.generated.store import RenderingStore, Slot
+from manager.stakater.library import library
+from policy.kube.capabilities import Capabilities
+from policy.plan.restored_instances import earlier_instance
+from policy.record_index import RecordIndex
+from policy.ssa.ownership import observe
+from policy.ssa.paths import parse
+from policy.ssa.payload import PLAIN
+from policy.stakater.generated.changes import (
+    Change,
+    KeptFields,
+    after_context_change,
+    after_edit,
+    change_of,
+    is_edited,
+    regenerated_secrets,
+)
+from policy.stakater.generated.existing import is_applied, restore_of
+from policy.stakater.generated.fields import keep_values, manifests_of, values_from
+from policy.stakater.generated.status import may_have_generated
+from policy.stakater.generated.stored import Basis, StoredRendering
+from policy.stakater.upgrade import generations, offline_for
+from policy.tenancy import Unit
+
+CONCURRENT_UNITS = 4
+"""The namespaces of one instance that are rendered at once. More would queue before the charts of other instances."""
+
+_GENERATED = replace(PLAIN, generated=True)
+
+
+@dataclass(slots=True)
+class Keeper:
+    """Keeps the generated values of one instance during one plan. `results` has the findings for each unit."""
+
+    plan_ctx: PlanContext
+    inputs: Inputs
+    records: RecordIndex
+    store: RenderingStore
+    capabilities: CapabilityReader
+    template: Manifest
+    now: datetime
+    frozen: bool
+    kept: KeptFields
+    results: dict[str, GeneratedValues] = field(default_factory=dict)
+    _started: float = field(default_factory=monotonic)
+    _turns: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(CONCURRENT_UNITS))
+
+    async def render(self, unit: Unit, source: GoSource | ChartSource) -> Output:
+        """The documents of a source, with the values that must stay. Raises the problems of rendering, reading and storing."""
+        namespace_uid = text_at(self.inputs.tenancy.namespaces.get(unit.namespace) or {}, "metadata", "uid")
+        slot = Slot(self.inputs.parent, unit.namespace, namespace_uid, "gotemplate" if isinstance(source, GoSource) else "helm")
+        async with self._turns:
+            stored, secret = await self.store.load(slot)
+            records = [self.records[key] for key in self.records.of((unit.key, SHARED))]
+            own = OwnObjects(self.inputs, unit.namespace, records, stored.objects if stored else ())
+            rendering = await self._update(source, stored, own)
+            rendering, live = await self._take_live_values(rendering, own)
+            if rendering != stored:
+                await self.store.save(slot, rendering, secret)
+
+        earlier = self.results.get(unit.key, GeneratedValues())
+        observed = {key: observe(manifest) if manifest else None for key, manifest in live.items()}
+        regenerated = [] if self.frozen else regenerated_secrets(rendering.objects, self.kept, unit.namespace)
+        self.results[unit.key] = GeneratedValues({**earlier.observed, **observed}, (*earlier.regenerated, *regenerated))
+        documents = [Document(item.manifest, item.source, (), _GENERATED if item.fields else PLAIN) for item in rendering.objects]
+        return documents, rendering.hooks
+
+    async def _update(self, source: GoSource | ChartSource, stored: StoredRendering | None, own: OwnObjects) -> StoredRendering:
+        """The rendering for the current inputs."""
+        basis = await self._basis(source, stored.basis if stored else None)
+        if stored is None:
+            new = await self._render(source, basis, own)
+            applied = await own.among(new.objects) if may_have_generated(self.inputs.parent) else ()
+            return replace(new, objects=keep_values(new.objects, values_from(new.objects, applied, own.namespace)))
+
+        match change_of(stored.basis, basis):
+            case Change.NONE:
+                return stored
+            case Change.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own):
+                return replace(stored, basis=basis)
+            case Change.ROTATION:
+                return replace(await self._render(source, basis, own, looks_up=False), restores=stored.restores)
+            case Change.EDIT:
+                new = await self._render(source, basis, own)
+                return after_edit(stored, new, await own.among(new.objects + stored.objects), self.kept, own.namespace)
+            case _:
+                return after_context_change(stored, await self._render(source, basis, own), own.namespace)
+
+    async def _basis(self, source: GoSource | ChartSource, stored: Basis | None) -> Basis:
+        parent = self.inputs.parent
+        rotation = parent.annotations.get(ROTATE_GENERATED) or (stored.rotation if stored else "")
+        basis = replace(
+            source.basis, revision=generations(parent, self.template["metadata"]), rotation=rotation, frozen=self.frozen
+        )
+        return basis if isinstance(source, GoSource) else replace(basis, capabilities=await self._capabilities(stored, basis))
+
+    async def _capabilities(self, stored: Basis | None, basis: Basis) -> Capabilities | None:
+        """None for a chart that an earlier release has rendered without the cluster, until its next edit."""
+        edited = is_edited(stored, basis) if stored else not offline_for(self.inputs.parent, self.template)
+        earlier = stored.capabilities if stored else None
+        if earlier is None and not edited:
+            return None
+        discovered = await self.capabilities.read(self._started if edited else None)
+        return discovered.after(earlier, edited=edited)
+
+    async def _render(
+        self, source: GoSource | ChartSource, basis: Basis, own: OwnObjects, *, looks_up: bool = True
+    ) -> StoredRendering:
+        if isinstance(source, GoSource):
+            return StoredRendering(basis, await probe_template(source, own.namespace))
+        probe = ChartProbe(source, own, basis.capabilities)
+        objects, hooks = await probe.probe(looks_up=looks_up)
+        return StoredRendering(basis, await probe.settle(objects, basis.capabilities or await self.capabilities.read()), hooks)
+
+    async def _take_live_values(
+        self, rendering: StoredRendering, own: OwnObjects
+    ) -> tuple[StoredRendering, dict[Key, Manifest | None]]:
+        """Take the values of restored and adopted objects. Also returns the live state of all generated objects."""
+        found = await gathered(own.read(item) for item in rendering.generated)
+        live = dict(filter(None, found))
+        answers = iter(found)
+        values = []
+        for item in rendering.objects:
+            answer = next(answers) if item.fields else None
+            values.append(item.values_in(answer[1]) if answer and self._wins(*answer, rendering, own.namespace) else {})
+
+        objects = keep_values(rendering.objects, values)
+        restores = {str(key): restore for key, manifest in live.items() if manifest and (restore := restore_of(manifest))}
+        if manifests_of(objects) != manifests_of(rendering.objects):  # reverting an earlier edit must not undo the restore
+            rendering = replace(rendering, objects=objects, previous_inputs="", previous_objects=())
+        return replace(rendering, restores=restores), live
+
+    def _wins(self, key: Key, live: Manifest | None, rendering: StoredRendering, namespace: str) -> bool:
+        """Whether a live object's values replace the rendered ones. Any other difference is drift."""
+        if live is None:
+            return False
+        record = self.records.get(key)
+        if is_applied(live, record):
+            return restore_of(live) not in ("", rendering.restores.get(str(key)))
+        # Otherwise an instance could copy a value out of any namespace, by rendering an object with the right name.
+        restored = earlier_instance(live, record, self.inputs.parent, self.plan_ctx.exists, self.now)
+        return key.namespace == namespace or restored is not None
+
+
+async def _ignores_capabilities(source: GoSource | ChartSource, stored: StoredRendering, basis: Basis, own: OwnObjects) -> bool:
+    if isinstance(source, GoSource):
+        return True
+    return await ChartProbe(source, own, basis.capabilities).renders_as_with(stored.basis.capabilities, stored.objects)
+
+
+def keeper_for(
+    plan_ctx: PlanContext, inputs: Inputs, template: Manifest, now: datetime, *, frozen: bool, ignored: Sequence[str] = ()
+) -> Keeper | None:
+    """None if the rendering is not for the instance's own plan, or if there is no cluster. `ignored` are its `ignoreFields`."""
+    sources = library(plan_ctx)
+    if inputs.records is None or sources.renderings is None or sources.capabilities is None:
+        return None
+    kept = KeptFields(inputs.parent.annotations.get(KEEP_GENERATED) == "true", tuple(map(parse, ignored)))
+    return Keeper(plan_ctx, inputs, inputs.records, sources.renderings, sources.capabilities, template, now, frozen, kept)

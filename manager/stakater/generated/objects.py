@@ -1,0 +1,105 @@
+"""Reads the live objects of an instance in one namespace, as its ServiceAccount and once for each rendering."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from apis.meta import Key, Manifest, Ref
+from apis.problems import Blocked, Forbidden
+from apis.reasons import Reason
+from apis.record import Record
+from manager.kube.interfaces import Resource
+from manager.pacing import gathered
+from manager.reconcile.denials import Denials
+from manager.reconcile.live import current_resource, resource_of
+from manager.reconcile.sources import Inputs
+from policy.kube.capabilities import ServedKind
+from policy.ssa.payload import normalise
+from policy.stakater.generated.existing import looked_up, without_token
+from policy.stakater.generated.fields import Objects, RenderedObject, key_of
+
+
+class OwnObjects:
+    """The targets that an instance has applied for one namespace. `records` has them by the key that `key_of` gives."""
+
+    def __init__(self, inputs: Inputs, namespace: str, records: list[Record], stored: Objects) -> None:
+        self.namespace = namespace
+        self.records = {
+            record.key._replace(namespace=record.key.namespace or namespace): record for record in records if record.uid
+        }
+        self.stored = stored
+        self.found: set[Key] = set()  # the targets that `find` has read
+        self._inputs = inputs
+        self._stored = {key_of(item.manifest, namespace): item.manifest for item in stored}
+        self._live: dict[tuple[Key, str], Manifest | None] = {}
+        self._denials = Denials()
+
+    def has(self, item: RenderedObject) -> bool:
+        """Whether a rendered object is a recorded target."""
+        return key_of(item.manifest, self.namespace) in self.records
+
+    async def read(self, item: RenderedObject) -> tuple[Key, Manifest | None] | None:
+        """The key and the live state of a rendered object. None if the planner will report why it cannot be applied."""
+        ref = Ref.of(item.manifest)
+        try:
+            resource = await self._inputs.reader.resource(ref.api_version, ref.kind)
+            key = ref.key._replace(namespace=(ref.namespace or self.namespace) if resource.namespaced else "")
+            return key, await self._get(resource, key)
+        except Blocked as problem:
+            if self.has(item) and problem.reason != Reason.KIND_UNKNOWN:
+                raise
+            return None
+
+    async def find(self, key: Key, version: str = "") -> Manifest | None:
+        """A recorded target as `lookup` finds it, by default in its recorded version."""
+        self.found.add(key)
+        record = self.records[key]
+        resource = replace(resource_of(record), version=version or record.ref.version)
+        try:
+            live = await self._get(await current_resource(self._inputs.reader, resource), record.key)
+        except Blocked as problem:
+            if problem.reason != Reason.KIND_UNKNOWN:
+                raise
+            return None
+        return looked_up(live, record, self._stored.get(key), self._inputs.parent.manager)
+
+    async def among(self, objects: Objects) -> Objects:
+        """The recorded targets that stand for these objects. For a generated name, those are all targets of the kind."""
+        keys = {key_of(item.manifest, self.namespace) for item in objects if item.fields}
+        kinds = {Ref.of(item.manifest).key[:2] for item in objects if item.has_generated_name}
+        found = await gathered(self.find(key) for key in self.records if key in keys or key[:2] in kinds)
+        return tuple(RenderedObject(manifest) for manifest in found if manifest is not None)
+
+    async def _get(self, resource: Resource, key: Key) -> Manifest | None:
+        reader = self._inputs.reader
+        if (key, resource.version) not in self._live:
+            try:
+                live = await reader.get(resource, key.namespace, key.name, actor=self._inputs.actor)
+            except Forbidden as problem:
+                raise await self._denials.explain(reader, problem) from None
+            self._live[key, resource.version] = without_token(live) if live else None
+        return self._live[key, resource.version]
+
+
+class OwnLookup:
+    """The `Lookup` of one run of helm. It finds the `assumed` objects as if they were applied."""
+
+    def __init__(self, own: OwnObjects, assumed: Objects = ()) -> None:
+        self.found = False
+        self._own = own
+        self._assumed: Mapping[Key, Manifest] = {key_of(item.manifest, own.namespace): item.manifest for item in assumed}
+
+    async def __call__(self, kind: ServedKind, namespace: str, name: str) -> list[Manifest]:
+        """The instance's objects of a kind. An empty namespace or name matches all."""
+        objects = []
+        for key in sorted(self._own.records.keys() | self._assumed.keys()):
+            matches = key[:2] == (kind.group, kind.kind) and namespace in ("", key.namespace) and name in ("", key.name)
+            if matches and (manifest := await self._find(key, kind)):
+                objects.append(manifest)
+        self.found = self.found or bool(objects)
+        return objects
+
+    async def _find(self, key: Key, kind: ServedKind) -> Manifest | None:
+        manifest = normalise(self._assumed[key]) if key in self._assumed else await self._own.find(key, kind.version)
+        if manifest is None or not kind.namespaced:
+            return manifest
+        return manifest | {"metadata": manifest["metadata"] | {"namespace": key.namespace}}

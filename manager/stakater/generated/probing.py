@@ -1,0 +1,107 @@
+"""Renders a Go template or a chart several times, to learn which fields are generated and which of them `lookup` keeps."""
+
+from dataclasses import dataclass
+
+from apis.meta import Ref
+from apis.problems import Invalid
+from manager.kube.resources import CRDS
+from manager.render.helm.api_stub import Lookup
+from manager.stakater.generated.objects import OwnLookup, OwnObjects
+from manager.stakater.generated.sources import ChartSource, GoSource, Output
+from policy.kube.capabilities import Capabilities
+from policy.stakater.generated.changes import KeptFields, regenerated_secrets
+from policy.stakater.generated.fields import (
+    Objects,
+    RenderedObject,
+    find_generated,
+    keep_values,
+    key_of,
+    manifests_of,
+    values_from,
+    with_fields_of,
+    with_volatility,
+)
+
+SETTLING_RUNS = 2
+"""A chart may generate one password twice, until `lookup` finds the first. Only a second run shows that both then stay."""
+
+
+def _objects(output: Output) -> Objects:
+    return tuple(RenderedObject(document.manifest, document.source) for document in output[0])
+
+
+async def probe_template(source: GoSource, namespace: str) -> Objects:
+    """The objects of a Go template, with their generated fields."""
+    return find_generated(_objects(source.first), _objects(await source.render()), namespace)
+
+
+@dataclass(frozen=True, slots=True)
+class ChartProbe:
+    """Renders one chart for one namespace. The methods raise the problems of rendering and reading."""
+
+    source: ChartSource
+    own: OwnObjects
+    capabilities: Capabilities | None
+
+    async def probe(self, *, looks_up: bool) -> tuple[Objects, tuple[Ref, ...]]:
+        """The objects with their generated fields, and the hooks."""
+        lookup = OwnLookup(self.own)
+        output = await self.source.render(self.capabilities, lookup if looks_up else None)
+        objects = _objects(output)
+        if lookup.found:
+            objects = await self._compare_with_installation(objects)
+        else:
+            objects = find_generated(objects, await self._render(self.capabilities), self.own.namespace)
+        return await self._omitted_crds(objects) + objects, output[1]
+
+    async def settle(self, objects: Objects, capabilities: Capabilities) -> Objects:
+        """Render as if the objects were applied. That shows the volatile fields, and gives a checksum its final value."""
+        namespace = self.own.namespace
+        for _ in range(SETTLING_RUNS if any(item.fields for item in objects) else 0):
+            lookup = OwnLookup(self.own, tuple(item for item in objects if item.fields))
+            try:
+                again = values_from(objects, await self._render(capabilities, lookup), namespace)
+            except Invalid:  # the chart needs fields that only the API server sets, so its values count as volatile
+                break
+            objects = keep_values(with_volatility(objects, again), again, verbatim=True)
+            if not lookup.found or not regenerated_secrets(objects, KeptFields(), namespace):
+                break
+        return objects
+
+    async def renders_as_with(self, earlier: Capabilities | None, stored: Objects) -> bool:
+        """Whether the chart is unaffected by the change of the capabilities, as most charts are by a new CRD."""
+        namespace = self.own.namespace
+        before = await self._render(earlier, OwnLookup(self.own))
+        after = with_fields_of(await self._render(self.capabilities, OwnLookup(self.own)), stored, namespace)
+        return manifests_of(keep_values(after, values_from(after, before, namespace), verbatim=True)) == manifests_of(before)
+
+    async def _render(self, capabilities: Capabilities | None, lookup: Lookup | None = None) -> Objects:
+        return _objects(await self.source.render(capabilities, lookup))
+
+    async def _compare_with_installation(self, objects: Objects) -> Objects:
+        """Add what `lookup` has hidden: which fields were generated, and the targets that are rendered only while missing."""
+        namespace = self.own.namespace
+        try:
+            installed = find_generated(await self._render(self.capabilities), await self._render(self.capabilities), namespace)
+        except Invalid:  # the chart requires a value unless `lookup` finds it
+            installed = with_fields_of(objects, self.own.stored, namespace) + self._looked_up_only(objects)
+        omitted = self._omitted(objects, installed)
+        omitted = keep_values(omitted, values_from(omitted, await self.own.among(omitted), namespace))
+        return with_fields_of(objects + omitted, installed, namespace)
+
+    def _looked_up_only(self, objects: Objects) -> Objects:
+        """The stored targets that the chart has looked up, and has not rendered."""
+        omitted = self._omitted(objects, self.own.stored)
+        return tuple(item for item in omitted if key_of(item.manifest, self.own.namespace) in self.own.found)
+
+    async def _omitted_crds(self, objects: Objects) -> Objects:
+        """The instance's CRDs that the chart renders only while the cluster lacks them. Pruning would delete their objects."""
+        rendered = {key_of(item.manifest, self.own.namespace) for item in objects}
+        crds = {key.name for key in self.own.records.keys() - rendered if key[:2] == (CRDS.group, CRDS.kind)}
+        if not crds or self.capabilities is None:
+            return ()
+        return self._omitted(objects, await self._render(self.capabilities.without(crds), OwnLookup(self.own)))
+
+    def _omitted(self, objects: Objects, others: Objects) -> Objects:
+        rendered = {key_of(item.manifest, self.own.namespace) for item in objects}
+        return tuple(item for item in others if self.own.has(item) and key_of(item.manifest, self.own.namespace) not in rendered)

@@ -1,0 +1,50 @@
+"""Describes a Go template or a chart of any API group, so that the keeper can recognise its inputs and render it again."""
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from apis.meta import Ref
+from manager.render.documents import Document, GoJob
+from manager.render.helm.api_stub import Lookup
+from manager.render.helm.chart import Release
+from manager.render.output import RenderedText
+from policy.kube.capabilities import Capabilities
+from policy.ssa.payload import digest_of
+from policy.stakater.generated.stored import Basis
+
+Output = tuple[Sequence[Document], tuple[Ref, ...]]
+"""The documents of one rendering, and the Helm hooks that are left out of them."""
+
+
+@dataclass(frozen=True, slots=True)
+class GoSource:
+    """A Go template that uses random values. `first` is the rendering that has shown that."""
+
+    basis: Basis
+    first: Output
+    render: Callable[[], Awaitable[Output]]
+
+
+@dataclass(frozen=True, slots=True)
+class ChartSource:
+    """A chart. Without capabilities, `render` gives helm no cluster."""
+
+    basis: Basis
+    render: Callable[[Capabilities | None, Lookup | None], Awaitable[Output]]
+
+
+def go_basis(job: GoJob, parameters: Any, text: RenderedText) -> Basis:
+    """Labels, annotations and the time are only context, because they change without an edit."""
+    return Basis(digest_of([job.text, parameters]), None if text.uses_time else digest_of(job.data))
+
+
+def chart_basis(release: Release, archive: str, values: Basis | None = None) -> Basis:
+    """`archive` is the chart's digest. `values` stands for values that differ in each rendering.
+
+    The archive of an exact version is only context, because repositories package the same version again.
+    """
+    values = values or Basis(release.values, "")
+    version = release.chart.version if release.chart.exact else archive
+    inputs = digest_of([release.chart.name, version, release.name, values.inputs, release.sets])
+    return Basis(inputs, None if values.context is None else digest_of([archive, release.major, values.context]))

@@ -1,0 +1,1 @@
+"""The rules that keep the random values, keys and certificates of charts and Go templates."""

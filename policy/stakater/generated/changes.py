@@ -1,0 +1,114 @@
+"""Decides which generated values a new rendering keeps from the stored one.
+
+| Change | The generated fields get |
+| --- | --- |
+| none, or only of the context | the stored values |
+| an edit | what `lookup` keeps, the fields that the user asked to keep, and otherwise new values |
+| a reverted edit | the values from before the edit |
+| a rotation | new values |
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+
+from apis.meta import Key
+from policy.ssa.masking import is_secret
+from policy.ssa.paths import FieldPath
+from policy.stakater.generated.fields import (
+    NAME,
+    GeneratedField,
+    Objects,
+    RenderedObject,
+    changed_paths,
+    keep_values,
+    key_of,
+    only,
+    values_from,
+    with_fields_of,
+)
+from policy.stakater.generated.stored import Basis, StoredRendering
+
+
+class Change(Enum):
+    """What has changed since the stored rendering."""
+
+    NONE = auto()
+    CAPABILITIES = auto()
+    CONTEXT = auto()
+    EDIT = auto()
+    ROTATION = auto()
+
+
+def change_of(stored: Basis, basis: Basis) -> Change:
+    """The most far-reaching difference between two bases."""
+    if basis.rotation != stored.rotation:
+        return Change.ROTATION
+    if basis.inputs != stored.inputs:
+        return Change.EDIT
+    if basis.context is None or replace(basis, capabilities=stored.capabilities) != stored:
+        return Change.CONTEXT
+    return Change.NONE if basis == stored else Change.CAPABILITIES
+
+
+def is_edited(stored: Basis, basis: Basis) -> bool:
+    """Whether the Template, the instance or a value has changed."""
+    return (stored.inputs, stored.revision) != (basis.inputs, basis.revision)
+
+
+@dataclass(frozen=True, slots=True)
+class KeptFields:
+    """The generated fields that an edit must keep without `lookup`: all of them, or those in `sync.ignoreFields`."""
+
+    everything: bool = False
+    ignored: Sequence[FieldPath] = ()
+
+    def contains(self, field: GeneratedField) -> bool:
+        """Whether an edit keeps this field."""
+        return self.everything or any(path.covers(field.path) for path in self.ignored)
+
+
+def after_context_change(stored: StoredRendering, new: StoredRendering, namespace: str) -> StoredRendering:
+    """The new rendering with all stored values."""
+    objects = with_fields_of(new.objects, stored.objects, namespace)
+    objects = keep_values(objects, values_from(objects, stored.objects, namespace))
+    return replace(stored, basis=new.basis, objects=objects, hooks=new.hooks)
+
+
+def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept: KeptFields, namespace: str) -> StoredRendering:
+    """The new rendering with the values that survive an edit. `own` has the instance's objects as `lookup` finds them."""
+    objects = new.objects
+    if stored.previous_inputs == new.basis.inputs:
+        existing = {key_of(item.manifest, namespace) for item in own}
+
+        def is_lost(item: RenderedObject, field: GeneratedField) -> bool:
+            return field.volatile or key_of(item.manifest, namespace) not in existing
+
+        objects = keep_values(objects, only(objects, values_from(objects, stored.previous_objects, namespace), is_lost))
+
+    def is_kept(_: RenderedObject, field: GeneratedField) -> bool:
+        return field.volatile and (stored.basis.frozen or kept.contains(field))  # a frozen instance has shown no warning
+
+    objects = keep_values(objects, only(objects, values_from(objects, own, namespace), is_kept))
+    edited = replace(stored, basis=new.basis, objects=objects, hooks=new.hooks)
+    if stored.previous_objects and not _was_applied(stored.generated, own, namespace):
+        return edited
+    return replace(edited, previous_inputs=stored.basis.inputs, previous_objects=stored.generated)
+
+
+def _was_applied(objects: Objects, own: Objects, namespace: str) -> bool:
+    """Whether the generated values are in use. After a refused edit, those of the previous rendering still are."""
+    live = values_from(objects, own, namespace)
+    return any(live) and not any(changed_paths(item, values) for item, values in zip(objects, live, strict=True))
+
+
+def regenerated_secrets(objects: Objects, kept: KeptFields, namespace: str) -> list[Key]:
+    """The Secrets whose content the next edit would generate again."""
+
+    def is_at_risk(field: GeneratedField) -> bool:
+        is_content = field.path[:1] == ("data",) or field.path == NAME
+        return is_content and field.volatile and not kept.contains(field)
+
+    return [
+        key_of(item.manifest, namespace) for item in objects if is_secret(item.manifest) and any(map(is_at_risk, item.fields))
+    ]

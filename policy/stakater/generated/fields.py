@@ -1,0 +1,207 @@
+"""Finds the generated fields of rendered objects, and puts earlier values into them.
+
+A field is *generated* if it differs between two renderings of the same inputs. That covers a password, and also every checksum,
+URL and certificate that depends on it.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
+
+from apis.meta import Key, Manifest, Ref
+from policy.stakater.generated.values import Path, decoded, differences, encode, values_at, with_values
+
+NAME: Path = ("metadata", "name")
+
+MIN_SEARCHED_LENGTH = 8
+"""A shorter value is not searched in other fields, because it could be there by chance."""
+
+MAX_SEARCHED_VALUES = 64
+"""The number of values that are searched in other fields. It limits the time for a template with thousands of them."""
+
+
+class GeneratedField(NamedTuple):
+    """A field whose value is generated."""
+
+    path: Path
+    derived: bool = False  # it only quotes other generated values, as a URL quotes a password
+    volatile: bool = True  # `lookup` does not keep it
+
+
+@dataclass(frozen=True, slots=True)
+class RenderedObject:
+    """A manifest, its place in the template, and its generated fields."""
+
+    manifest: Manifest
+    source: str = ""
+    fields: tuple[GeneratedField, ...] = ()
+
+    @property
+    def has_generated_name(self) -> bool:
+        """Whether each rendering gives it another name."""
+        return any(field.path == NAME for field in self.fields)
+
+    def values_in(self, manifest: Manifest | None) -> dict[Path, Any]:
+        """The values that a manifest has in the generated fields of this object."""
+        return values_at(manifest, [field.path for field in self.fields]) if manifest else {}
+
+
+Objects = tuple[RenderedObject, ...]
+
+Values = Sequence[dict[Path, Any]]
+"""For each of the `Objects`, values for some of its generated fields."""
+
+
+def key_of(manifest: Manifest, namespace: str) -> Key:
+    """The identity of a manifest. Without a namespace it gets the default `namespace`, even if its kind is cluster-scoped."""
+    key = Ref.of(manifest).key
+    return key._replace(namespace=key.namespace or namespace)
+
+
+def counterparts(objects: Objects, others: Objects, namespace: str, *, any_name: bool = False) -> list[RenderedObject | None]:
+    """For each object, the one among `others` that stands for the same target.
+
+    Objects with generated names are paired by kind, in the order of their names. With `any_name`, every name may be generated.
+    """
+    unpaired = dict(zip(_identities(others, namespace), others, strict=True))
+    identities = _identities(objects, namespace)
+    paired = {identity: unpaired.pop(identity) for identity in identities if identity in unpaired}
+
+    renamed = (identity for identity, item in zip(identities, objects, strict=True) if any_name or item.has_generated_name)
+    candidates = _by_kind(unpaired)
+    for kind, waiting in _by_kind(identity for identity in renamed if identity not in paired).items():
+        if len(waiting) == len(candidates.get(kind, ())):
+            paired.update(zip(waiting, (unpaired[identity] for identity in candidates[kind]), strict=True))
+    return [paired.get((key, count)) or paired.get((key, 1)) for key, count in identities]  # a live object has all parts
+
+
+_Identity = tuple[Key, int]
+"""A key and a count, because several documents may render parts of one target."""
+
+
+def _identities(objects: Objects, namespace: str) -> list[_Identity]:
+    seen = Counter[Key]()
+    identities = []
+    for item in objects:
+        key = key_of(item.manifest, namespace)
+        seen[key] += 1
+        identities.append((key, seen[key]))
+    return identities
+
+
+def _by_kind(identities: Iterable[_Identity]) -> dict[tuple[str, str], list[_Identity]]:
+    kinds: dict[tuple[str, str], list[_Identity]] = {}
+    for key, count in sorted(identities):
+        kinds.setdefault((key.group, key.kind), []).append((key, count))
+    return kinds
+
+
+def values_from(objects: Objects, others: Objects, namespace: str) -> Values:
+    """The values that another rendering has in the generated fields."""
+    pairs = zip(objects, counterparts(objects, others, namespace), strict=True)
+    return [item.values_in(other.manifest if other else None) for item, other in pairs]
+
+
+def only(objects: Objects, values: Values, chosen: Callable[[RenderedObject, GeneratedField], bool]) -> Values:
+    """The values of the chosen fields."""
+    selected = []
+    for item, found in zip(objects, values, strict=True):
+        selected.append({field.path: found[field.path] for field in item.fields if field.path in found and chosen(item, field)})
+    return selected
+
+
+class _Substitution:
+    """Replaces generated values, and their base64, inside other values."""
+
+    def __init__(self) -> None:
+        self._pairs: dict[str, str] = {}
+
+    def add(self, old: Any, new: Any) -> None:
+        if not isinstance(old, str) or not isinstance(new, str):
+            return
+        if len(old) >= MIN_SEARCHED_LENGTH and len(self._pairs) < 2 * MAX_SEARCHED_VALUES:
+            self._pairs.setdefault(old, new)
+            self._pairs.setdefault(encode(old), encode(new))
+
+    def apply(self, value: Any) -> Any:
+        if isinstance(value, str):
+            for old, new in reversed(self._pairs.items()):  # the later ones are longer, and may contain the earlier ones
+                value = value.replace(old, new)
+        return value
+
+
+def _in_order(objects: Objects) -> list[tuple[int, GeneratedField, Any]]:
+    """Each generated field with the position of its object and its value. A value comes before those that can quote it."""
+    entries = []
+    for position, item in enumerate(objects):
+        values = item.values_in(item.manifest)
+        entries += [(position, field, values[field.path]) for field in item.fields if field.path in values]
+    return sorted(entries, key=lambda entry: (len(str(entry[2])), objects[entry[0]].manifest["kind"] != "Secret"))
+
+
+def find_generated(first: Objects, second: Objects, namespace: str) -> Objects:
+    """The first of two renderings of the same inputs, with its generated fields."""
+    compared = []
+    for item, other in zip(first, counterparts(first, second, namespace, any_name=True), strict=True):
+        paths = differences(decoded(item.manifest), decoded(other.manifest)) if other else ()
+        compared.append(replace(item, fields=tuple(map(GeneratedField, paths))))
+    objects = tuple(compared)
+
+    second_values = values_from(objects, second, namespace)
+    substitution = _Substitution()
+    fields: list[list[GeneratedField]] = [[] for _ in objects]
+    for position, field, value in _in_order(objects):
+        other_value = second_values[position].get(field.path)
+        derived = substitution.apply(value) == other_value
+        if not derived:
+            substitution.add(value, other_value)
+        fields[position].append(field._replace(derived=derived))
+    return tuple(replace(item, fields=tuple(sorted(found, key=str))) for item, found in zip(objects, fields, strict=True))
+
+
+def with_fields_of(objects: Objects, others: Objects, namespace: str) -> Objects:
+    """Add the generated fields that were found in another rendering."""
+    any_name = any(other.has_generated_name for other in others)
+    result = []
+    for item, other in zip(objects, counterparts(objects, others, namespace, any_name=any_name), strict=True):
+        fields = {field.path: field for field in (*(other.fields if other else ()), *item.fields)}
+        result.append(replace(item, fields=tuple(fields.values())))
+    return tuple(result)
+
+
+def with_volatility(objects: Objects, again: Values) -> Objects:
+    """Mark the fields as volatile that a rendering has changed although its `lookup` found these objects."""
+    result = []
+    for item, found in zip(objects, again, strict=True):
+        changed = changed_paths(item, found)
+        result.append(replace(item, fields=tuple(field._replace(volatile=field.path in changed) for field in item.fields)))
+    return tuple(result)
+
+
+def changed_paths(item: RenderedObject, values: dict[Path, Any]) -> set[Path]:
+    """The generated fields for which `values` has another value than the object."""
+    return {path for path, value in item.values_in(item.manifest).items() if values.get(path, value) != value}
+
+
+def keep_values(objects: Objects, earlier: Values, *, verbatim: bool = False) -> Objects:
+    """Put earlier values into the generated fields, and into the fields that quote them.
+
+    A derived field keeps its new text around the quoted value, such as the host in a URL, unless `verbatim` is set.
+    """
+    entries = _in_order(objects) if any(earlier) else []
+    substitution = _Substitution()
+    kept: list[dict[Path, Any]] = [{} for _ in objects]
+    for position, field, value in entries:
+        follows = field.derived and not verbatim and substitution.apply(value) != value
+        if field.path in earlier[position] and not follows:
+            kept[position][field.path] = earlier[position][field.path]
+            substitution.add(value, earlier[position][field.path])
+    for position, field, value in entries:
+        kept[position].setdefault(field.path, substitution.apply(value))
+    return tuple(replace(item, manifest=with_values(item.manifest, values)) for item, values in zip(objects, kept, strict=True))
+
+
+def manifests_of(objects: Objects) -> list[Manifest]:
+    """The manifests of a rendering."""
+    return [item.manifest for item in objects]

@@ -1,0 +1,130 @@
+"""Generated fields: how they are found, kept, stored and shown to `lookup`."""
+
+from base64 import b64encode
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+
+from apis.meta import Manifest, Ref
+from apis.problems import Invalid
+from apis.record import Record
+from policy.kube.capabilities import Capabilities, ServedKind
+from policy.stakater.generated.changes import Change, change_of
+from policy.stakater.generated.existing import looked_up, without_token
+from policy.stakater.generated.fields import Objects, RenderedObject, find_generated, keep_values, manifests_of, values_from
+from policy.stakater.generated.stored import Basis, StoredRendering, decode, encode
+
+OLD, NEW = (ServedKind(group, "v1", "Thing", "things", namespaced=True) for group in ("old.io", "new.io"))
+BASIS = Basis("inputs", "context", "1/1", capabilities=Capabilities("v1.30.0", frozenset({OLD})))
+
+
+def base64(text: str) -> str:
+    return b64encode(text.encode()).decode()
+
+
+def manifest(kind: str, name: str = "db", **body: Any) -> Manifest:
+    return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "uid": "1"}, **body}
+
+
+def secret(name: str = "db", **data: str) -> Manifest:
+    return manifest("Secret", name, data={key: base64(value) for key, value in data.items()})
+
+
+def pod(**env: str) -> Manifest:
+    return manifest("Pod", env=[{"name": name, "value": value} for name, value in env.items()])
+
+
+def objects(*manifests: Manifest) -> Objects:
+    return tuple(map(RenderedObject, manifests))
+
+
+KEPT = {
+    "stringData from data": (lambda x: [manifest("Secret", stringData={"a": x, "b": "new"})], [secret(a="earlier!", b="old")]),
+    "a URL with a new host": (lambda x: [secret(a=x, url=f"{x}@new")], [secret(a="earlier!", url="earlier!@old")]),
+    "a missing copy": (lambda x: [secret(a=x), secret("copy", a=x)], [secret(a="earlier!")]),
+    "only the copy exists": (lambda x: [secret(a=x), secret("copy", a=x)], [secret("copy", a="earlier!")]),
+    "base64 in another kind": (lambda x: [secret(a=x), manifest("Hook", caBundle=base64(x))], [secret(a="earlier!")]),
+    "a list with an injected entry": (lambda x: [pod(TOKEN=x)], [pod(PROXY="on", TOKEN="earlier!")]),
+    "a generated name": (lambda x: [secret(), secret(f"db-{x}")], [secret("db-earlier!"), secret()]),
+    "a generated key": (lambda x: [secret(**{x: "on"})], [secret(**{"earlier!": "on"})]),
+    "two documents of one object": (lambda x: [secret(a="on"), secret(b=x)], [secret(a="on"), secret(b="earlier!")]),
+    "one object for two documents": (lambda x: [secret(a="on"), secret(b=x)], [secret(a="on", b="earlier!")]),
+    "a number": (lambda x: [manifest("Job", minute=ord(x[0]))], [manifest("Job", minute=ord("e"))]),
+}
+
+
+def kept(render: Any, earlier: list[Manifest]) -> list[Manifest]:
+    found = find_generated(objects(*render("AAAAAAAA")), objects(*render("BBBBBBBB")), "shop")
+    return manifests_of(keep_values(found, values_from(found, objects(*earlier), "shop")))
+
+
+@pytest.mark.parametrize(("render", "earlier"), KEPT.values(), ids=KEPT)
+def test_the_result_is_what_the_earlier_value_would_render(render: Any, earlier: list[Manifest]) -> None:
+    assert kept(render, earlier) == render("earlier!")
+
+
+def test_a_binary_value_is_kept() -> None:
+    binary = manifest("Secret", data={"a": "/wD+"})
+    assert kept(lambda x: [manifest("Secret", stringData={"a": x})], [binary]) == [binary | {"stringData": {}}]
+
+
+def test_a_secret_with_another_name_does_not_inherit_the_password() -> None:
+    assert kept(lambda x: [secret("bob", a=x)], [secret("alice", a="earlier!")]) == [secret("bob", a="AAAAAAAA")]
+
+
+@pytest.mark.parametrize(
+    ("changed", "expected"),
+    [
+        ({}, Change.NONE),
+        ({"capabilities": Capabilities("v1.31.0", frozenset({OLD}))}, Change.CAPABILITIES),
+        ({"revision": "2/1"}, Change.CONTEXT),
+        ({"context": None}, Change.CONTEXT),
+        ({"inputs": "other", "context": "other"}, Change.EDIT),
+        ({"inputs": "other", "rotation": "1"}, Change.ROTATION),
+    ],
+)
+def test_the_most_far_reaching_change_counts(changed: dict[str, Any], expected: Change) -> None:
+    assert change_of(BASIS, replace(BASIS, **changed)) is expected
+
+
+@pytest.mark.parametrize(
+    ("edited", "stale", "expected"), [(False, "", {OLD, NEW}), (True, "old.io", {OLD, NEW}), (True, "", {NEW})]
+)
+def test_an_api_disappears_only_at_an_edit_and_not_while_it_is_stale(edited: bool, stale: str, expected: set[ServedKind]) -> None:
+    discovered = Capabilities("v1.30.0", frozenset({NEW}), frozenset({stale}))
+    assert discovered.after(BASIS.capabilities, edited=edited).kinds == expected
+
+
+GENERATED = find_generated(objects(pod(TOKEN="a")), objects(pod(TOKEN="b")), "shop")
+
+
+def test_a_rendering_is_decoded_as_it_was_stored() -> None:
+    rendering = StoredRendering(BASIS, GENERATED, (Ref.of(secret()),), {"Pod shop/db": "daily"}, "before", GENERATED)
+    assert decode(encode(rendering)) == rendering
+
+
+def test_of_a_large_rendering_only_the_generated_objects_are_stored() -> None:
+    large = RenderedObject(manifest("ConfigMap", data=Random(1).randbytes(1_000_000).hex()))
+    assert decode(encode(StoredRendering(BASIS, (large, *GENERATED)))) == StoredRendering(replace(BASIS, context=None), GENERATED)
+    with pytest.raises(Invalid, match="split the Template"):
+        encode(StoredRendering(BASIS, (replace(large, fields=GENERATED[0].fields),)))
+
+
+@pytest.mark.parametrize(
+    ("live", "expected"),
+    [
+        pytest.param(secret(a="changed", foreign="x"), secret(a="changed"), id="a key of another client"),
+        pytest.param(secret(), secret(a="stored"), id="a deleted key"),
+        pytest.param(None, secret(a="stored"), id="a deleted object"),
+        pytest.param(secret(a="x") | {"metadata": {"uid": "2"}}, secret(a="stored"), id="another object with the name"),
+        pytest.param(
+            without_token(secret(a="x") | {"type": "kubernetes.io/service-account-token"}), secret(a="stored"), id="token"
+        ),
+        pytest.param(manifest("ConfigMap", data={"foreign": "x"}), {}, id="an adopted object"),
+    ],
+)
+def test_lookup_sees_only_the_instances_own_content(live: Manifest | None, expected: Manifest) -> None:
+    record = Record(Ref.of(secret()), "secrets", cluster_scoped=False, unit="shop", tenant="", uid="1")
+    assert looked_up(live, record, secret(a="stored"), "copyhold.dev/templateinstance/1").get("data") == expected.get("data")

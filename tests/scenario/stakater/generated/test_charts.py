@@ -1,0 +1,196 @@
+"""A chart keeps its generated values, looks up only its own objects, and sees the cluster's capabilities."""
+
+from collections.abc import Callable
+from typing import Any
+
+import orjson
+import pytest
+import yaml
+
+from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
+from manager.kube.client import ApiCluster
+from tests.scenario.cases import widgets
+from tests.scenario.stakater.generated.database import Database
+from tests.support.api import eventually, ref
+from tests.support.chart_hosts import Serve, Start
+from tests.support.charts import Repository, chart
+from tests.support.templates import TemplateStage
+
+KINDS = pytest.mark.parametrize("kind", ["v1", "v2"])
+
+LOOKUP = '(lookup "v1" "Secret" .Release.Namespace "db")'
+SECRET = """
+apiVersion: v1
+kind: Secret
+metadata: {name: db}
+data:
+  password: {{ dig "data" "password" (randAlphaNum 24 | b64enc) LOOKUP }}
+""".replace("LOOKUP", LOOKUP)
+WITHOUT_LOOKUP = SECRET.replace(LOOKUP, "dict")
+SETTINGS = """
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings}
+data:
+  port: "{{ .Values.port }}"
+  version: {{ .Chart.Version }}
+  checksum: "{{ include (print .Template.BasePath "/secret.yaml") . | sha256sum }}"
+"""
+
+Publish = Callable[..., Database]
+
+
+@pytest.fixture
+def publish(stage: TemplateStage, helm: Start, serve: Serve) -> Publish:
+    """Publishes two versions of a chart, and creates its Template. `shown` are expressions that the ConfigMap prints."""
+
+    def publish(kind: str, secret: str = SECRET, other: str = "", **shown: str) -> Database:
+        settings = SETTINGS + "".join(f"  {key}: {{{{ {expression} | quote }}}}\n" for key, expression in shown.items())
+        templates = {"secret.yaml": secret, "settings.yaml": settings, "other.yaml": other}
+        repository = Repository()
+        for version in ("1.0.0", "1.1.0"):
+            repository.add(chart("db", version, templates=templates), "db", version)
+        url = f"https://127.0.0.1:{serve(repository).port}"
+        stage.manager(charts=helm)
+        return Database(stage, kind, repository=url)
+
+    return publish
+
+
+@pytest.mark.essential
+@KINDS
+def test_lookup_keeps_the_password_and_its_checksum_until_a_rotation(publish: Publish, kind: str) -> None:
+    database = publish(kind).install()
+    before = database.content()
+    assert not database.warning()
+    assert database.restart() == []
+    database.set_port("6432")
+    database.edit_template(helm={"chart": {"repository": {"version": "1.1.0"}}})
+    database.shows(version="1.1.0")
+    assert database.content() == before | {"port": "6432", "version": "1.1.0"}
+    database.annotate(ROTATE_GENERATED, "1")
+    eventually(lambda: all(database.content()[key] != before[key] for key in ("password", "checksum")), timeout=60)
+
+
+@KINDS
+def test_a_chart_without_lookup_warns_and_keeps_its_values_on_request(publish: Publish, kind: str) -> None:
+    database = publish(kind, WITHOUT_LOOKUP).install()
+    before = database.content()
+    assert KEEP_GENERATED in database.warning()
+    assert database.restart() == []
+    database.annotate(KEEP_GENERATED, "true")
+    database.set_port("6432")
+    assert database.content() == before | {"port": "6432"}
+    assert not database.warning()
+
+
+def test_random_values_of_a_values_template_are_kept(stage: TemplateStage, publish: Publish) -> None:
+    database = publish("v2", WITHOUT_LOOKUP.replace("randAlphaNum 24", ".Values.password"))
+    database.edit_template(helm={"valuesTemplate": "password: x{{ randAlphaNum 24 }}"})
+    assert database.install().restart() == []
+    assert database.warning()
+
+
+def test_a_secret_that_is_deleted_just_before_an_edit_keeps_its_password(stage: TemplateStage, publish: Publish) -> None:
+    database = publish("v1").install()
+    before = database.values()
+    stage.managers[0].stop()
+    stage.api.delete(database.secret).expect(200)
+    stage.edit(database.instance, parameters=[{"name": "PORT", "value": "6432"}])
+    stage.managers[0].start()
+    database.shows(port="6432", **before)
+
+
+def test_reverting_an_edit_that_pruned_the_secret_brings_the_password_back(stage: TemplateStage, publish: Publish) -> None:
+    database = publish("v2", "{{ if .Values.port }}" + SECRET + "{{ end }}").install()
+    before = database.values()
+    stage.edit(database.instance, parameters=[{"name": "PORT", "value": "0"}])
+    stage.gone(database.secret, timeout=60)
+    database.set_port("5432")
+    assert database.values() == before
+
+
+@KINDS
+def test_a_secret_that_is_rendered_only_while_it_is_missing_is_not_pruned(publish: Publish, kind: str) -> None:
+    database = publish(kind, f"{{{{ if not {LOOKUP} }}}}{WITHOUT_LOOKUP}{{{{ end }}}}").install()
+    before = database.values()
+    database.set_port("6432")
+    assert database.restart() == []
+    assert database.values() == before
+    assert not database.warning()
+
+
+@pytest.mark.essential
+@KINDS
+def test_lookup_finds_nothing_but_the_instances_own_content(stage: TemplateStage, publish: Publish, kind: str) -> None:
+    database = publish(
+        kind,
+        own=f'dig "data" dict {LOOKUP} | keys',
+        listed='dig "items" list (lookup "v1" "Secret" "" "") | len',
+        neighbour='lookup "v1" "Secret" .Release.Namespace "neighbour" | len',
+        namespaces='lookup "v1" "Namespace" "" "" | len',
+    )
+    stage.create(ref("v1", "Secret", "neighbour", database.space) | {"stringData": {"token": "private"}})
+    stage.create(database.secret | {"stringData": {"token": "private"}})
+    database.install().shows(own="[]", listed="0")
+    database.set_port("6432")
+    database.shows(own="[password]", listed="1", neighbour="0", namespaces="0")
+
+
+def if_widgets(stage: TemplateStage, text: str, test: str = "") -> str:
+    return f'{{{{ if {test} (.Capabilities.APIVersions.Has "{stage.mark}.test/v1/Widget") }}}}\n{text}\n{{{{ end }}}}'
+
+
+class PartialDiscovery:
+    """Wraps a cluster whose discovery lists no kinds of one API group."""
+
+    def __init__(self, inner: ApiCluster, group: str, freshness: str) -> None:
+        self._inner = inner
+        self._group = group
+        self._freshness = freshness
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._inner, name)
+
+    async def get_raw(self, path: str, **options: Any) -> bytes:
+        document = orjson.loads(await self._inner.get_raw(path, **options))
+        for group in document["items"] if path == "/apis" else ():
+            if group["metadata"]["name"] == self._group:
+                group["versions"] = [{"version": "v1", "freshness": self._freshness}]
+        return orjson.dumps(document)
+
+
+@pytest.mark.essential
+def test_a_chart_follows_new_apis_and_a_partial_discovery_prunes_nothing(stage: TemplateStage, publish: Publish) -> None:
+    optional = if_widgets(stage, "{apiVersion: v1, kind: ConfigMap, metadata: {name: optional}}")
+    database = publish("v2", WITHOUT_LOOKUP, optional, kubernetes=".Capabilities.KubeVersion.Version").install()
+    before = database.content()
+    assert before["kubernetes"] == stage.api.request("GET", "/version").body["gitVersion"]
+    widgets.install(stage, widgets.definition(stage, widgets.version()))
+    database.restart()
+    created = stage.read(ref("v1", "ConfigMap", "optional", database.space))
+    assert database.content() == before
+
+    for freshness in ("Current", "Stale"):
+        stage.managers[0].wrap = lambda cluster, freshness=freshness: PartialDiscovery(cluster, f"{stage.mark}.test", freshness)
+        database.restart()
+    database.set_port("6432")
+    assert stage.read(created)["metadata"] == created["metadata"]
+
+
+def test_an_api_that_the_chart_does_not_use_changes_nothing(stage: TemplateStage, publish: Publish) -> None:
+    database = publish("v1", installed=f"empty {LOOKUP} | not").install()
+    widgets.install(stage, widgets.definition(stage, widgets.version()))
+    assert [path for path in database.restart() if database.space in path] == []
+
+
+def test_a_crd_that_is_rendered_only_while_it_is_missing_is_not_pruned(stage: TemplateStage, publish: Publish) -> None:
+    crd = widgets.definition(stage, widgets.version())
+    database = publish("v2", other=if_widgets(stage, yaml.safe_dump(crd), "not")).install()
+    widgets.served(stage, crd)
+    widget = stage.create(widgets.widget(stage, "data", {}, database.space))
+    database.restart()
+    database.set_port("6432")
+    assert "deletionTimestamp" not in stage.read(crd)["metadata"]
+    assert stage.read(widget) == widget
+    stage.delete(database.instance)

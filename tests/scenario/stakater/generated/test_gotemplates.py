@@ -1,0 +1,201 @@
+"""The generated values of a Go template stay until an edit or a rotation."""
+
+from hashlib import sha256
+
+import pytest
+
+from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
+from manager.stakater.generated.store import sweep_renderings
+from tests.scenario.stakater.generated.database import GOTEMPLATE, Database
+from tests.support.api import eventually, ref
+from tests.support.templates import TemplateStage
+from tests.support.v2 import force_away
+
+KINDS = pytest.mark.parametrize("kind", ["v1", "v2", pytest.param("cluster", marks=pytest.mark.soak)])
+
+
+def installed(stage: TemplateStage, kind: str, text: str = GOTEMPLATE, **sync: object) -> Database:
+    stage.manager()
+    return Database(stage, kind, text, **sync).install()
+
+
+def is_consistent(content: dict[str, str]) -> bool:
+    password = content["password"]
+    uri = f"postgres://app:{password}@db:{content['port']}"
+    return (content["uri"], content["checksum"]) == (uri, sha256(password.encode()).hexdigest())
+
+
+@pytest.mark.essential
+@KINDS
+def test_a_restart_and_repairs_keep_the_values(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    before = database.content()
+    assert is_consistent(before)
+    assert database.restart() == []
+    stage.api.merge_patch(database.secret, {"stringData": {"password": "drift"}}).expect(200)
+    database.shows(**before)
+    for target in (database.settings, database.secret):
+        uid = stage.read(target)["metadata"]["uid"]
+        stage.api.delete(target).expect(200, 202)
+        stage.becomes(target, lambda live, uid=uid: live["metadata"]["uid"] != uid)
+    assert database.content() == before
+
+
+@KINDS
+def test_the_advice_of_the_warning_keeps_the_values_through_an_edit(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    before = database.content()
+    assert "Secret db" in database.warning()
+    assert f'{KEEP_GENERATED}: "true"' in database.warning()
+    database.annotate(KEEP_GENERATED, "true")
+    eventually(lambda: not database.warning())
+    database.set_port("6432")
+    assert database.content() == before | {"port": "6432", "uri": before["uri"].replace("db:5432", "db:6432")}
+
+
+@KINDS
+def test_an_edit_generates_new_values_and_reverting_it_brings_the_old_ones_back(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    before = database.content()
+    database.set_port("6432")
+    assert database.content()["password"] != before["password"]
+    assert is_consistent(database.content())
+    database.set_port("5432")
+    assert database.content() == before
+
+
+def test_refused_edits_lose_no_value(stage: TemplateStage) -> None:
+    database = installed(stage, "v2")
+    before = database.content()
+    for name in ("Not_Valid", "Still_Not_Valid"):
+        database.edit_template(gotemplate=GOTEMPLATE.replace("name: settings", f"name: {name}"))
+        eventually(lambda name=name: name in stage.condition(database.instance)["message"])
+    database.edit_template(gotemplate=GOTEMPLATE)
+    stage.ready(database.instance)
+    assert database.content() == before
+
+
+@KINDS
+def test_only_a_new_value_of_the_annotation_rotates(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    database.annotate(KEEP_GENERATED, "true")
+    before = database.content()
+    database.annotate(ROTATE_GENERATED, "2026-12")
+    eventually(lambda: database.content()["password"] != before["password"] and is_consistent(database.content()))
+    rotated = database.content()
+    database.annotate(ROTATE_GENERATED, None)
+    assert database.restart() == []
+    assert database.content() == rotated
+
+
+def test_labels_and_the_time_reach_the_objects_and_are_no_edit(stage: TemplateStage) -> None:
+    extra = 'year: "{{ now.Year }}", tier: "{{ index .namespace.metadata.labels "tier" }}", port:'
+    database = installed(stage, "cluster", GOTEMPLATE.replace("port:", extra))
+    before = database.content()
+    stage.managers[0].clock.forward(days=800)
+    stage.api.merge_patch(ref("v1", "Namespace", database.space), {"metadata": {"labels": {"tier": "gold"}}}).expect(200)
+    database.shows(tier="gold")
+    assert {key for key, value in database.content().items() if value != before[key]} == {"tier", "year"}
+
+
+def test_ignored_fields_are_kept_without_a_warning(stage: TemplateStage) -> None:
+    database = installed(stage, "v2", ignoreFields=["data.password", "data.key", "data.uri"])
+    before = database.values()
+    assert not database.warning()
+    database.set_port("6432")
+    stage.api.delete(database.secret).expect(200, 202)
+    database.shows(password=before["password"], uri=before["uri"].replace("db:5432", "db:6432"))
+
+
+def test_an_instance_keeps_its_values_when_it_is_no_longer_frozen(stage: TemplateStage) -> None:
+    database = installed(stage, "v1", mode="off")
+    before = database.values()
+    assert not database.warning()
+    stage.edit(database.instance, sync=True, parameters=[{"name": "PORT", "value": "6432"}])
+    database.shows(port="6432", password=before["password"])
+    assert database.warning()
+
+
+@KINDS
+def test_a_fixed_value_does_not_become_the_generated_password(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind, GOTEMPLATE.replace("randAlphaNum 24", '"changeme"').replace("genPrivateKey", "print"))
+    assert database.renderings() == []
+    database.edit_template(gotemplate=GOTEMPLATE)
+    eventually(lambda: len(database.values()["password"]) == 24)
+
+
+@KINDS
+def test_a_damaged_rendering_is_rebuilt_from_the_objects_after_its_deletion(stage: TemplateStage, kind: str) -> None:
+    named = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: run-{{ randNumeric 12 }}}}"
+    database = installed(stage, kind, GOTEMPLATE + named)
+    (rendering,) = database.renderings()
+    stage.api.merge_patch(rendering, {"stringData": {"rendering": "damaged"}}).expect(200)
+    database.annotate("example.com/reconcile", "now")
+    assert (
+        f"{rendering['metadata']['name']} has a damaged rendering: delete it"
+        in stage.ready(database.instance, "False")["message"]
+    )
+    stage.managers[0].stop()
+    stage.api.delete(rendering).expect(200)
+    assert [path for path in database.restart() if database.space in path] == []
+
+
+@KINDS
+def test_an_existing_secret_keeps_its_password(stage: TemplateStage, kind: str) -> None:
+    stage.manager()
+    database = Database(stage, kind)
+    stage.create(database.secret | {"stringData": {"password": "from-the-old-release"}})
+    database.install().shows(password="from-the-old-release", uri="postgres://app:from-the-old-release@db:5432")
+
+
+def test_an_instance_cannot_copy_a_value_out_of_another_namespace(stage: TemplateStage) -> None:
+    other = stage.create(ref("v1", "Secret", "db", stage.home) | {"stringData": {"password": "of-another-tenant"}})
+    grab = f"---\napiVersion: v1\nkind: Secret\nmetadata: {{name: db, namespace: {other['metadata']['namespace']}}}\n"
+    database = installed(stage, "v2", GOTEMPLATE + grab + 'stringData: {password: "{{ $password }}"}')
+    assert "of-another-tenant" not in str(database.content())
+
+
+def test_a_namespace_gets_its_own_password_and_gets_it_again_after_it_was_deselected(stage: TemplateStage) -> None:
+    database = installed(stage, "cluster")
+    before = database.content()
+    other = stage.there(ref("v1", "Secret", "db", stage.namespace("prod", team=stage.mark)))
+    assert other["data"]["password"] != stage.read(database.secret)["data"]["password"]
+    namespace = ref("v1", "Namespace", database.space)
+    stage.api.merge_patch(namespace, {"metadata": {"labels": {"team": None}}}).expect(200)
+    stage.gone(database.secret)
+    stage.api.merge_patch(namespace, {"metadata": {"labels": {"team": stage.mark}}}).expect(200)
+    database.shows(**before)
+
+
+def test_a_new_namespace_does_not_get_the_password_of_a_deleted_one(stage: TemplateStage) -> None:
+    database = installed(stage, "cluster")
+    before = database.values()
+    stage.api.delete(ref("v1", "Namespace", database.space)).expect(200, 202)
+    stage.gone(ref("v1", "Namespace", database.space), timeout=60)
+    eventually(lambda: not database.renderings(), timeout=60)
+    stage.namespace("dev", team=stage.mark)
+    stage.there(database.secret)
+    assert database.values()["password"] != before["password"]
+
+
+@KINDS
+def test_the_rendering_is_deleted_with_its_instance(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    assert len(database.renderings()) == 1
+    stage.delete(database.instance)
+    assert database.renderings() == []
+
+
+def test_the_sweep_deletes_only_the_renderings_of_deleted_instances(stage: TemplateStage) -> None:
+    database = installed(stage, "v1")
+    manager = stage.managers[0]
+
+    def left_after_sweep() -> int:
+        manager.call(lambda controller: sweep_renderings(controller.cluster, "copyhold-system", living=()))
+        return len(database.renderings())
+
+    assert left_after_sweep() == 1
+    manager.stop()
+    force_away(stage, database.instance)
+    manager.start()
+    assert left_after_sweep() == 0
