@@ -28,6 +28,7 @@ from manager.embedded.cluster import Embedded
 from manager.install.installer import install
 from manager.kube.client import ApiCluster
 from manager.permits.controller.context import PermitObserver
+from manager.render.helm.charts import Charts
 from manager.transport.client import Client
 from policy.inventory import Shard, decode
 from tests.compatibility.record_data import NAMESPACE
@@ -51,7 +52,7 @@ class Opened:
     clock: OffsetClock
     stack: AsyncExitStack
 
-    async def upgrade(self, observer: PermitObserver | None = None) -> InProcess:
+    async def upgrade(self, observer: PermitObserver | None = None, charts: Charts | None = None) -> InProcess:
         """Install today's CRDs and policies and start today's controller, as `copyhold up --data` does."""
         where = endpoint(self.cluster.url, self.cluster.ca, self.cluster.token)
         client = Client(where)
@@ -60,7 +61,7 @@ class Opened:
         webhook = LocalWebhook(SETTINGS.namespace, observer=observer or PermitObserver())
         # By default a target is pruned a second later, which would be after `changed` has looked.
         options = Options(SETTINGS.accounts, families=EVERY, patience=0.0)
-        wiring = Wiring(where, options, clock=self.clock, webhook=webhook)
+        wiring = Wiring(where, options, clock=self.clock, webhook=webhook, charts=charts)
         controller = await self.stack.enter_async_context(in_process(wiring))
         await rest(controller)
         return controller
