@@ -33,6 +33,7 @@ from policy.stakater.generated.changes import (
     KeptFields,
     after_context_change,
     after_edit,
+    after_rotation,
     change_of,
     is_edited,
     regenerated_secrets,
@@ -101,7 +102,8 @@ class Keeper:
             case Change.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own):
                 return replace(stored, basis=basis)
             case Change.ROTATION:
-                return replace(await self._render(source, basis, own, looks_up=False), restores=stored.restores)
+                new = await self._render(source, basis, own, looks_up=False)
+                return after_rotation(stored, new, await own.among(new.objects), self.kept, own.namespace)
             case Change.EDIT:
                 new = await self._render(source, basis, own)
                 return after_edit(stored, new, await own.among(new.objects + stored.objects), self.kept, own.namespace)

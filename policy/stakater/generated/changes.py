@@ -5,7 +5,7 @@
 | none, or only of the context | the stored values |
 | an edit | what `lookup` keeps, the fields that the user asked to keep, and otherwise new values |
 | a reverted edit | the values from before the edit |
-| a rotation | new values |
+| a rotation | new values, except in `sync.ignoreFields` |
 """
 
 from collections.abc import Sequence
@@ -44,7 +44,8 @@ def change_of(stored: Basis, basis: Basis) -> Change:
     """The most far-reaching difference between two bases."""
     if basis.rotation != stored.rotation:
         return Change.ROTATION
-    if basis.inputs != stored.inputs:
+    unfreezes = stored.frozen and not basis.frozen  # users were free to change the objects, so their live values count
+    if basis.inputs != stored.inputs or unfreezes:
         return Change.EDIT
     if basis.context is None or replace(basis, capabilities=stored.capabilities) != stored:
         return Change.CONTEXT
@@ -78,7 +79,7 @@ def after_context_change(stored: StoredRendering, new: StoredRendering, namespac
 def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept: KeptFields, namespace: str) -> StoredRendering:
     """The new rendering with the values that survive an edit. `own` has the instance's objects as `lookup` finds them."""
     objects = new.objects
-    if stored.previous_inputs == new.basis.inputs:
+    if stored.previous_inputs == new.basis.inputs != stored.basis.inputs:
         existing = {key_of(item.manifest, namespace) for item in own}
 
         def is_lost(item: RenderedObject, field: GeneratedField) -> bool:
@@ -94,6 +95,15 @@ def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept
     if stored.previous_objects and not _was_applied(stored.generated, own, namespace):
         return edited
     return replace(edited, previous_inputs=stored.basis.inputs, previous_objects=stored.generated)
+
+
+def after_rotation(
+    stored: StoredRendering, new: StoredRendering, own: Objects, kept: KeptFields, namespace: str
+) -> StoredRendering:
+    """The new rendering with the live values of the ignored fields, which no apply changes."""
+    ignored = replace(kept, everything=False)
+    values = only(new.objects, values_from(new.objects, own, namespace), lambda _, field: ignored.contains(field))
+    return replace(new, objects=keep_values(new.objects, values), restores=stored.restores)
 
 
 def _was_applied(objects: Objects, own: Objects, namespace: str) -> bool:

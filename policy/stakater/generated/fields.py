@@ -7,9 +7,12 @@ URL and certificate that depends on it.
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 from typing import Any, NamedTuple
 
 from apis.meta import Key, Manifest, Ref
+from apis.problems import Invalid
+from apis.reasons import Reason
 from policy.stakater.generated.values import Path, decoded, differences, encode, values_at, with_values
 
 NAME: Path = ("metadata", "name")
@@ -19,6 +22,12 @@ MIN_SEARCHED_LENGTH = 8
 
 MAX_SEARCHED_VALUES = 64
 """The number of values that are searched in other fields. It limits the time for a template with thousands of them."""
+
+MAX_FIELDS = 10_000
+"""The number of generated fields in one rendering. The controller handles them itself, so more would delay other parents."""
+
+MAX_GROWTH = 4 << 20
+"""The characters that longer values may add to the fields that quote them. A tenant can choose both the value and the quotes."""
 
 
 class GeneratedField(NamedTuple):
@@ -116,6 +125,7 @@ class _Substitution:
 
     def __init__(self) -> None:
         self._pairs: dict[str, str] = {}
+        self._growth = 0
 
     def add(self, old: Any, new: Any) -> None:
         if not isinstance(old, str) or not isinstance(new, str):
@@ -125,9 +135,15 @@ class _Substitution:
             self._pairs.setdefault(encode(old), encode(new))
 
     def apply(self, value: Any) -> Any:
-        if isinstance(value, str):
-            for old, new in reversed(self._pairs.items()):  # the later ones are longer, and may contain the earlier ones
-                value = value.replace(old, new)
+        if not isinstance(value, str):
+            return value
+        for old, new in reversed(self._pairs.items()):  # the later ones are longer, and may contain the earlier ones
+            if old not in value:
+                continue
+            self._growth += value.count(old) * (len(new) - len(old))
+            if self._growth > MAX_GROWTH:
+                raise Invalid(Reason.INVALID, "a kept value is too long for the fields that quote it: shorten it in its object")
+            value = value.replace(old, new)
         return value
 
 
@@ -141,11 +157,15 @@ def _in_order(objects: Objects) -> list[tuple[int, GeneratedField, Any]]:
 
 
 def find_generated(first: Objects, second: Objects, namespace: str) -> Objects:
-    """The first of two renderings of the same inputs, with its generated fields."""
+    """The first of two renderings of the same inputs, with its generated fields. Raises Invalid."""
     compared = []
+    count = 0
     for item, other in zip(first, counterparts(first, second, namespace, any_name=True), strict=True):
         paths = differences(decoded(item.manifest), decoded(other.manifest)) if other else ()
-        compared.append(replace(item, fields=tuple(map(GeneratedField, paths))))
+        compared.append(replace(item, fields=tuple(map(GeneratedField, islice(paths, MAX_FIELDS + 1)))))
+        count += len(compared[-1].fields)
+        if count > MAX_FIELDS:
+            raise Invalid(Reason.INVALID, f"more than {MAX_FIELDS} fields have generated values: split the Template")
     objects = tuple(compared)
 
     second_values = values_from(objects, second, namespace)

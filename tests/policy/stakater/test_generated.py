@@ -70,6 +70,13 @@ def test_a_binary_value_is_kept() -> None:
     assert kept(lambda x: [manifest("Secret", stringData={"a": x})], [binary]) == [binary | {"stringData": {}}]
 
 
+def test_a_template_cannot_make_the_controller_do_unlimited_work() -> None:
+    with pytest.raises(Invalid, match="more than 10000 fields"):
+        kept(lambda x: [manifest("List", name, entries=[x] * 6000) for name in "ab"], [])
+    with pytest.raises(Invalid, match="too long for the fields that quote it"):
+        kept(lambda x: [secret(a=x, quotes=x * 1000)], [secret(a="long" * 10_000)])
+
+
 def test_a_secret_with_another_name_does_not_inherit_the_password() -> None:
     assert kept(lambda x: [secret("bob", a=x)], [secret("alice", a="earlier!")]) == [secret("bob", a="AAAAAAAA")]
 
@@ -79,6 +86,7 @@ def test_a_secret_with_another_name_does_not_inherit_the_password() -> None:
     [
         ({}, Change.NONE),
         ({"capabilities": Capabilities("v1.31.0", frozenset({OLD}))}, Change.CAPABILITIES),
+        ({"frozen": True}, Change.CONTEXT),
         ({"revision": "2/1"}, Change.CONTEXT),
         ({"context": None}, Change.CONTEXT),
         ({"inputs": "other", "context": "other"}, Change.EDIT),

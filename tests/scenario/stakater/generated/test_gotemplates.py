@@ -42,7 +42,7 @@ def test_a_restart_and_repairs_keep_the_values(stage: TemplateStage, kind: str) 
 
 
 @KINDS
-def test_the_advice_of_the_warning_keeps_the_values_through_an_edit(stage: TemplateStage, kind: str) -> None:
+def test_the_advice_keeps_the_values_through_an_edit(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
     before = database.content()
     assert "Secret db" in database.warning()
@@ -107,12 +107,22 @@ def test_ignored_fields_are_kept_without_a_warning(stage: TemplateStage) -> None
     database.shows(password=before["password"], uri=before["uri"].replace("db:5432", "db:6432"))
 
 
-def test_an_instance_keeps_its_values_when_it_is_no_longer_frozen(stage: TemplateStage) -> None:
+def test_a_rotation_keeps_an_ignored_field_and_its_quotes(stage: TemplateStage) -> None:
+    database = installed(stage, "v2", ignoreFields=["data.password"])
+    before = database.values()
+    database.annotate(ROTATE_GENERATED, "1")
+    eventually(lambda: database.values()["key"] != before["key"])
+    assert database.values() | {"key": ""} == before | {"key": ""}
+
+
+@pytest.mark.parametrize("port", ["5432", "6432"])
+def test_an_instance_keeps_its_live_values_when_it_is_no_longer_frozen(stage: TemplateStage, port: str) -> None:
     database = installed(stage, "v1", mode="off")
+    stage.api.merge_patch(database.secret, {"stringData": {"password": "changed-while-frozen"}}).expect(200)
     before = database.values()
     assert not database.warning()
-    stage.edit(database.instance, sync=True, parameters=[{"name": "PORT", "value": "6432"}])
-    database.shows(port="6432", password=before["password"])
+    stage.edit(database.instance, sync=True, parameters=[{"name": "PORT", "value": port}])
+    database.shows(key=before["key"], uri=f"postgres://app:changed-while-frozen@db:{port}")
     assert database.warning()
 
 
