@@ -264,6 +264,7 @@ hostNetwork: false
 # Defaults to ClusterFirst, or with `hostNetwork` to ClusterFirstWithHostNet.
 dnsPolicy: ""
 # The strategy of the Deployment. With `hostNetwork`, the default is a rolling update that stops an old Pod first.
+# Otherwise, with `families`, the default is a rolling update that starts a new Pod first.
 strategy: {}
 
 # Do not set a CPU limit, because a throttled controller can lose its Leases.

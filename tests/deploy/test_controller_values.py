@@ -138,6 +138,11 @@ def test_on_the_host_network_an_update_needs_no_free_node(helm: Helm, strategy: 
     assert "--listen=:18080" in pod["containers"][0]["args"]
 
 
+def test_with_template_instances_a_new_pod_runs_before_an_old_one_stops(helm: Helm) -> None:
+    rendered = helm.rendered({"families": ["stakater-v2"], "replicas": 4})
+    assert named(rendered, "Deployment", "copyhold")["spec"]["strategy"]["rollingUpdate"] == {"maxUnavailable": 0}
+
+
 @pytest.mark.parametrize(
     ("values", "message"),
     [

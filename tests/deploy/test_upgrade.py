@@ -161,3 +161,18 @@ def test_install_upgrade_and_uninstall_with_kubectl(
         lambda: kubectl("delete", "-k", str(checkouts[1])),
         clears=not after,
     )
+
+
+def test_helm_refuses_to_stop_an_old_pod_first_unless_a_strategy_is_set(own, checkouts, pytestconfig, tmp_path):
+    """The other old Pod would gain its shards, and replace generated passwords."""
+    helm = Helm(found(pytestconfig, find_3), tmp_path, own.kubeconfig(tmp_path / "administrator"))
+    old, new = checkouts
+    if not old.name.startswith(("0.1.", "0.2.", "0.3.")):
+        pytest.skip("this release keeps generated passwords")
+    options = ("--namespace=tools", *helm.given({"families": FAMILIES}))
+    helm.said("install", "platform", str(old / "deploy/chart"), "--create-namespace", *options)
+    upgrade = ("upgrade", "platform", str(new / "deploy/chart"), "--set=hostNetwork=true", *options)
+
+    assert "replace the generated passwords" in helm.run(*upgrade).stderr
+    helm.said(*upgrade, "--set=strategy.rollingUpdate.maxSurge=1,strategy.rollingUpdate.maxUnavailable=0")
+    helm.said(*upgrade)

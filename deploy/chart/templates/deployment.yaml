@@ -26,6 +26,17 @@
 {{- $_ := set $pod.spec "dnsPolicy" "ClusterFirstWithHostNet" -}}
 {{- /* A new Pod needs the ports of an old one if there is no free node. */ -}}
 {{- $_ := set $object.spec "strategy" (dict "type" "RollingUpdate" "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" 1)) -}}
+{{- if and .Values.families (not .Values.strategy) -}}
+{{- $live := lookup "apps/v1" "Deployment" .Release.Namespace $object.metadata.name -}}
+{{- $version := dig "metadata" "labels" "app.kubernetes.io/version" "" $live -}}
+{{- $outdated := and (regexMatch `^0\.[1-3]\.` $version) (ne $version .Chart.AppVersion) -}}
+{{- if and $outdated (gt (dig "spec" "replicas" 0 $live | int) 1) -}}
+{{- fail (printf "strategy: with hostNetwork, an old Pod stops first, and the other Pods of release %s then replace the generated passwords of Template instances. For this upgrade, set strategy.rollingUpdate.maxSurge=1 and strategy.rollingUpdate.maxUnavailable=0. If no node is free, also change healthPort and admission.port" $version) -}}
+{{- end -}}
+{{- end -}}
+{{- else if .Values.families -}}
+{{- /* A new Pod must run before an old one stops: a replica before 0.4.0 replaces generated passwords when it gains a shard. */ -}}
+{{- $_ := set $object.spec "strategy" (dict "type" "RollingUpdate" "rollingUpdate" (dict "maxUnavailable" 0)) -}}
 {{- end -}}
 {{- with .Values.dnsPolicy -}}{{- $_ := set $pod.spec "dnsPolicy" . -}}{{- end -}}
 {{- with .Values.strategy -}}{{- $_ := set $object.spec "strategy" . -}}{{- end -}}
