@@ -26,6 +26,7 @@ AREAS = {
     "leases": (
         "*/test_lease.py",
         "*/test_replicas.py",
+        "*/test_rolling_upgrade.py",
         "*/test_slow_cluster.py",
         "scenario/test_etcd_restore.py",
         "scenario/test_health_checks.py",

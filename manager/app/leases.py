@@ -105,7 +105,7 @@ def _in_shard(shard: int) -> Callable[[str], bool]:
 @asynccontextmanager
 async def _lease_client(settings: Settings) -> AsyncIterator[Cluster]:
     """A separate client for the thread that renews the Leases."""
-    client = Client(await load(settings.kubeconfig, settings.context), connections=SHARDS + 4)
+    client = Client(await load(settings.kubeconfig, settings.context), connections=2 * SHARDS + 4)
     try:
         yield ApiCluster(client, timeout=settings.terms.request)
     finally:

@@ -219,7 +219,8 @@ async def replica(
         stack.callback(probes.stopping)
         informers, contact = controller.informers, Contact(cluster, settings.terms, guard.rewound)
         informers.on_rewound, guard.unconfirmed = guard.rewound, informers.unconfirmed
-        probes.checks = {Check.RUNNING: informers.missing}
+        # The replica is not ready before the check of its Leases runs, because a rollout would stop an old Pod too early.
+        probes.checks = {Check.RUNNING: lambda: informers.missing() or ["the replica is starting"]}
         probes.measure = partial(_measure, metrics, controller, clock, webhook)
         _tune_garbage_collector()
         await asyncio.gather(controller.start(), renderer.warm())

@@ -8,6 +8,7 @@ from apis.intent import Family
 from apis.kind import NATIVE, Kind
 from apis.meta import GROUP, Manifest
 from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
+from policy.election.placeholders import PLACEHOLDERS
 
 LABEL = f"{GROUP}/crowd"
 FAMILIES = f"{GROUP}/families"
@@ -49,7 +50,7 @@ class ElectionGroup:
         """The members of this group that serve other API groups. A shard may assign them a parent that they do not reconcile."""
         members = (lease for lease in leases if self.has(lease) and lease["metadata"]["name"].startswith(MEMBER_PREFIX))
         holders = {(each.get("spec") or {}).get("holderIdentity") for each in members if served_by(each) != self.families}
-        return sorted(holder for holder in holders if holder)
+        return sorted(holder for holder in holders if holder and holder not in PLACEHOLDERS)
 
     def named(self, lease: str) -> str:
         """The name of a Lease on the server, from its name in `policy.election`."""

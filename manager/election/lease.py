@@ -31,14 +31,15 @@ from policy.election.leases import (
     LeasePhase,
     LeaseVerb,
     Terms,
+    is_joining,
     is_released,
-    member_name,
     observe,
     on_drained,
     on_event,
     on_failure,
     on_response,
     open_until,
+    own_member_names,
     sent,
     step,
     stopping,
@@ -53,6 +54,11 @@ API_VERSION = "coordination.k8s.io/v1"
 
 PROTOCOL = f"{GROUP}/protocol"
 """An annotation on every Lease. Release 0.1.0 does not write it."""
+
+CURRENT_PROTOCOL = "3"
+
+OUTDATED_PROTOCOLS = (None, "2")
+"""Releases 0.1.0 to 0.3.0. They generate a chart's passwords again when they gain a shard."""
 
 TICK = 0.25
 """The maximum seconds between two decisions. A decision sends no request unless one is due."""
@@ -196,7 +202,15 @@ class LeaseElector:
 
     def failing(self) -> list[str]:
         """One line for each reason why this replica cannot get or keep its Leases. Any thread may call it."""
-        return [] if self._view.absent else self._attempts.failing(self._clock(), self._terms.lease)
+        view = self._view
+        if view.absent:
+            return []
+
+        now = self._clock()
+        failures = self._attempts.failing(now, self._terms.lease)
+        if not failures and is_joining(view, now):
+            return ["this replica has not written its member Leases yet"]
+        return failures
 
     async def wait(self) -> None:
         """Wait until the thread has ended, after which no shard is held. Raises the error of the thread, if it failed."""
@@ -365,7 +379,8 @@ class LeaseElector:
         if action.do is LeaseVerb.DELETE:
             if before is not None:
                 with suppress(Gone):
-                    name, own = self._group.named(action.name), action.name == member_name(self.identity)
+                    name = self._group.named(action.name)
+                    own = action.name in own_member_names(self._view)
                     version = "" if own else before.version  # another member may have renewed its Lease
                     await cluster.delete(resource, self._namespace, name, uid=before.uid, resource_version=version)
             return None
@@ -386,7 +401,7 @@ class LeaseElector:
             "name": self._group.named(action.name),
             "namespace": self._namespace,
             "labels": self._group.labels,
-            "annotations": {PROTOCOL: "2"},
+            "annotations": {PROTOCOL: CURRENT_PROTOCOL},
         }
         if before.version:
             metadata |= {"uid": before.uid, "resourceVersion": before.version}
@@ -396,7 +411,7 @@ class LeaseElector:
             "kind": "Lease",
             "metadata": metadata,
             "spec": {
-                "holderIdentity": "" if action.do is LeaseVerb.RELEASE else self.identity,
+                "holderIdentity": "" if action.do is LeaseVerb.RELEASE else action.placeholder or self.identity,
                 "leaseDurationSeconds": ceil(self._terms.lease),
                 "acquireTime": stamp if taken or not before.acquired else before.acquired,
                 "renewTime": stamp,
@@ -453,5 +468,5 @@ def lease_of(manifest: Manifest) -> Lease:
         transitions=spec.get("leaseTransitions") or 0,
         duration=float(spec.get("leaseDurationSeconds") or 0),
         acquired=spec.get("acquireTime") or "",
-        outdated=PROTOCOL not in (metadata.get("annotations") or {}),
+        outdated=(metadata.get("annotations") or {}).get(PROTOCOL) in OUTDATED_PROTOCOLS,
     )

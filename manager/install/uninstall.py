@@ -35,6 +35,7 @@ from manager.reconcile.recover import recover
 from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over
 from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
+from policy.election.placeholders import PLACEHOLDERS
 from policy.kube.timestamps import format_time
 from policy.permits.schedule import is_finished, is_old_denial, kept_until
 from policy.plan.deletion import ORPHANING
@@ -101,7 +102,7 @@ def alive(leases: Iterable[Manifest], now: datetime) -> list[str]:
         bound = timedelta(seconds=(spec.get("leaseDurationSeconds") or 0) + SKEW)
         if renewed and now - datetime.fromisoformat(renewed) <= bound:
             found.add(spec["holderIdentity"])
-    return sorted(found)
+    return sorted(found.difference(PLACEHOLDERS))
 
 
 async def stop(cluster: ApiCluster, namespace: str, name: str, tell: Tell, seconds: float) -> None:

@@ -56,7 +56,7 @@ def test_readiness_probe_names_the_unsynced_caches_until_the_replica_is_ready(pl
     assert replica.lines("running") == []
     namespaces.release()
     replica.ready()
-    assert replica.probe("/readyz") == (200, "ok\n")
+    eventually(lambda: replica.probe("/readyz") == (200, "ok\n"))
     assert replica.probe("/secrets")[0] == 404
 
 

@@ -344,9 +344,13 @@ def test_a_released_lease_reads_as_free():
     assert lease_of(manifest).holder == ""
 
 
-def test_a_lease_without_the_protocol_annotation_is_from_an_older_release():
+@pytest.mark.parametrize(("protocol", "outdated"), [(None, True), ("2", True), ("3", False), ("10", False)])
+def test_a_lease_with_a_lower_protocol_is_from_an_older_release(protocol, outdated):
     """Release 0.1.0 writes no annotations."""
-    assert lease_of({"metadata": {"name": "copyhold-member-a", "resourceVersion": "7", "uid": "u"}}).outdated
+    metadata = {"name": "copyhold-member-a", "resourceVersion": "7", "uid": "u"}
+    if protocol:
+        metadata["annotations"] = {"copyhold.dev/protocol": protocol}
+    assert lease_of({"metadata": metadata}).outdated is outdated
 
 
 async def test_an_unavailable_discovery_is_waited_for():

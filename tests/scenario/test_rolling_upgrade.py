@@ -1,0 +1,64 @@
+"""Runs replicas of each release from git's history beside today's, in the order of a rolling upgrade and of a rollback."""
+
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.compatibility.recordings import ROOT
+from tests.support.api import eventually
+from tests.support.process import Place, Replica
+
+pytestmark = pytest.mark.soak
+
+
+@pytest.fixture(params=["9dc2ae4", "7e1067e", "8806eb9"])
+def release(request: pytest.FixtureRequest, place: Place, tmp_path: Path) -> Iterator[Path]:
+    """The checkout of a release. No replica runs before or after the test."""
+    words = ["git", "archive", request.param, "apis", "policy", "manager", "deploy"]
+    packed = subprocess.run(words, cwd=ROOT, capture_output=True, check=False)
+    if packed.returncode:
+        pytest.skip("this checkout has no history")
+    subprocess.run(["tar", "x"], cwd=tmp_path, input=packed.stdout, check=True)
+    place.end()
+    yield tmp_path
+    place.end()
+
+
+def started(place: Place, source: Path = ROOT) -> Replica:
+    """A replica whose readiness probe has succeeded."""
+    replica = place.replica(source=source)
+    replica.ready()
+    eventually(lambda: replica.probe("/readyz")[0] == 200)
+    return replica
+
+
+def gains(*replicas: Replica) -> int:
+    """How often these replicas have gained a shard."""
+    return sum(len(replica.lines("lease gained")) for replica in replicas)
+
+
+def test_an_old_replica_gains_no_shard_while_a_new_one_runs(place: Place, release: Path) -> None:
+    old = [started(place, release), started(place, release)]
+    place.settled(*old)
+    before = gains(*old)
+    assert before
+
+    new = []
+    for replica in old:
+        new.append(started(place))
+        replica.terminate()
+        place.settled(*new)
+    assert gains(*old) == before
+    eventually(lambda: all(len(place.members(replica)) == 1 for replica in new))
+
+    rolled_back = started(place, release)
+    eventually(lambda: len(place.members(new[1])) == 5)
+    new[0].terminate()
+    place.settled(new[1])
+    assert not gains(rolled_back)
+
+    new[1].terminate()
+    assert not place.members(new[1])
+    place.settled(rolled_back, timeout=10)
