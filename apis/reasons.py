@@ -130,6 +130,7 @@ class Reason(StrEnum):
     DELETING = "Deleting"
     CLOSED_SINCE_UPGRADE = "ClosedSinceUpgrade"  # an earlier release excluded these namespaces, so only an edit includes them
     REGENERATED_ON_EDIT = "RegeneratedOnEdit"  # an edit would replace the generated values in a Secret of a Template instance
+    GENERATED_VALUES_UNVERIFIED = "GeneratedValuesUnverified"  # a field may not match the template or the kept values
     NAMESPACES_LEFT_OUT = "NamespacesLeftOut"  # the scope selects reserved namespaces, which the parent does not serve
     STATUS_NOT_WRITTEN = "StatusNotWritten"  # the API server refused the status or the inventory
     TARGETS_LEFT_BEHIND = "TargetsLeftBehind"  # the ServiceAccount was deleted before it could prune the targets

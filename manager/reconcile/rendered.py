@@ -6,6 +6,7 @@ from typing import Any
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
+from apis.reasons import Reason
 from manager.render.documents import Document
 from policy.ssa.ownership import Live
 
@@ -37,7 +38,7 @@ class GeneratedValues:
     """
 
     observed: Mapping[Key, Live | None] = field(default_factory=dict)
-    regenerated: Sequence[Key] = ()  # the Secrets whose values an edit would replace
+    warnings: Sequence[tuple[Reason, str]] = ()  # a condition, and a field that it names
 
 
 @dataclass(frozen=True, slots=True)

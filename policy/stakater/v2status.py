@@ -117,7 +117,7 @@ class Summary:
     unwatched: tuple[str, ...] | None = None  # the sources of parameters that are not watched; None if none is needed
     unwatched_outputs: tuple[str, ...] = ()  # the sources of outputs that are not watched
     unwatched_kinds: tuple[str, ...] = ()  # the resources of the objects that are not watched for drift
-    regenerated: str = ""  # the message of the condition RegeneratedOnEdit
+    warnings: Mapping[Reason, str] = field(default_factory=dict)  # the conditions about generated values
 
     @property
     def good(self) -> bool:
@@ -158,8 +158,8 @@ def _rows(summary: Summary) -> Iterator[_Row]:
     yield from _stages(summary.failure, summary.parameters, summary.hooks)
     if summary.failure is None:
         yield from _extras(summary)
-    if summary.regenerated:
-        yield Reason.REGENERATED_ON_EDIT, "True", Reason.REGENERATED_ON_EDIT, summary.regenerated
+    for reason, message in summary.warnings.items():
+        yield reason, "True", reason, message
     yield _ready(summary)
 
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from time import monotonic
 
+from apis.intent import WriteOptions
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
 from apis.record import SHARED
 from manager.kube.capabilities import CapabilityReader
@@ -23,11 +24,9 @@ from manager.stakater.generated.sources import ChartSource, GoSource, Output
 from manager.stakater.generated.store import RenderingStore, Slot
 from manager.stakater.library import library
 from policy.kube.capabilities import Capabilities
-from policy.plan.restored_instances import earlier_instance
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import observe
 from policy.ssa.paths import parse
-from policy.ssa.payload import PLAIN
 from policy.stakater.generated.changes import (
     Change,
     KeptFields,
@@ -36,19 +35,17 @@ from policy.stakater.generated.changes import (
     after_rotation,
     change_of,
     is_edited,
-    regenerated_secrets,
+    without_stored,
 )
-from policy.stakater.generated.existing import is_applied, restore_of
-from policy.stakater.generated.fields import keep_values, manifests_of, values_from
-from policy.stakater.generated.status import may_have_generated
+from policy.stakater.generated.existing import LiveValues, restore_of
+from policy.stakater.generated.fields import RenderedObject, keep_values, manifests_of
+from policy.stakater.generated.status import field_warnings, may_have_generated
 from policy.stakater.generated.stored import Basis, StoredRendering
 from policy.stakater.upgrade import generations, offline_for
 from policy.tenancy import Unit
 
 CONCURRENT_UNITS = 4
 """The namespaces of one instance that are rendered at once. More would queue before the charts of other instances."""
-
-_GENERATED = replace(PLAIN, generated=True)
 
 
 @dataclass(slots=True)
@@ -83,18 +80,17 @@ class Keeper:
 
         earlier = self.results.get(unit.key, GeneratedValues())
         observed = {key: observe(manifest) if manifest else None for key, manifest in live.items()}
-        regenerated = [] if self.frozen else regenerated_secrets(rendering.objects, self.kept, unit.namespace)
-        self.results[unit.key] = GeneratedValues({**earlier.observed, **observed}, (*earlier.regenerated, *regenerated))
-        documents = [Document(item.manifest, item.source, (), _GENERATED if item.fields else PLAIN) for item in rendering.objects]
-        return documents, rendering.hooks
+        warnings = [] if self.frozen else field_warnings(rendering.objects, self.kept)
+        self.results[unit.key] = GeneratedValues({**earlier.observed, **observed}, (*earlier.warnings, *warnings))
+        return list(map(_document, rendering.objects)), rendering.hooks
 
     async def _update(self, source: GoSource | ChartSource, stored: StoredRendering | None, own: OwnObjects) -> StoredRendering:
         """The rendering for the current inputs."""
         basis = await self._basis(source, stored.basis if stored else None)
         if stored is None:
             new = await self._render(source, basis, own)
-            applied = await own.among(new.objects) if may_have_generated(self.inputs.parent) else ()
-            return replace(new, objects=keep_values(new.objects, values_from(new.objects, applied, own.namespace)))
+            keeps = self.kept.everything or may_have_generated(self.inputs.parent)
+            return without_stored(new, await own.among(new.objects), own.namespace) if keeps else new
 
         match change_of(stored.basis, basis):
             case Change.NONE:
@@ -112,9 +108,14 @@ class Keeper:
 
     async def _basis(self, source: GoSource | ChartSource, stored: Basis | None) -> Basis:
         parent = self.inputs.parent
-        rotation = parent.annotations.get(ROTATE_GENERATED) or (stored.rotation if stored else "")
+        requested = parent.annotations.get(ROTATE_GENERATED)
+        rotation = requested or (stored.rotation if stored else "")
         basis = replace(
-            source.basis, revision=generations(parent, self.template["metadata"]), rotation=rotation, frozen=self.frozen
+            source.basis,
+            revision=generations(parent, self.template["metadata"]),
+            rotation=rotation,
+            requests_rotation=bool(requested),
+            frozen=self.frozen,
         )
         return basis if isinstance(source, GoSource) else replace(basis, capabilities=await self._capabilities(stored, basis))
 
@@ -140,30 +141,21 @@ class Keeper:
         self, rendering: StoredRendering, own: OwnObjects
     ) -> tuple[StoredRendering, dict[Key, Manifest | None]]:
         """Take the values of restored and adopted objects. Also returns the live state of all generated objects."""
-        found = await gathered(own.read(item) for item in rendering.generated)
-        live = dict(filter(None, found))
-        answers = iter(found)
-        values = []
-        for item in rendering.objects:
-            answer = next(answers) if item.fields else None
-            values.append(item.values_in(answer[1]) if answer and self._wins(*answer, rendering, own.namespace) else {})
+        states = await gathered(own.read(item) for item in rendering.objects)
+        live = dict(state for state in states if state is not None)
+        rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now)
+        winners = [state[1] if state and rule.win(*state) else None for state in states]
+        values = [item.values_in(winner) for item, winner in zip(rendering.objects, winners, strict=True)]
 
         objects = keep_values(rendering.objects, values)
         restores = {str(key): restore for key, manifest in live.items() if manifest and (restore := restore_of(manifest))}
         if manifests_of(objects) != manifests_of(rendering.objects):  # reverting an earlier edit must not undo the restore
-            rendering = replace(rendering, objects=objects, previous_inputs="", previous_objects=())
-        return replace(rendering, restores=restores), live
+            rendering = replace(rendering, previous_inputs="", previous_objects=())
+        return replace(rendering, objects=objects, restores=restores), live
 
-    def _wins(self, key: Key, live: Manifest | None, rendering: StoredRendering, namespace: str) -> bool:
-        """Whether a live object's values replace the rendered ones. Any other difference is drift."""
-        if live is None:
-            return False
-        record = self.records.get(key)
-        if is_applied(live, record):
-            return restore_of(live) not in ("", rendering.restores.get(str(key)))
-        # Otherwise an instance could copy a value out of any namespace, by rendering an object with the right name.
-        restored = earlier_instance(live, record, self.inputs.parent, self.plan_ctx.exists, self.now)
-        return key.namespace == namespace or restored is not None
+
+def _document(item: RenderedObject) -> Document:
+    return Document(item.manifest, item.source, write_options=WriteOptions(generated=bool(item.fields), secret=item.quotes_value))
 
 
 async def _ignores_capabilities(source: GoSource | ChartSource, stored: StoredRendering, basis: Basis, own: OwnObjects) -> bool:
@@ -179,5 +171,5 @@ def keeper_for(
     sources = library(plan_ctx)
     if inputs.records is None or sources.renderings is None or sources.capabilities is None:
         return None
-    kept = KeptFields(inputs.parent.annotations.get(KEEP_GENERATED) == "true", tuple(map(parse, ignored)))
+    kept = KeptFields(inputs.parent.annotations.get(KEEP_GENERATED, "").lower() == "true", tuple(map(parse, ignored)))
     return Keeper(plan_ctx, inputs, inputs.records, sources.renderings, sources.capabilities, template, now, frozen, kept)

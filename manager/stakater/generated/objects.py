@@ -38,7 +38,9 @@ class OwnObjects:
         return key_of(item.manifest, self.namespace) in self.records
 
     async def read(self, item: RenderedObject) -> tuple[Key, Manifest | None] | None:
-        """The key and the live state of a rendered object. None if the planner will report why it cannot be applied."""
+        """The key and the live state of a generated object. None for others, and if the planner will report a problem."""
+        if not item.fields:
+            return None
         ref = Ref.of(item.manifest)
         try:
             resource = await self._inputs.reader.resource(ref.api_version, ref.kind)

@@ -9,7 +9,7 @@ from manager.render.helm.api_stub import Lookup
 from manager.stakater.generated.objects import OwnLookup, OwnObjects
 from manager.stakater.generated.sources import ChartSource, GoSource, Output
 from policy.kube.capabilities import Capabilities
-from policy.stakater.generated.changes import KeptFields, regenerated_secrets
+from policy.stakater.generated.changes import KeptFields
 from policy.stakater.generated.fields import (
     Objects,
     RenderedObject,
@@ -17,10 +17,12 @@ from policy.stakater.generated.fields import (
     keep_values,
     key_of,
     manifests_of,
+    set_values,
     values_from,
     with_fields_of,
     with_volatility,
 )
+from policy.stakater.generated.status import regenerated_fields
 
 SETTLING_RUNS = 2
 """A chart may generate one password twice, until `lookup` finds the first. Only a second run shows that both then stay."""
@@ -63,8 +65,8 @@ class ChartProbe:
                 again = values_from(objects, await self._render(capabilities, lookup), namespace)
             except Invalid:  # the chart needs fields that only the API server sets, so its values count as volatile
                 break
-            objects = keep_values(with_volatility(objects, again), again, verbatim=True)
-            if not lookup.found or not regenerated_secrets(objects, KeptFields(), namespace):
+            objects = set_values(with_volatility(objects, again), again)
+            if not lookup.found or not regenerated_fields(objects, KeptFields()):
                 break
         return objects
 
@@ -73,7 +75,7 @@ class ChartProbe:
         namespace = self.own.namespace
         before = await self._render(earlier, OwnLookup(self.own))
         after = with_fields_of(await self._render(self.capabilities, OwnLookup(self.own)), stored, namespace)
-        return manifests_of(keep_values(after, values_from(after, before, namespace), verbatim=True)) == manifests_of(before)
+        return manifests_of(set_values(after, values_from(after, before, namespace))) == manifests_of(before)
 
     async def _render(self, capabilities: Capabilities | None, lookup: Lookup | None = None) -> Objects:
         return _objects(await self.source.render(capabilities, lookup))

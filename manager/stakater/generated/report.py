@@ -4,8 +4,9 @@ from collections.abc import Collection
 
 from apis.kind import Parent
 from apis.meta import Manifest
+from apis.reasons import Reason
 from manager.reconcile.rendered import RenderedInstance
-from policy.stakater.generated.status import regeneration_warning, reported_warning, stored_field
+from policy.stakater.generated.status import reported_warnings, stored_field, warning_messages
 from policy.stakater.upgrade import OFFLINE_FOR, offline_for
 from policy.withheld import withhold
 
@@ -17,10 +18,10 @@ def rendering_fields(parent: Parent, rendered: Collection[RenderedInstance]) -> 
     return fields if offline is None else fields | {OFFLINE_FOR: offline}
 
 
-def warning(parent: Parent, rendered: Collection[RenderedInstance], *, frozen: bool) -> str:
-    """The message of the condition RegeneratedOnEdit, or ""."""
+def warnings(parent: Parent, rendered: Collection[RenderedInstance], *, frozen: bool) -> dict[Reason, str]:
+    """The messages of the conditions that warn about generated values."""
     if not rendered:
-        return "" if frozen else reported_warning(parent)
-    secrets = [key for instance in rendered if instance.generated for key in instance.generated.regenerated]
+        return {} if frozen else reported_warnings(parent)
+    found = {warning for instance in rendered if instance.generated for warning in instance.generated.warnings}
     withheld = [value for instance in rendered for value in instance.withheld]  # a name may come from a Secret
-    return regeneration_warning(withhold(key.name, withheld) for key in secrets)
+    return warning_messages([(reason, withhold(name, withheld)) for reason, name in found])

@@ -104,7 +104,8 @@ def _rendered_instance(
         manifest = document.manifest
         scoped = (manifest["apiVersion"], manifest["kind"]) in wide
         how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
-        return replace(document, write_options=replace(how, spared=spared, generated=document.write_options.generated))
+        given = document.write_options
+        return replace(document, write_options=replace(how, spared=spared, generated=given.generated, secret=given.secret))
 
     # A copy follows its source, so that a key that was removed there, such as a revoked password, is removed here too.
     documents = [written(document, retain=True) for document in rendered]

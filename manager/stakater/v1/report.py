@@ -14,7 +14,7 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.reconcile.rendered import MappedObject, RenderedInstance
 from manager.reconcile.status import StatusInput, condition, conditions, failed_to, line
-from manager.stakater.generated.report import rendering_fields, warning
+from manager.stakater.generated.report import rendering_fields, warnings
 from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
 from policy.stakater.upgrade import KEPT_FOR, v1_kept_for
@@ -36,8 +36,8 @@ def report(standing: StatusInput) -> Manifest:
     """Build the status, without the inventory fields."""
     rendered = standing.instances.values()
     frozen = not (standing.parent.object.get("spec") or {}).get("sync")
-    if regenerated := warning(standing.parent, rendered, frozen=frozen):
-        standing = replace(standing, warnings=(*standing.warnings, (Reason.REGENERATED_ON_EDIT, regenerated)))
+    generated = warnings(standing.parent, rendered, frozen=frozen)
+    standing = replace(standing, warnings=(*standing.warnings, *generated.items()))
     seen = _group_by_namespace(standing)
     status = _namespaced_status(seen) if standing.parent.kind.namespaced else _cluster_scoped_status(seen)
     status |= rendering_fields(standing.parent, rendered)

@@ -103,7 +103,7 @@ async def _documents(
             document,
             manifest=add_labels(document.manifest, parent.object, spec.mode),
             write_options=replace(
-                write_options(spec.sync, secret=context.secret, manifest=document.manifest),
+                write_options(spec.sync, secret=context.secret or document.write_options.secret, manifest=document.manifest),
                 generated=document.write_options.generated,
             ),
         )

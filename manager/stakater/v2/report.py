@@ -8,7 +8,7 @@ from apis.meta import Manifest
 from apis.stakater.v2status import MATCHED_MAX
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.state import ParentState
-from manager.stakater.generated.report import rendering_fields, warning
+from manager.stakater.generated.report import rendering_fields, warnings
 from manager.stakater.v2.outputs import OutputValues
 from policy.stakater.outputs import text
 from policy.stakater.upgrade import KEPT_FOR, OLD_LISTS, v2_kept_for
@@ -50,7 +50,7 @@ def build_status(
     hooks = _reported_hooks(conditions) if made is None else skipped_hooks(made.hooks)
     rendered = [] if made is None else [made]
     status |= rendering_fields(state.parent, rendered)
-    summary = replace(summary, regenerated=warning(state.parent, rendered, frozen=summary.frozen))
+    summary = replace(summary, warnings=warnings(state.parent, rendered, frozen=summary.frozen))
     status["conditions"] = build_conditions(replace(summary, parameters="; ".join(notes), hooks=hooks), conditions)
     return {name: value for name, value in status.items() if value is not None}
 

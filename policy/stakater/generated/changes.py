@@ -12,15 +12,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
-from apis.meta import Key
-from policy.ssa.masking import is_secret
 from policy.ssa.paths import FieldPath
 from policy.stakater.generated.fields import (
-    NAME,
     GeneratedField,
     Objects,
     RenderedObject,
     changed_paths,
+    keep_all_values,
     keep_values,
     key_of,
     only,
@@ -44,17 +42,22 @@ def change_of(stored: Basis, basis: Basis) -> Change:
     """The most far-reaching difference between two bases."""
     if basis.rotation != stored.rotation:
         return Change.ROTATION
-    unfreezes = stored.frozen and not basis.frozen  # users were free to change the objects, so their live values count
-    if basis.inputs != stored.inputs or unfreezes:
+    if basis.inputs != stored.inputs or _returns_to_live_values(stored, basis):
         return Change.EDIT
     if basis.context is None or replace(basis, capabilities=stored.capabilities) != stored:
         return Change.CONTEXT
     return Change.NONE if basis == stored else Change.CAPABILITIES
 
 
+def _returns_to_live_values(stored: Basis, basis: Basis) -> bool:
+    """Users were free to change the objects of a frozen instance. A rotation that is withdrawn may have been refused."""
+    unfreezes = stored.frozen and not basis.frozen
+    return unfreezes or (stored.requests_rotation and not basis.requests_rotation)
+
+
 def is_edited(stored: Basis, basis: Basis) -> bool:
     """Whether the Template, the instance or a value has changed."""
-    return (stored.inputs, stored.revision) != (basis.inputs, basis.revision)
+    return replace(basis, context=stored.context, capabilities=stored.capabilities) != stored
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,10 +72,17 @@ class KeptFields:
         return self.everything or any(path.covers(field.path) for path in self.ignored)
 
 
+def without_stored(new: StoredRendering, own: Objects, namespace: str) -> StoredRendering:
+    """The new rendering with the values of the instance's objects, as after an upgrade."""
+    has_looked_up = new.basis.capabilities is not None
+    live = only(new.objects, values_from(new.objects, own, namespace), lambda _, field: field.volatile or not has_looked_up)
+    return replace(new, objects=keep_all_values(new.objects, live))
+
+
 def after_context_change(stored: StoredRendering, new: StoredRendering, namespace: str) -> StoredRendering:
     """The new rendering with all stored values."""
     objects = with_fields_of(new.objects, stored.objects, namespace)
-    objects = keep_values(objects, values_from(objects, stored.objects, namespace))
+    objects = keep_all_values(objects, values_from(objects, stored.objects, namespace))
     return replace(stored, basis=new.basis, objects=objects, hooks=new.hooks)
 
 
@@ -87,10 +97,13 @@ def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept
 
         objects = keep_values(objects, only(objects, values_from(objects, stored.previous_objects, namespace), is_lost))
 
-    def is_kept(_: RenderedObject, field: GeneratedField) -> bool:
-        return field.volatile and (stored.basis.frozen or kept.contains(field))  # a frozen instance has shown no warning
+    live = only(objects, values_from(objects, own, namespace), lambda _, field: field.volatile)
+    unwarned = stored.basis.frozen or _returns_to_live_values(stored.basis, new.basis)
+    if kept.everything or unwarned:
+        objects = keep_all_values(objects, live)
+    else:
+        objects = keep_values(objects, only(objects, live, lambda _, field: kept.contains(field)))
 
-    objects = keep_values(objects, only(objects, values_from(objects, own, namespace), is_kept))
     edited = replace(stored, basis=new.basis, objects=objects, hooks=new.hooks)
     if stored.previous_objects and not _was_applied(stored.generated, own, namespace):
         return edited
@@ -110,15 +123,3 @@ def _was_applied(objects: Objects, own: Objects, namespace: str) -> bool:
     """Whether the generated values are in use. After a refused edit, those of the previous rendering still are."""
     live = values_from(objects, own, namespace)
     return any(live) and not any(changed_paths(item, values) for item, values in zip(objects, live, strict=True))
-
-
-def regenerated_secrets(objects: Objects, kept: KeptFields, namespace: str) -> list[Key]:
-    """The Secrets whose content the next edit would generate again."""
-
-    def is_at_risk(field: GeneratedField) -> bool:
-        is_content = field.path[:1] == ("data",) or field.path == NAME
-        return is_content and field.volatile and not kept.contains(field)
-
-    return [
-        key_of(item.manifest, namespace) for item in objects if is_secret(item.manifest) and any(map(is_at_risk, item.fields))
-    ]

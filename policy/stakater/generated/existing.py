@@ -1,11 +1,21 @@
 """Decides what a rendering takes from the live objects: what `lookup` sees of them, and when their values win."""
 
-from apis.meta import Manifest, text_at
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+
+from apis.kind import Parent
+from apis.meta import Key, Manifest, text_at
+from apis.problems import Blocked
+from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.velero import RESTORE_LABEL
+from policy.plan.restored_instances import earlier_instance
 from policy.ssa.masking import is_secret
-from policy.ssa.ownership import entry_of, extract
+from policy.ssa.ownership import entry_of, extract, may_exist, observe
 from policy.ssa.payload import LAST_APPLIED, normalise
+from policy.stakater.generated.fields import RenderedObject, keep_values, key_of, values_from
+from policy.stakater.generated.stored import StoredRendering
 
 _TOKEN_TYPE = "kubernetes.io/service-account-token"  # noqa: S105 - the type of a Secret
 
@@ -43,3 +53,44 @@ def looked_up(live: Manifest | None, record: Record, rendered: Manifest | None, 
 def restore_of(live: Manifest) -> str:
     """The name of the last restore that has written the object. It is empty if there was none."""
     return text_at(live, "metadata", "labels", RESTORE_LABEL)
+
+
+@dataclass(frozen=True, slots=True)
+class LiveValues:
+    """Decides for one namespace whether the values of a live object replace the rendered ones. If not, they are drift."""
+
+    parent: Parent
+    records: Mapping[Key, Record]
+    exists: Callable[[str], bool]
+    rendering: StoredRendering
+    namespace: str
+    now: datetime
+
+    def win(self, key: Key, live: Manifest | None) -> bool:
+        """True for an object that is restored, about to be adopted, or another parent's. Raises Blocked."""
+        if live is None:
+            return False
+        record = self.records.get(key)
+        applied = is_applied(live, record)
+        created = applied and record is not None and record.created
+        if not created and key.namespace == self.namespace and self._has_other_parent(live):
+            self._check_not_revealed(key, live)
+            return True
+        if applied:
+            return restore_of(live) not in ("", self.rendering.restores.get(str(key)))
+        # Otherwise an instance could copy a value out of any namespace, by rendering an object with the right name.
+        return key.namespace == self.namespace or earlier_instance(live, record, self.parent, self.exists, self.now) is not None
+
+    def _has_other_parent(self, live: Manifest) -> bool:
+        return any(may_exist(holding.manager, self.exists) for holding in observe(live).others(self.parent.manager))
+
+    def _check_not_revealed(self, key: Key, live: Manifest) -> None:
+        """The value of another parent's Secret may reach only Secrets in the same namespace."""
+        objects = self.rendering.generated if is_secret(live) else ()
+        kept = keep_values(objects, values_from(objects, (RenderedObject(live),), self.namespace))
+        for item, result in zip(objects, kept, strict=True):
+            target = key_of(item.manifest, self.namespace)
+            is_private = is_secret(item.manifest) and target.namespace == self.namespace
+            if not is_private and (item.quotes_value or result.manifest != item.manifest):
+                message = f"{key}: another parent manages it, so its values are not copied to {target}"
+                raise Blocked(Reason.TAKEN_OVER, f"{message}: give the Secret another name")

@@ -13,21 +13,13 @@ from typing import Any, NamedTuple
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
-from policy.stakater.generated.values import Path, decoded, differences, encode, values_at, with_values
+from policy.stakater.generated.texts import Substitution, generated_words, split, with_earlier_words
+from policy.stakater.generated.values import Path, decoded, differences, values_at, with_values
 
 NAME: Path = ("metadata", "name")
 
-MIN_SEARCHED_LENGTH = 8
-"""A shorter value is not searched in other fields, because it could be there by chance."""
-
-MAX_SEARCHED_VALUES = 64
-"""The number of values that are searched in other fields. It limits the time for a template with thousands of them."""
-
 MAX_FIELDS = 10_000
 """The number of generated fields in one rendering. The controller handles them itself, so more would delay other parents."""
-
-MAX_GROWTH = 4 << 20
-"""The characters that longer values may add to the fields that quote them. A tenant can choose both the value and the quotes."""
 
 
 class GeneratedField(NamedTuple):
@@ -36,6 +28,8 @@ class GeneratedField(NamedTuple):
     path: Path
     derived: bool = False  # it only quotes other generated values, as a URL quotes a password
     volatile: bool = True  # `lookup` does not keep it
+    words: tuple[int, ...] = ()  # the positions of the generated words, if it also has fixed ones
+    doubtful: bool = False  # it may not match the template or the other kept values
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +44,11 @@ class RenderedObject:
     def has_generated_name(self) -> bool:
         """Whether each rendering gives it another name."""
         return any(field.path == NAME for field in self.fields)
+
+    @property
+    def quotes_value(self) -> bool:
+        """Whether it repeats a value that is generated for another field."""
+        return any(field.derived for field in self.fields)
 
     def values_in(self, manifest: Manifest | None) -> dict[Path, Any]:
         """The values that a manifest has in the generated fields of this object."""
@@ -120,33 +119,6 @@ def only(objects: Objects, values: Values, chosen: Callable[[RenderedObject, Gen
     return selected
 
 
-class _Substitution:
-    """Replaces generated values, and their base64, inside other values."""
-
-    def __init__(self) -> None:
-        self._pairs: dict[str, str] = {}
-        self._growth = 0
-
-    def add(self, old: Any, new: Any) -> None:
-        if not isinstance(old, str) or not isinstance(new, str):
-            return
-        if len(old) >= MIN_SEARCHED_LENGTH and len(self._pairs) < 2 * MAX_SEARCHED_VALUES:
-            self._pairs.setdefault(old, new)
-            self._pairs.setdefault(encode(old), encode(new))
-
-    def apply(self, value: Any) -> Any:
-        if not isinstance(value, str):
-            return value
-        for old, new in reversed(self._pairs.items()):  # the later ones are longer, and may contain the earlier ones
-            if old not in value:
-                continue
-            self._growth += value.count(old) * (len(new) - len(old))
-            if self._growth > MAX_GROWTH:
-                raise Invalid(Reason.INVALID, "a kept value is too long for the fields that quote it: shorten it in its object")
-            value = value.replace(old, new)
-        return value
-
-
 def _in_order(objects: Objects) -> list[tuple[int, GeneratedField, Any]]:
     """Each generated field with the position of its object and its value. A value comes before those that can quote it."""
     entries = []
@@ -169,14 +141,14 @@ def find_generated(first: Objects, second: Objects, namespace: str) -> Objects:
     objects = tuple(compared)
 
     second_values = values_from(objects, second, namespace)
-    substitution = _Substitution()
+    substitution = Substitution()
     fields: list[list[GeneratedField]] = [[] for _ in objects]
     for position, field, value in _in_order(objects):
         other_value = second_values[position].get(field.path)
         derived = substitution.apply(value) == other_value
         if not derived:
             substitution.add(value, other_value)
-        fields[position].append(field._replace(derived=derived))
+        fields[position].append(field._replace(derived=derived, words=generated_words(value, other_value)))
     return tuple(replace(item, fields=tuple(sorted(found, key=str))) for item, found in zip(objects, fields, strict=True))
 
 
@@ -185,7 +157,9 @@ def with_fields_of(objects: Objects, others: Objects, namespace: str) -> Objects
     any_name = any(other.has_generated_name for other in others)
     result = []
     for item, other in zip(objects, counterparts(objects, others, namespace, any_name=any_name), strict=True):
-        fields = {field.path: field for field in (*(other.fields if other else ()), *item.fields)}
+        fields = {field.path: field for field in (other.fields if other else ())}
+        for field in item.fields:
+            fields[field.path] = field._replace(doubtful=field.doubtful or fields.get(field.path, field).doubtful)
         result.append(replace(item, fields=tuple(fields.values())))
     return tuple(result)
 
@@ -204,22 +178,71 @@ def changed_paths(item: RenderedObject, values: dict[Path, Any]) -> set[Path]:
     return {path for path, value in item.values_in(item.manifest).items() if values.get(path, value) != value}
 
 
-def keep_values(objects: Objects, earlier: Values, *, verbatim: bool = False) -> Objects:
+def keep_values(objects: Objects, earlier: Values) -> Objects:
     """Put earlier values into the generated fields, and into the fields that quote them.
 
-    A derived field keeps its new text around the quoted value, such as the host in a URL, unless `verbatim` is set.
+    A field keeps its new text around a generated value, such as the host in a URL. If it cannot, it is marked as doubtful.
     """
-    entries = _in_order(objects) if any(earlier) else []
-    substitution = _Substitution()
+    if not any(earlier):
+        return objects
+    entries = _in_order(objects)
+    substitution = Substitution()
     kept: list[dict[Path, Any]] = [{} for _ in objects]
+    doubtful: set[tuple[int, Path]] = set()
     for position, field, value in entries:
-        follows = field.derived and not verbatim and substitution.apply(value) != value
-        if field.path in earlier[position] and not follows:
-            kept[position][field.path] = earlier[position][field.path]
-            substitution.add(value, earlier[position][field.path])
+        follows_another = field.derived and substitution.affects(value)
+        if follows_another or field.path not in earlier[position]:
+            continue
+        old = earlier[position][field.path]
+        merged = _merge(field, value, old, substitution)
+        if merged is None:
+            doubtful.add((position, field.path))
+        kept[position][field.path] = old if merged is None else merged
+        substitution.add(value, kept[position][field.path])
+
     for position, field, value in entries:
-        kept[position].setdefault(field.path, substitution.apply(value))
-    return tuple(replace(item, manifest=with_values(item.manifest, values)) for item, values in zip(objects, kept, strict=True))
+        if field.path not in kept[position]:
+            kept[position][field.path] = substitution.apply(value)
+    return _with_doubts(set_values(objects, kept), doubtful)
+
+
+def _merge(field: GeneratedField, value: Any, old: Any, substitution: Substitution) -> Any:
+    """The new value with the generated part of the old one, or None. Adds the generated words to the substitution."""
+    if not field.words:
+        return old
+    merged = with_earlier_words(value, field.words, old)
+    if merged is not None:
+        for word, old_word in zip(split(value), split(merged), strict=True):
+            if word != old_word:
+                substitution.add(word, old_word)
+    return merged
+
+
+def keep_all_values(objects: Objects, earlier: Values) -> Objects:
+    """Like `keep_values`. A field without an earlier value is doubtful, because it may be computed from a discarded one."""
+    kept = keep_values(objects, earlier)
+    if manifests_of(kept) == manifests_of(objects):
+        return kept
+    added: set[tuple[int, Path]] = set()
+    for position, item in enumerate(objects):
+        known = changed_paths(item, item.values_in(kept[position].manifest)) | earlier[position].keys()
+        added.update((position, field.path) for field in item.fields if field.volatile and field.path not in known)
+    return _with_doubts(kept, added)
+
+
+def _with_doubts(objects: Objects, doubtful: set[tuple[int, Path]]) -> Objects:
+    result = []
+    for position, item in enumerate(objects):
+        fields = (
+            field._replace(doubtful=True, words=()) if (position, field.path) in doubtful else field for field in item.fields
+        )
+        result.append(replace(item, fields=tuple(fields)))
+    return tuple(result)
+
+
+def set_values(objects: Objects, values: Values) -> Objects:
+    """Replace the values of generated fields, and nothing else."""
+    return tuple(replace(item, manifest=with_values(item.manifest, found)) for item, found in zip(objects, values, strict=True))
 
 
 def manifests_of(objects: Objects) -> list[Manifest]:

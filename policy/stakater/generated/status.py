@@ -1,16 +1,33 @@
-"""The status fields and the warning of an instance that concern its stored renderings."""
+"""The status fields and the warnings of an instance that concern its stored renderings."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Collection
 
 from apis.kind import Parent
-from apis.meta import KEEP_GENERATED, Manifest
+from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Manifest, Ref
 from apis.reasons import Reason
+from policy.ssa.masking import is_secret
+from policy.ssa.paths import FieldPath
+from policy.stakater.generated.changes import KeptFields
+from policy.stakater.generated.fields import GeneratedField, Objects
 
 STORED = "renderingStored"
 """The status field that tells whether a rendering was ever stored. Releases before 0.4.0 did not write it."""
 
 MAX_NAMED = 5
-"""The number of Secrets that the warning names."""
+"""The number of fields that a warning names."""
+
+MAX_NAME_LENGTH = 200
+
+_MESSAGES = {
+    Reason.REGENERATED_ON_EDIT: (
+        "a change of the template, the chart or a parameter generates {} again, because no `lookup` keeps the value:"
+        f' to keep it, set the annotation {KEEP_GENERATED}: "true" on this instance'
+    ),
+    Reason.GENERATED_VALUES_UNVERIFIED: (
+        "Copyhold has kept earlier generated values, so {} may not match them or the current template: check the value."
+        f" If it is wrong, give the annotation {ROTATE_GENERATED} on this instance a new value, which replaces all passwords"
+    ),
+}
 
 
 def may_have_generated(parent: Parent) -> bool:
@@ -27,19 +44,41 @@ def stored_field(parent: Parent, stored: list[bool]) -> Manifest:
     return {STORED: bool(before) or any(stored)} if stored or before is not None else {}
 
 
-def regeneration_warning(secrets: Iterable[str]) -> str:
-    """The message of the condition RegeneratedOnEdit, or "" if there are no such Secrets."""
-    names = sorted(set(secrets))
-    if not names:
-        return ""
-    more = f" and {len(names) - MAX_NAMED} more" if len(names) > MAX_NAMED else ""
-    return (
-        f"a change of the template, the chart or a parameter replaces generated values in Secret {', '.join(names[:MAX_NAMED])}"
-        f'{more}, because no `lookup` keeps them: to keep them, set the annotation {KEEP_GENERATED}: "true" on this instance'
-    )
+def regenerated_fields(objects: Objects, kept: KeptFields) -> list[str]:
+    """The keys of Secrets that the next edit would generate again."""
+    secrets = tuple(item for item in objects if is_secret(item.manifest))
+    return _content_fields(secrets, lambda field: field.volatile and not kept.contains(field))
 
 
-def reported_warning(parent: Parent) -> str:
-    """The current message of the condition RegeneratedOnEdit. It stays while the Template cannot be rendered."""
+def field_warnings(objects: Objects, kept: KeptFields) -> list[tuple[Reason, str]]:
+    """Each warning condition that applies, once for each field that it names."""
+    regenerated = [(Reason.REGENERATED_ON_EDIT, name) for name in regenerated_fields(objects, kept)]
+    doubtful = _content_fields(objects, lambda field: field.doubtful)
+    return regenerated + [(Reason.GENERATED_VALUES_UNVERIFIED, name) for name in doubtful]
+
+
+def _content_fields(objects: Objects, chosen: Callable[[GeneratedField], bool]) -> list[str]:
+    """The names of the chosen fields. Annotations are left out, because their checksums only have to be stable."""
+    names = []
+    for item in objects:
+        ref = Ref.of(item.manifest)
+        paths = (field.path for field in item.fields if chosen(field) and "annotations" not in field.path[:-1])
+        names += [f"{FieldPath(path)} of {ref.kind} {ref.name}" for path in paths]
+    return names
+
+
+def warning_messages(warnings: Collection[tuple[Reason, str]]) -> dict[Reason, str]:
+    """The message of each warning condition."""
+    messages = {}
+    for reason, text in _MESSAGES.items():
+        names = sorted({name[:MAX_NAME_LENGTH] for found, name in warnings if found is reason})
+        more = f" and {len(names) - MAX_NAMED} more" if len(names) > MAX_NAMED else ""
+        if names:
+            messages[reason] = text.format(", ".join(names[:MAX_NAMED]) + more)
+    return messages
+
+
+def reported_warnings(parent: Parent) -> dict[Reason, str]:
+    """The current warning conditions. They stay while the Template cannot be rendered."""
     conditions = parent.status.get("conditions") or ()
-    return next((condition["message"] for condition in conditions if condition["type"] == Reason.REGENERATED_ON_EDIT), "")
+    return {Reason(condition["type"]): condition["message"] for condition in conditions if condition["type"] in _MESSAGES}

@@ -25,6 +25,7 @@ class Basis:
     context: str | None  # a digest of the other inputs, such as labels; None if they differ each time, as the time does
     revision: str = ""  # the generations of the Template and the instance
     rotation: str = ""  # the last value of the annotation that requests new values
+    requests_rotation: bool = False  # the instance still has that annotation
     frozen: bool = False  # the instance freezes after the apply
     capabilities: Capabilities | None = None  # None for a Go template, and for a chart that is rendered without the cluster
 
@@ -83,5 +84,8 @@ def _capabilities(stored: dict[str, Any] | None) -> Capabilities | None:
 
 
 def _object(stored: dict[str, Any]) -> RenderedObject:
-    fields = tuple(GeneratedField(tuple(path), derived, volatile) for path, derived, volatile in stored["fields"])
+    fields = tuple(
+        GeneratedField(tuple(path), derived, volatile, tuple(words), doubtful)
+        for path, derived, volatile, words, doubtful in stored["fields"]
+    )
     return RenderedObject(stored["manifest"], stored["source"], fields)

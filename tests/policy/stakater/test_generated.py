@@ -41,16 +41,19 @@ def objects(*manifests: Manifest) -> Objects:
 
 
 KEPT = {
-    "stringData from data": (lambda x: [manifest("Secret", stringData={"a": x, "b": "new"})], [secret(a="earlier!", b="old")]),
-    "a URL with a new host": (lambda x: [secret(a=x, url=f"{x}@new")], [secret(a="earlier!", url="earlier!@old")]),
-    "a missing copy": (lambda x: [secret(a=x), secret("copy", a=x)], [secret(a="earlier!")]),
-    "only the copy exists": (lambda x: [secret(a=x), secret("copy", a=x)], [secret("copy", a="earlier!")]),
-    "base64 in another kind": (lambda x: [secret(a=x), manifest("Hook", caBundle=base64(x))], [secret(a="earlier!")]),
-    "a list with an injected entry": (lambda x: [pod(TOKEN=x)], [pod(PROXY="on", TOKEN="earlier!")]),
-    "a generated name": (lambda x: [secret(), secret(f"db-{x}")], [secret("db-earlier!"), secret()]),
-    "a generated key": (lambda x: [secret(**{x: "on"})], [secret(**{"earlier!": "on"})]),
-    "two documents of one object": (lambda x: [secret(a="on"), secret(b=x)], [secret(a="on"), secret(b="earlier!")]),
-    "one object for two documents": (lambda x: [secret(a="on"), secret(b=x)], [secret(a="on", b="earlier!")]),
+    "stringData from data": (lambda x: [manifest("Secret", stringData={"a": x, "b": "new"})], [secret(a="earlier1", b="old")]),
+    "a URL with a new host": (lambda x: [secret(a=x, url=f"{x}@new")], [secret(a="earlier1", url="earlier1@old")]),
+    "a URL alone": (lambda x: [secret(url=f"pg://a:{x}@new")], [secret(url="pg://a:earlier1@old")]),
+    "a password that was only in a URL": (lambda x: [secret(a=x, url=f"a:{x}@db")], [secret(url="a:earlier1@db")]),
+    "a quote inside base64": (lambda x: [secret(a=x, auth=base64(f"u:{x}"))], [secret(a="earlier1")]),
+    "a missing copy": (lambda x: [secret(a=x), secret("copy", a=x)], [secret(a="earlier1")]),
+    "only the copy exists": (lambda x: [secret(a=x), secret("copy", a=x)], [secret("copy", a="earlier1")]),
+    "base64 in another kind": (lambda x: [secret(a=x), manifest("Hook", caBundle=base64(x))], [secret(a="earlier1")]),
+    "a list with an injected entry": (lambda x: [pod(TOKEN=x)], [pod(PROXY="on", TOKEN="earlier1")]),
+    "a generated name": (lambda x: [secret(), secret(f"db-{x}")], [secret("db-earlier1"), secret()]),
+    "a generated key": (lambda x: [secret(**{x: "on"})], [secret(earlier1="on")]),
+    "two documents of one object": (lambda x: [secret(a="on"), secret(b=x)], [secret(a="on"), secret(b="earlier1")]),
+    "one object for two documents": (lambda x: [secret(a="on"), secret(b=x)], [secret(a="on", b="earlier1")]),
     "a number": (lambda x: [manifest("Job", minute=ord(x[0]))], [manifest("Job", minute=ord("e"))]),
 }
 
@@ -62,7 +65,28 @@ def kept(render: Any, earlier: list[Manifest]) -> list[Manifest]:
 
 @pytest.mark.parametrize(("render", "earlier"), KEPT.values(), ids=KEPT)
 def test_the_result_is_what_the_earlier_value_would_render(render: Any, earlier: list[Manifest]) -> None:
-    assert kept(render, earlier) == render("earlier!")
+    assert kept(render, earlier) == render("earlier1")
+
+
+def test_a_url_gets_its_new_host_if_the_password_is_unchanged() -> None:
+    earlier = secret(a="AAAAAAAA", url="AAAAAAAA@old:5432")
+    assert kept(lambda x: [secret(a=x, url=f"{x}@new")], [earlier]) == [secret(a="AAAAAAAA", url="AAAAAAAA@new")]
+
+
+@pytest.mark.parametrize(
+    ("text", "earlier", "doubtful"),
+    [
+        ("alice:{0}1 bob:{0}2", "alice:one bob:two", False),
+        ("alice:{0}1", "alice:one bob:two", True),
+        ("bob:{0}1 carol:{0}2", "alice:one bob:two", True),
+        ("{0} host", "host password", True),
+        ("-----BEGIN KEY-----\nsame\n{0}", "-----BEGIN KEY-----\nother\nold", False),
+    ],
+)
+def test_a_text_is_kept_whole_and_is_doubtful_if_its_fixed_part_has_changed(text: str, earlier: str, doubtful: bool) -> None:
+    found = find_generated(objects(secret(a=text.format("AAAAAAAA"))), objects(secret(a=text.format("BBBBBBBB"))), "shop")
+    (result,) = keep_values(found, values_from(found, objects(secret(a=earlier)), "shop"))
+    assert (result.manifest, result.fields[0].doubtful) == (secret(a=earlier), doubtful)
 
 
 def test_a_binary_value_is_kept() -> None:
@@ -78,7 +102,7 @@ def test_a_template_cannot_make_the_controller_do_unlimited_work() -> None:
 
 
 def test_a_secret_with_another_name_does_not_inherit_the_password() -> None:
-    assert kept(lambda x: [secret("bob", a=x)], [secret("alice", a="earlier!")]) == [secret("bob", a="AAAAAAAA")]
+    assert kept(lambda x: [secret("bob", a=x)], [secret("alice", a="earlier1")]) == [secret("bob", a="AAAAAAAA")]
 
 
 @pytest.mark.parametrize(

@@ -90,9 +90,9 @@ class Database:
         """Set or remove an annotation of the instance."""
         self.stage.api.merge_patch(self.instance, {"metadata": {"annotations": {key: value}}}).expect(200)
 
-    def warning(self) -> str:
-        """The message of the condition RegeneratedOnEdit, or ""."""
-        return conditions_of(self.stage.read(self.instance)).get("RegeneratedOnEdit", {}).get("message", "")
+    def warning(self, type_: str = "RegeneratedOnEdit") -> str:
+        """The message of a warning condition, or ""."""
+        return conditions_of(self.stage.read(self.instance)).get(type_, {}).get("message", "")
 
     def renderings(self) -> list[Manifest]:
         """The Secrets with the instance's stored renderings."""

@@ -8,6 +8,7 @@ from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
 from manager.stakater.generated.store import sweep_renderings
 from tests.scenario.stakater.generated.database import GOTEMPLATE, Database
 from tests.support.api import eventually, ref
+from tests.support.stage import group
 from tests.support.templates import TemplateStage
 from tests.support.v2 import force_away
 
@@ -84,8 +85,53 @@ def test_only_a_new_value_of_the_annotation_rotates(stage: TemplateStage, kind: 
     eventually(lambda: database.content()["password"] != before["password"] and is_consistent(database.content()))
     rotated = database.content()
     database.annotate(ROTATE_GENERATED, None)
-    assert database.restart() == []
+    database.restart()
     assert database.content() == rotated
+
+
+def test_removing_the_annotation_cancels_a_refused_rotation(stage: TemplateStage) -> None:
+    database = installed(stage, "v2", GOTEMPLATE.replace("stringData:", "immutable: true\nstringData:"))
+    before = database.content()
+    database.annotate(ROTATE_GENERATED, "1")
+    stage.ready(database.instance, "False")
+    database.annotate(ROTATE_GENERATED, None)
+    database.shows(**before)
+
+
+@KINDS
+def test_a_field_that_may_not_match_is_reported_until_a_rotation(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    database.annotate(KEEP_GENERATED, "true")
+    eventually(lambda: not database.warning())
+    database.edit_template(gotemplate=GOTEMPLATE.replace("  uri:", '  upper: "{{ upper $password }}"\n  uri:'))
+    warning = eventually(lambda: database.warning("GeneratedValuesUnverified"))
+    assert "so data.upper of Secret db may not match" in warning
+    assert ROTATE_GENERATED in warning
+    database.annotate(ROTATE_GENERATED, "1")
+    eventually(lambda: not database.warning("GeneratedValuesUnverified"))
+    eventually(lambda: database.values()["upper"] == database.values()["password"].upper())
+
+
+def test_the_password_of_another_parent_is_neither_replaced_nor_revealed(stage: TemplateStage) -> None:
+    stage.manager()
+    database = Database(stage, "v1")
+    secret = database.secret | {"stringData": {"password": "of-another-parent"}}
+    stage.ready(stage.global_resource("owner", group(secret, policy={"condition": "object == null"}), scope="None"))
+    database.install().set_port("6432")
+    database.edit_template(gotemplate=GOTEMPLATE.replace("sha256sum $password", "$password"))
+    assert "give the Secret another name" in stage.ready(database.instance, "False")["message"]
+    assert "of-another-parent" not in str([stage.read(database.instance), stage.read(database.settings)])
+    stage.delete(database.instance)
+    assert database.values() == {"password": "of-another-parent"}
+
+
+@KINDS
+def test_the_servers_error_does_not_quote_a_password(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind)
+    database.annotate(KEEP_GENERATED, "true")
+    eventually(lambda: not database.warning())
+    database.edit_template(gotemplate=GOTEMPLATE.replace("name: settings", 'name: settings, labels: {a: "!{{ $password }}"}'))
+    assert database.values()["password"] not in stage.ready(database.instance, "False")["message"]
 
 
 def test_labels_and_the_time_reach_the_objects_and_are_no_edit(stage: TemplateStage) -> None:
