@@ -22,6 +22,7 @@ TARGET_PREFIX = f"target.{GROUP}/"
 ORIGIN_PREFIX = f"origin.{GROUP}/"
 LISTS_PREFIX = f"merged-lists.{GROUP}/"
 ORPHAN_PREFIX = f"orphan.{GROUP}/"
+ADDED_PREFIX = f"added-fields.{GROUP}/"
 
 FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"

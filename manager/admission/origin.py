@@ -8,7 +8,16 @@ A user may remove that metadata, but neither add nor change it. The same applies
 of a user's pod template or volume claim template.
 """
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, MANAGED, ORIGIN_PREFIX, PARENT_EXTRA, PARENT_PREFIX
+from apis.meta import (
+    ACCOUNT_PREFIX,
+    ACTIVE_UNTIL_PREFIX,
+    ADDED_PREFIX,
+    GROUP,
+    MANAGED,
+    ORIGIN_PREFIX,
+    PARENT_EXTRA,
+    PARENT_PREFIX,
+)
 from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from manager.admission.protection import RESTORE_REMEDY, labelled
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE
@@ -32,10 +41,11 @@ def _is_permit(thing: str, annotations: str) -> str:
     )
 
 
+_PERMIT_PREFIXES = [ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, ORIGIN_PREFIX]
 _PERMIT_KEPT = (
     f"{_is_permit('oldObject', 'variables.old')}"
     f" && oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == object.metadata.labels[?('{PARENT_PREFIX}' + uid)]"
-    f" && {[ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ORIGIN_PREFIX]}.all(p, variables.old[?(p + uid)] == variables.new[?(p + uid)])"
+    f" && {_PERMIT_PREFIXES}.all(p, variables.old[?(p + uid)] == variables.new[?(p + uid)])"
 )
 
 

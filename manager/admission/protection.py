@@ -151,7 +151,8 @@ _ITSELF = (
 )
 _REVOCABLE = (
     f"oldObject == null && {SENT_BY_VELERO} && (!{_ORIGIN}.hasValue() || {_ORIGIN}.value().startsWith({_ITSELF} + ' '))"
-    f" && (request.kind.kind in {_WATCHED_KINDS + sorted(STORAGE_KINDS)} || {_ORIGIN}.orValue('').matches(' (adopted|orphan) '))"
+    f" && (request.kind.kind in {_WATCHED_KINDS + sorted(STORAGE_KINDS)}"
+    f" || {_ORIGIN}.orValue('').matches(' (adopted|amended|orphan) '))"
 )
 """CEL: the target of the permit `uid` may be restored, because the controller will find it, or because it has data.
 

@@ -32,9 +32,12 @@ from manager.reconcile.ssa import (
 )
 from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, Decision, Owner, Verb, after_delete, spares_keys
+from policy.plan.left_behind import release_command
+from policy.plan.leftovers import UNKNOWN_FIELDS
 from policy.plan.order import Plan, steps
 from policy.plan.records import joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
+from policy.ssa.added_fields import removal_patch
 from policy.ssa.entries import pinned
 from policy.ssa.merge_lists import leave
 from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, summarize, without_owner
@@ -337,7 +340,25 @@ async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     return Outcome(decision, settle(waiting, owner), live=replace(live, terminating=True), wrote=True)
 
 
+async def _remove_added_fields(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Release a permit's restored target in one patch, so that it keeps the permit's labels as long as it has the fields."""
+    found = await read(options.cluster, owner, decision)
+    check_unchanged(decision, found)
+    unresolved = Blocked(Reason.UNRESOLVED, f"{UNKNOWN_FIELDS} with: {release_command(decision.key)}")
+    operations = removal_patch(found, owner.parent)
+    if operations is None:
+        raise unresolved
+
+    try:
+        await patch(options.cluster, owner, decision, operations)
+    except Invalid:
+        raise unresolved from None  # the server's message may quote the content
+    return Outcome(decision, None, wrote=True)
+
+
 async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    if decision.reason == Reason.RESTORED:
+        return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision
     if found := await try_read(options.cluster, owner, decision, required=has_merged(decision)):
         check_unchanged(decision, found)

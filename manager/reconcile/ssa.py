@@ -23,7 +23,9 @@ from policy.plan.write_options import (
     may_release_maps,
     prepare_apply,
     prepare_create,
+    prepare_recorded,
     reclaimed_entries,
+    records_added_fields,
     without_former_controller,
 )
 from policy.ssa.agreement import disputed
@@ -208,6 +210,8 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
     required = looks(decision)
     if (required or may_release_maps(decision)) and (found := await try_read(cluster, owner, decision, required=required)):
         return prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
+    if records_added_fields(decision, owner) and (found := await try_read(cluster, owner, decision, required=False)):
+        return prepare_recorded(decision, owner, found)
     desired = decision.item.desired
     if decision.item.live is None and desired is not None and desired.policy.merge_lists:
         return prepare_create(decision, owner, await stored_entries(cluster, owner, decision, {}))

@@ -6,7 +6,8 @@
 | `deletion: Orphan` | Orphan |
 | created, and no existing permit continues it | Remove, at the last end of its deleted permits |
 | adopted, needed by the cluster, or continued by an existing permit | Release |
-| to be released, without the managedFields that name the permit's fields | Conflict; Orphan if a permit continues it |
+| adopted, without its managedFields entry, but with a record of the added fields | Release, with the reason Restored |
+| to be released, with neither that entry nor that record | Conflict; Orphan if a permit continues it |
 | written by a release that did not record `policy.deletion`, unless it is a role or a binding | Conflict |
 
 Conflict means that an administrator must decide.
@@ -14,19 +15,23 @@ Conflict means that an administrator must decide.
 
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 
-from apis.meta import Key
+from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import STORAGE_KINDS
 from policy.kube.timestamps import parse_time
+from policy.kube.velero import RESTORE_LABEL
 from policy.plan.decide import Decision, Item, Verb
 from policy.plan.order import RBAC
 from policy.ssa.permit_marks import PermitMarks
 
 UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"
 UNKNOWN_FIELDS = "its managedFields do not show which fields the permit applied: remove these fields by hand, then keep it"
+
+ENTRIES_DELAY = timedelta(seconds=5)
+"""How long Velero may take to restore the managedFields of an object that it has created."""
 
 
 def with_actual_end(permit: PermitMarks, key: Key, *, finished: bool) -> PermitMarks:
@@ -41,6 +46,13 @@ def has_ended(permit: PermitMarks, now: datetime) -> bool:
         return not permit.until or now >= parse_time(permit.until)
     except ValueError:
         return True
+
+
+def awaits_entries(decision: Decision, metadata: Manifest, now: datetime) -> bool:
+    """Whether Velero may still restore the permit's entry. After a release, that entry would conflict with later applies."""
+    if decision.reason != Reason.RESTORED or RESTORE_LABEL not in metadata["labels"]:
+        return False
+    return now < parse_time(metadata["creationTimestamp"]) + ENTRIES_DELAY
 
 
 def decide_leftover(
@@ -63,6 +75,8 @@ def decide_leftover(
         return Decision(item, Verb.SKIP, Reason.WAITING)
     if permit.orphan or item.successor:
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED)
+    if permit.added:
+        return Decision(item, Verb.RELEASE, Reason.RESTORED)
     if stays:
         return Decision(item, Verb.CONFLICT, Reason.UNRESOLVED, UNKNOWN_FIELDS)
     return Decision(item, Verb.REMOVE, Reason.NOT_WANTED, created=True)

@@ -14,13 +14,14 @@ from base64 import b64encode
 from dataclasses import replace
 from typing import Any
 
-from apis.intent import WriteOptions
+from apis.intent import Deletion, WriteOptions
 from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
 from apis.problems import Blocked, Conflict
 from apis.reasons import Reason
 from apis.values import value_class
 from policy.kube import velero
-from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.decide import Decision, Owner, Verb, to_apply
+from policy.ssa.added_fields import with_added_fields
 from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed, replacing
 from policy.ssa.ignore_fields import ignoring
@@ -112,6 +113,22 @@ def prepare_create(decision: Decision, owner: Owner, stored: Lists | None = None
     wanted = {**lists_in(desired.manifest, desired.policy.merge_lists), **(stored or {})}
     desired = replace(desired, manifest=merged(desired.manifest, wanted, {"metadata": {}}, member(decision, owner)))
     body = payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
+    return PreparedApply(decision, body)
+
+
+def records_added_fields(decision: Decision, owner: Owner) -> bool:
+    """Whether a permit applies fields that it must release at its end."""
+    return owner.temporary and not decision.created and decision.source.policy.deletion != Deletion.ORPHAN
+
+
+def prepare_recorded(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:
+    """Build a permit's apply to an adopted object, with the record of the fields that this version of the object lacks."""
+    desired = decision.item.desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
+    manifest = with_added_fields(desired.manifest, found, owner.parent, adopting=decision.verb == Verb.ADOPT)
+    item = replace(decision.item, desired=replace(desired, manifest=manifest))
+    body = to_apply(replace(decision, item=item), owner, pinned=True)
+    body["metadata"].setdefault("resourceVersion", found["metadata"]["resourceVersion"])
     return PreparedApply(decision, body)
 
 

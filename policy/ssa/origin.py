@@ -6,7 +6,8 @@ The value names the object itself, so that a copy on another object means nothin
 `copyhold.dev/managed`, admission lets only the controller and an administrator set it (`manager/admission/origin.py`).
 
 A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
-the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
+the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`. The word `amended` means adopted, with a record of
+the added fields. Without that word the record is ignored, because a user may have written it before admission guarded it.
 """
 
 from collections.abc import Iterator
@@ -40,6 +41,7 @@ class Origin:
     title: str = ""  # `<Kind>/<namespace>/<name>` of the parent
     user: str = ""  # the user name of the parent's ServiceAccount, if there is no title
     orphan: bool = False
+    amended: bool = False
 
     def names(self, key: Key, title: str, user: str) -> bool:
         """Whether it names this object and a parent with this title. Without a title, the ServiceAccount must match."""
@@ -50,9 +52,10 @@ class Origin:
         return self.target == (_target(key) if self.title else f"{key.kind}.{key.group}/{key.name}")
 
 
-def origin_value(key: Key, title: str, protection: str, *, created: bool, orphan: bool = False) -> str:
+def origin_value(key: Key, title: str, protection: str, *, created: bool, orphan: bool = False, amended: bool = False) -> str:
     """The value of the annotation."""
-    word = "orphan" if orphan and title.startswith(PERMIT_TITLE) else "created" if created else "adopted"
+    adopted = "amended" if amended else "adopted"
+    word = "orphan" if orphan and title.startswith(PERMIT_TITLE) else "created" if created else adopted
     return f"{_target(key)} {word} {protection} {title}"
 
 
@@ -69,9 +72,9 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
         return
     for key, value in annotations.items():
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
-            yield Origin(
-                key.removeprefix(ORIGIN_PREFIX), parts[0], parts[1] == "created", title=parts[3], orphan=parts[1] == "orphan"
-            )
+            target, word, _, title = parts
+            uid = key.removeprefix(ORIGIN_PREFIX)
+            yield Origin(uid, target, word == "created", title=title, orphan=word == "orphan", amended=word == "amended")
         elif key.startswith(TARGET_PREFIX) and PROTECTED in labels:
             uid = key.removeprefix(TARGET_PREFIX)
             if f"{ORIGIN_PREFIX}{uid}" not in annotations:

@@ -303,6 +303,16 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     return operations
 
 
+def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:
+    """The paths of the labels and annotations that no other parent needs, even one that is not restored yet."""
+    named = frozenset(key.removeprefix(PARENT_PREFIX) for key in metadata["labels"] if key.startswith(PARENT_PREFIX))
+    staying = _RemainingParents(named - {uid}, metadata["annotations"])
+    found: list[tuple[str, ...]] = []
+    for place in ("labels", "annotations"):
+        found += [("metadata", place, key) for key in metadata[place] if is_mark(key) and not staying.need(key)]
+    return found
+
+
 def _is_excluded_by_permit(metadata: Manifest) -> bool:
     """Whether backups skip the object because a permit was to delete it. An object that stays must be backed up again."""
     excluded = (metadata.get("labels") or {}).get(EXCLUDE_LABEL) == "true"

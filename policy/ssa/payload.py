@@ -15,6 +15,7 @@ from apis.intent import Deletion, Policy, WriteOptions
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
+    ADDED_PREFIX,
     LISTS_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
@@ -50,7 +51,15 @@ LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 LABEL_MARKS = (MANAGED, PROTECTED)
 LABEL_PREFIXES = (PARENT_PREFIX,)
-ANNOTATION_PREFIXES = (ACTIVE_UNTIL_PREFIX, ACCOUNT_PREFIX, TARGET_PREFIX, ORIGIN_PREFIX, LISTS_PREFIX, ORPHAN_PREFIX)
+ANNOTATION_PREFIXES = (
+    ACTIVE_UNTIL_PREFIX,
+    ACCOUNT_PREFIX,
+    TARGET_PREFIX,
+    ORIGIN_PREFIX,
+    LISTS_PREFIX,
+    ORPHAN_PREFIX,
+    ADDED_PREFIX,
+)
 _PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 
 PLAIN = WriteOptions()
@@ -179,7 +188,10 @@ def marks(
     annotations = {f"{ACCOUNT_PREFIX}{parent}": f"system:serviceaccount:{account.replace('/', ':')}"} if account else {}
     if title:
         protection, orphan = desired.policy.protection, desired.policy.deletion == Deletion.ORPHAN
-        annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(desired.key, title, protection, created=created, orphan=orphan)
+        amended = f"{ADDED_PREFIX}{parent}" in (desired.manifest["metadata"].get("annotations") or ())
+        annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(
+            desired.key, title, protection, created=created, orphan=orphan, amended=amended
+        )
     if desired.states_orphan:
         annotations[f"{ORPHAN_PREFIX}{parent}"] = "true"
     if desired.until:

@@ -7,7 +7,7 @@ Admission lets only the controller and an administrator write metadata for which
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key, Manifest
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key, Manifest
 from policy.kube.velero import is_restored_by_velero
 from policy.ssa.entries import predates_object
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins, unnamed_permits
@@ -24,6 +24,7 @@ class PermitMarks:
     orphan: bool = False
     title: str = ""
     restored: bool = False  # the object is from a backup, so the permit may have ended before `until`
+    added: str = ""  # the record of the fields that it has added to an adopted object (`added_fields.py`)
 
     @property
     def manager(self) -> str:
@@ -47,7 +48,8 @@ def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
         if origin is None:
             yield PermitMarks(uid, user, until, label == "created", restored=restored)
         else:
-            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title, restored)
+            added = annotations.get(f"{ADDED_PREFIX}{uid}", "") if origin.amended else ""
+            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title, restored, added)
 
 
 def _is_restored(metadata: Manifest, manager: str) -> bool:

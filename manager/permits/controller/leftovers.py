@@ -36,7 +36,7 @@ from policy.permits.roles import BINDINGS, ROLES
 from policy.permits.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.left_behind import release_command
-from policy.plan.leftovers import decide_leftover, has_ended, with_actual_end
+from policy.plan.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.plan.order import RBAC
 from policy.plan.succession import grants_access
 from policy.ssa.ownership import Live, observe
@@ -190,7 +190,7 @@ class LeftoverLoop:
         item = Item(key, None, live, record, successor=await _is_continued(plan_ctx, key, live, now))
         decisions = {one: decide_leftover(item, one, deleted, now, plan_ctx.accounts.manager_namespace) for one in deleted}
         for permit, decision in decisions.items():
-            if decision.writes:
+            if decision.writes and not awaits_entries(decision, found["metadata"], now):
                 await _write(plan_ctx, permit, partial(_execute, controller.ctx, plan_ctx, decision))
                 log.info("target of a deleted permit revoked", target=str(key), permit=permit.uid, verb=str(decision.verb))
                 return
@@ -213,7 +213,9 @@ async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: dateti
 async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, decision: Decision, owner: Owner) -> None:
     outcome = await execute_one(ExecuteOptions(ctx.cluster, ctx.clock.now, plan_ctx.exists), owner, decision)
     if isinstance(outcome.problem, Forbidden):
-        remedy = "add the kind to the chart value permits.kinds, or delete the object"
+        by_hand = f"remove the permit's fields and run: {release_command(decision.key)}"
+        alternative = by_hand if decision.verb == Verb.RELEASE else "delete the object"
+        remedy = f"add the kind to the chart value permits.kinds, or {alternative}"
         raise Forbidden(f"{outcome.problem}: {remedy}") from outcome.problem
     if outcome.problem is not None:
         raise outcome.problem

@@ -9,7 +9,7 @@ from apis.intent import Deletion
 from apis.meta import Key, Manifest
 from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
 from policy.plan.decide import Item, Verb
-from policy.plan.leftovers import decide_leftover, has_ended, with_actual_end
+from policy.plan.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.plan.order import RBAC
 from policy.ssa.ownership import Holding, Live, orphan_patch
 from policy.ssa.payload import payload
@@ -20,6 +20,7 @@ NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 ENDED = PermitMarks("p", "system:serviceaccount:shop:runner", "2026-03-01T12:00:00Z", True, title="ResourcePermit/shop/p")
 RUNNING = replace(ENDED, uid="q", until="2026-03-01T12:00:01Z")
 ADOPTED, ORPHAN, OLD = replace(ENDED, created=False), replace(ENDED, created=False, orphan=True), replace(ENDED, title="")
+AMENDED = replace(ADOPTED, added='{"v1":[]}')
 BARE = Item(Key(RBAC, "RoleBinding", "shop", "x"), None, Live("u", "1"), None)
 PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "created", ""),)))
 
@@ -36,6 +37,8 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
         pytest.param(PROVEN, [ADOPTED], Verb.RELEASE, id="adopted"),
         pytest.param(PROVEN, [ADOPTED, RUNNING], Verb.RELEASE, id="adopted by two"),
         pytest.param(BARE, [ADOPTED], Verb.CONFLICT, id="adopted, without managedFields"),
+        pytest.param(BARE, [AMENDED], Verb.RELEASE, id="adopted, with recorded fields"),
+        pytest.param(BARE, [AMENDED, RUNNING], Verb.SKIP, id="another permit may need the recorded fields"),
         pytest.param(PROVEN, [ORPHAN], Verb.ORPHAN, id="Orphan"),
         pytest.param(PROVEN, [ORPHAN, replace(ENDED, uid="q")], Verb.SKIP, id="Orphan, and another permit comes first"),
         pytest.param(replace(PROVEN, successor=True), [ENDED], Verb.RELEASE, id="continued by a successor"),
@@ -49,6 +52,20 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
 )
 def test_leftover_gets_the_decision_in_the_table(item: Item, deleted: list[PermitMarks], verb: Verb) -> None:
     assert decide_leftover(item, deleted[0], deleted, NOW).verb == verb
+
+
+@pytest.mark.parametrize(
+    ("item", "labels", "created", "waits"),
+    [
+        pytest.param(BARE, {RESTORE_LABEL: "r"}, "11:59:59", True, id="just created"),
+        pytest.param(BARE, {RESTORE_LABEL: "r"}, "11:59:00", False, id="overwritten"),
+        pytest.param(BARE, {}, "11:59:59", False, id="a namespace"),
+        pytest.param(PROVEN, {RESTORE_LABEL: "r"}, "11:59:59", False, id="the entry has arrived"),
+    ],
+)
+def test_a_release_waits_for_the_second_request_of_velero(item: Item, labels: Manifest, created: str, waits: bool) -> None:
+    metadata = {"labels": labels, "creationTimestamp": f"2026-03-01T{created}Z"}
+    assert awaits_entries(decide_leftover(item, AMENDED, [AMENDED], NOW), metadata, NOW) == waits
 
 
 def applied(kind: str, *, created: bool = True, deletion: Deletion = Deletion.REMOVE, title: str = ENDED.title) -> Manifest:

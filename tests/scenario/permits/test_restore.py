@@ -2,12 +2,15 @@
 
 import pytest
 
+from apis.meta import ADDED_PREFIX
+from manager.admission.origin import NAME as ORIGIN
 from tests.scenario.permits.actions import expire, given, target
 from tests.scenario.permits.test_leftovers import HOUR, Search, backup, binding, search
 from tests.support import velero
-from tests.support.api import Manifest
+from tests.support.api import Manifest, ref
 from tests.support.ownership import holders, manager_of, marks
 from tests.support.permits import Permits, config_map
+from tests.support.policies import refused
 from tests.support.stage import group
 
 __all__ = ["search"]
@@ -76,3 +79,38 @@ def test_an_update_does_not_end_the_access_of_an_active_permit(
     assert stage.read(saved)["subjects"] == saved["subjects"]
     expire(permits, permit)
     stage.gone(saved)
+
+
+@pytest.mark.essential
+def test_a_restored_namespace_loses_only_the_label_that_the_permit_added(permits: Permits, search: Search) -> None:
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    namespace = ref("v1", "Namespace", stage.name("debug"))
+    namespace["metadata"]["labels"] = {"team": "solar"}
+    before = stage.create(namespace)["metadata"]["labels"]
+    wanted = ref("v1", "Namespace", stage.name("debug"))
+    wanted["metadata"]["labels"] = {"team": "solar", "pod-security.kubernetes.io/enforce": "privileged"}
+    _, saved = backup(permits, permits.global_template("debug", group(wanted, policy={"creation": "Merge"}), **HOUR), namespace)
+    stage.delete(namespace)
+    stage.gone(namespace)
+
+    velero.restore(stage.api, saved)
+    search.start(manager)
+    assert stage.becomes(namespace, lambda live: not marks(live))["metadata"]["labels"] == before
+
+
+@pytest.mark.e2e
+def test_an_overwritten_object_loses_only_the_key_that_the_permit_added(permits: Permits, search: Search) -> None:
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    stage.create(target(permits) | {"data": {"theirs": "1"}})
+    permit, saved = backup(permits, permits.template("adds", config_map(creation="Merge", protect=False)), target(permits))
+
+    velero.overwrite(stage.api, saved).expect(200)
+    forged = {"metadata": {"annotations": {f"{ADDED_PREFIX}{permit['metadata']['uid']}": '{"v1":[["data","theirs"]]}'}}}
+    refused(permits.as_(permits.bound("dana", "admin")).merge_patch(saved, forged), ORIGIN)
+    manager.clock.forward(minutes=1)
+    search.start(manager)
+    released = stage.becomes(saved, lambda live: not marks(live))
+    assert released["data"] == {"theirs": "1"}
+    assert not holders(released)
