@@ -32,6 +32,7 @@ from manager.reconcile.context import ReconcileContext
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.plan_context import PlanContext
 from policy.account import resolve_account
+from policy.kube.velero import is_restored_by_velero
 from policy.permits.roles import BINDINGS, ROLES
 from policy.permits.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
@@ -60,6 +61,8 @@ LIST_PERIOD = 120.0
 REVIEW_PERIOD = 1800.0
 """Seconds until the controller asks again whether it may watch a kind."""
 
+NOT_SEARCHED = "the controller may not list or watch them: add each kind that a permit applies to the chart value watch.kinds"
+
 RBAC_KINDS = tuple(Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS))
 
 
@@ -75,6 +78,7 @@ class LeftoverLoop:
     _finished: set[str] = field(default_factory=set)  # the permits that are only kept as a record
     _overdue: set[str] = field(default_factory=set)
     _allowed: dict[Resource, tuple[bool, float]] = field(default_factory=dict)  # the result, and its time
+    _restored: set[str] = field(default_factory=set)  # the UIDs of the restored namespaces at the last search
 
     async def run(self, controller: Controller) -> None:
         """Work until cancelled."""
@@ -103,12 +107,14 @@ class LeftoverLoop:
 
     async def search(self, controller: Controller) -> None:
         """List each kind that is not watched, and start its watch if it has a target of a permit. Raises Unavailable."""
+        forbidden = []
         for resource in await controller.cluster.served():
             group, kind = resource.group, resource.kind
             if not {"list", "watch", "delete"} <= resource.verbs or controller.index.synced(group, kind):
                 continue
             try:
                 if not await self._may_watch(controller.cluster, resource):
+                    forbidden.append(f"{resource.plural}.{group}".rstrip("."))
                     continue
                 listing = await controller.cluster.list(resource, labels=f"{MANAGED}=true", metadata=True)
             except Problem as problem:  # one unavailable API must not hide the other kinds
@@ -117,6 +123,15 @@ class LeftoverLoop:
             found = (item["metadata"] for item in listing.items)
             if any(any(permit_marks(Key(group, kind, one.get("namespace", ""), one["name"]), one)) for one in found):
                 controller.informers.begin([resource])
+        self._warn_after_restore(controller, forbidden)
+
+    def _warn_after_restore(self, controller: Controller, forbidden: list[str]) -> None:
+        """Name the kinds that were not searched, if Velero has restored a namespace since the last search."""
+        namespaces = (namespace["metadata"] for namespace in controller.cache.namespaces.values())
+        restored = {metadata["uid"] for metadata in namespaces if is_restored_by_velero(metadata)}
+        if forbidden and restored - self._restored:
+            log.warning("kinds not searched for restored targets of permits", resources=sorted(forbidden), message=NOT_SEARCHED)
+        self._restored = restored
 
     async def _may_watch(self, cluster: Cluster, resource: Resource) -> bool:
         """Check with an access review, because a refused list of each kind would raise alerts on the audit log."""

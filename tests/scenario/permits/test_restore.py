@@ -1,6 +1,7 @@
 """Velero's backups and restores of the targets of permits."""
 
 import pytest
+from structlog.testing import capture_logs
 
 from apis.meta import ADDED_PREFIX
 from manager.admission.origin import NAME as ORIGIN
@@ -114,3 +115,17 @@ def test_an_overwritten_object_loses_only_the_key_that_the_permit_added(permits:
     released = stage.becomes(saved, lambda live: not marks(live))
     assert released["data"] == {"theirs": "1"}
     assert not holders(released)
+
+
+@pytest.mark.e2e
+def test_a_restore_causes_one_warning_about_the_kinds_that_cannot_be_searched(permits: Permits) -> None:
+    stage = permits.stage
+    stage.made.append(velero.restore(stage.api, ref("v1", "Namespace", stage.name("restored"))))
+    manager = stage.manager(permits=True)
+    with capture_logs() as lines:
+        for _ in range(2):
+            manager.call(lambda controller: controller.leftovers.search(controller))
+
+    (warning,) = (line for line in lines if line["event"].startswith("kinds not searched"))
+    assert "podtemplates" in warning["resources"]
+    assert "configmaps" not in warning["resources"]
