@@ -30,6 +30,7 @@ from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.layout import with_targets
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, propose
+from policy.kube.velero import EXCLUDE_LABEL
 from policy.permits.grants import RBAC
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
@@ -166,7 +167,7 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
     """The row of a target after its dry run. It has field paths, but never a value."""
     desired, problem = decision.item.desired, _problem(decision, preview)
     assert desired is not None  # noqa: S101 - only desired targets are dry-run
-    paths = [change.path for change in preview.changes]
+    paths = [change.path for change in preview.changes if not _is_own_exclusion(decision, change.path)]
     taken = sorted(preview.taken)
     if isinstance(problem, Forbidden):
         return row(desired.ref, "Forbidden", message=str(problem))
@@ -176,6 +177,14 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")
     message = str(problem) if problem is not None else _objection(decision)
     return row(desired.ref, _VERBS[decision.verb], paths=paths, taken=taken, message=message)
+
+
+def _is_own_exclusion(decision: Decision, path: str) -> bool:
+    """Whether Copyhold, and not the template, excludes the target from backups. That needs no review."""
+    desired = decision.item.desired
+    if desired is None or path != f".metadata.labels[{EXCLUDE_LABEL}]":
+        return False
+    return EXCLUDE_LABEL not in (desired.manifest["metadata"].get("labels") or {})
 
 
 def _problem(decision: Decision, preview: Preview) -> Problem | None:
