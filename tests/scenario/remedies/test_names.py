@@ -16,6 +16,8 @@ from tests.docs.pages import ROOT
 KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
+VELERO_FLAGS = {"--from-backup", "--include-namespaces", "--include-resources", "--selector", "--existing-resource-policy"}
+
 OTHER_FLAGS = {"--cascade", "--field-selector", "--for", "--replicas", "--server-side", "--show-managed-fields"}
 """Flags of kubectl."""
 
@@ -85,7 +87,7 @@ def test_each_command_exists_and_has_its_flags() -> None:
 
 def test_each_flag_exists() -> None:
     """A message often names a flag without its command."""
-    known = _flags(main, below=True) | OTHER_FLAGS
+    known = _flags(main, below=True) | OTHER_FLAGS | VELERO_FLAGS
     assert {flag: file for flag, file in named(r"(?<![\w-])--[a-z][a-z0-9-]*[a-z](?![\w*-])").items() if flag not in known} == {}
 
 
