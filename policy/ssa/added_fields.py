@@ -2,7 +2,8 @@
 
     added-fields.copyhold.dev/<uid>: {"v1":[["data"],["data","debug"]]}
 
-The annotation has the API version and the paths. It is written only if removing these paths undoes the whole apply.
+The annotation has the API version and the paths. It is written only if removing these paths has the effect of a release.
+A replaced value therefore counts as added.
 """
 
 from collections.abc import Iterator
@@ -50,7 +51,9 @@ def with_added_fields(manifest: Manifest, found: Manifest, uid: str, *, adopting
         if at(found, path) is None or path in temporary:
             added.append(path)
         elif _replaces(found, path, value):
-            return manifest
+            if not _is_one_field(found, path):
+                return manifest
+            added.append(path)
 
     record = orjson.dumps({api_version: sorted(added)})
     if len(record) > MAX_BYTES:
@@ -110,6 +113,14 @@ def _replaces(found: Manifest, path: Path, value: Any) -> bool:
         return bool(value != live)
     merges_keys = path[0] == "metadata" or any(below(entry, _keys(path)) for entry in entries_of(found))
     return not merges_keys and bool(live.keys() - value.keys())
+
+
+def _is_one_field(found: Manifest, path: Path) -> bool:
+    """Whether the live value is a scalar, or a list that its managedFields show to be atomic."""
+    live = at(found, path)
+    if isinstance(live, list):
+        return _owns(entries_of(found), path) and not _is_merged_list(found, path)
+    return not isinstance(live, dict)
 
 
 def _keys(path: Path) -> Path:

@@ -83,15 +83,22 @@ def test_an_update_does_not_end_the_access_of_an_active_permit(
 
 
 @pytest.mark.essential
-def test_a_restored_namespace_loses_only_the_label_that_the_permit_added(permits: Permits, search: Search) -> None:
+@pytest.mark.parametrize("replaced", [False, True])
+def test_a_restored_namespace_loses_only_the_label_of_the_permit(permits: Permits, search: Search, replaced: bool) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     namespace = ref("v1", "Namespace", stage.name("debug"))
     namespace["metadata"]["labels"] = {"team": "solar"}
     before = stage.create(namespace)["metadata"]["labels"]
+    if replaced:
+        stage.api.merge_patch(namespace, {"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "baseline"}}}).expect(200)
     wanted = ref("v1", "Namespace", stage.name("debug"))
     wanted["metadata"]["labels"] = {"team": "solar", "pod-security.kubernetes.io/enforce": "privileged"}
-    _, saved = backup(permits, permits.global_template("debug", group(wanted, policy={"creation": "Merge"}), **HOUR), namespace)
+    _, saved = backup(
+        permits,
+        permits.global_template("debug", group(wanted, policy={"creation": "Merge", "force": replaced}), **HOUR),
+        namespace,
+    )
     stage.delete(namespace)
     stage.gone(namespace)
 
