@@ -135,7 +135,9 @@ class Keeper:
             return StoredRendering(basis, await probe_template(source, own.namespace))
         probe = ChartProbe(source, own, basis.capabilities)
         objects, hooks = await probe.probe(looks_up=looks_up)
-        return StoredRendering(basis, await probe.settle(objects, basis.capabilities or await self.capabilities.read()), hooks)
+        capabilities = basis.capabilities or await self.capabilities.read()
+        objects = await probe.settle(objects, capabilities)
+        return StoredRendering(basis, await probe.find_preserved(objects, capabilities), hooks)
 
     async def _take_live_values(
         self, rendering: StoredRendering, own: OwnObjects

@@ -22,6 +22,7 @@ from policy.stakater.generated.fields import (
     with_fields_of,
     with_volatility,
 )
+from policy.stakater.generated.preserved import altered_secrets, with_preserved_keys
 from policy.stakater.generated.status import regenerated_fields
 
 SETTLING_RUNS = 2
@@ -69,6 +70,17 @@ class ChartProbe:
             if not lookup.found or not regenerated_fields(objects, KeptFields()):
                 break
         return objects
+
+    async def find_preserved(self, objects: Objects, capabilities: Capabilities) -> Objects:
+        """Add the keys of Secrets as generated fields that follow `lookup` instead of the values."""
+        altered = altered_secrets(objects)
+        if not altered:
+            return objects
+        try:
+            again = await self._render(capabilities, OwnLookup(self.own, altered))
+        except Invalid:  # the chart rejects the altered values, which must not fail the instance
+            return objects
+        return with_preserved_keys(objects, again, self.own.namespace)
 
     async def renders_as_with(self, earlier: Capabilities | None, stored: Objects) -> bool:
         """Whether the chart is unaffected by the change of the capabilities, as most charts are by a new CRD."""

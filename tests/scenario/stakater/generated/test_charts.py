@@ -11,6 +11,7 @@ from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
 from manager.kube.client import ApiCluster
 from tests.scenario.cases import widgets
 from tests.scenario.stakater.generated.database import Database
+from tests.support import velero
 from tests.support.api import eventually, ref
 from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Repository, chart
@@ -135,6 +136,20 @@ def test_lookup_finds_nothing_but_the_instances_own_content(stage: TemplateStage
     database.install().shows(own="[]", listed="0")
     database.set_port("6432")
     database.shows(own="[password]", listed="1", neighbour="0", namespaces="0")
+
+
+@KINDS
+def test_a_restore_keeps_a_password_that_lookup_prefers_to_the_values(stage: TemplateStage, publish: Publish, kind: str) -> None:
+    database = publish(kind, SECRET.replace("randAlphaNum 24", 'print "initial-" .Values.port')).install()
+    database.set_port("6432")
+    saved = velero.back_up(stage.api, database.secret, database.settings, database.instance)
+    for manifest in reversed(saved):
+        stage.delete(manifest)
+    for manifest in saved:
+        velero.restore(stage.api, manifest)
+    database.shows(port="6432")
+    assert database.values() == {"password": "initial-5432"}
+    assert not database.warning()
 
 
 def if_widgets(stage: TemplateStage, text: str, test: str = "") -> str:
