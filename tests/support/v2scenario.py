@@ -71,6 +71,14 @@ class Repository(Charts):
         await self.check(release.chart)
         return self.texts[release.chart.version]
 
+    async def render_anew(self, release: Release, *_: object) -> str:
+        """The same text, because these charts have no `lookup`."""
+        return await self.render(release)
+
+    async def digest(self, release: Release) -> str:
+        """The text identifies the archive."""
+        return await self.render(release)
+
     async def check(self, chart: ChartRef) -> None:
         """Fail unless the version is available."""
         if self.down and chart.version not in self._pulled:

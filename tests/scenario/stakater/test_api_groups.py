@@ -51,7 +51,10 @@ class Stuck(Charts):
         super().__init__()
         self.asked = 0
 
-    async def render(self, *_: Any, **__: Any) -> str:
+    async def digest(self, *_: Any) -> str:
+        return "archive"
+
+    async def render_anew(self, *_: Any, **__: Any) -> str:
         self.asked += 1
         await asyncio.Event().wait()
         return ""
