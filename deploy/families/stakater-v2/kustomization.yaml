@@ -23,3 +23,5 @@ patches:
     - {op: replace, path: /spec/template/spec/volumes/0/emptyDir/sizeLimit, value: 256Mi}
     # Memory for that space, for helm and for chart pulls.
     - {op: add, path: /spec/template/spec/containers/0/resources/limits/memory, value: 2Gi}
+    # A new Pod must run before an old one stops: a replica before 0.4.0 replaces passwords when it gains a shard.
+    - {op: add, path: /spec/strategy, value: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 0}}}
