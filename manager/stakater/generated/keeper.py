@@ -1,6 +1,7 @@
 """Returns the stored rendering while its inputs are unchanged, and otherwise renders again and stores the result.
 
 A rendering is stored before any of its objects is applied, so a crash cannot leave objects with different values.
+Texts are compared in threads, because a tenant chooses their size.
 """
 
 import asyncio
@@ -38,7 +39,7 @@ from policy.stakater.generated.changes import (
     without_stored,
 )
 from policy.stakater.generated.existing import LiveValues, restore_of
-from policy.stakater.generated.fields import RenderedObject, keep_values, manifests_of
+from policy.stakater.generated.fields import RenderedObject, manifests_of
 from policy.stakater.generated.status import field_warnings, may_have_generated
 from policy.stakater.generated.stored import Basis, StoredRendering
 from policy.stakater.upgrade import generations, offline_for
@@ -90,7 +91,7 @@ class Keeper:
         if stored is None:
             new = await self._render(source, basis, own)
             keeps = self.kept.everything or may_have_generated(self.inputs.parent)
-            return without_stored(new, await own.among(new.objects), own.namespace) if keeps else new
+            return await asyncio.to_thread(without_stored, new, await own.among(new.objects), own.namespace) if keeps else new
 
         match change_of(stored.basis, basis):
             case Change.NONE:
@@ -99,12 +100,17 @@ class Keeper:
                 return replace(stored, basis=basis)
             case Change.ROTATION:
                 new = await self._render(source, basis, own, looks_up=False)
-                return after_rotation(stored, new, await own.among(new.objects), self.kept, own.namespace)
+                return await asyncio.to_thread(
+                    after_rotation, stored, new, await own.among(new.objects), self.kept, own.namespace
+                )
             case Change.EDIT:
                 new = await self._render(source, basis, own)
-                return after_edit(stored, new, await own.among(new.objects + stored.objects), self.kept, own.namespace)
+                live = await own.among(new.objects + stored.objects)
+                return await asyncio.to_thread(after_edit, stored, new, live, self.kept, own.namespace)
             case _:
-                return after_context_change(stored, await self._render(source, basis, own), own.namespace)
+                return await asyncio.to_thread(
+                    after_context_change, stored, await self._render(source, basis, own), own.namespace
+                )
 
     async def _basis(self, source: GoSource | ChartSource, stored: Basis | None) -> Basis:
         parent = self.inputs.parent
@@ -146,10 +152,8 @@ class Keeper:
         states = await gathered(own.read(item) for item in rendering.objects)
         live = dict(state for state in states if state is not None)
         rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now)
-        winners = [state[1] if state and rule.win(*state) else None for state in states]
-        values = [item.values_in(winner) for item, winner in zip(rendering.objects, winners, strict=True)]
+        objects = await asyncio.to_thread(rule.take, states) if any(live.values()) else rendering.objects
 
-        objects = keep_values(rendering.objects, values)
         restores = {str(key): restore for key, manifest in live.items() if manifest and (restore := restore_of(manifest))}
         if manifests_of(objects) != manifests_of(rendering.objects):  # reverting an earlier edit must not undo the restore
             rendering = replace(rendering, previous_inputs="", previous_objects=())

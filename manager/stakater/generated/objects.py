@@ -44,12 +44,22 @@ class OwnObjects:
         ref = Ref.of(item.manifest)
         try:
             resource = await self._inputs.reader.resource(ref.api_version, ref.kind)
-            key = ref.key._replace(namespace=(ref.namespace or self.namespace) if resource.namespaced else "")
-            return key, await self._get(resource, key)
-        except Blocked as problem:
-            if self.has(item) and problem.reason != Reason.KIND_UNKNOWN:
-                raise
+        except Blocked:  # the planner reports an unknown kind
             return None
+        key = ref.key._replace(namespace=(ref.namespace or self.namespace) if resource.namespaced else "")
+        try:
+            return key, await self._get(resource, key)
+        except Forbidden:
+            if self.has(item) or await self._is_present(resource, key):
+                raise
+            return None  # the instance may still create the RoleBinding that allows the read
+
+    async def _is_present(self, resource: Resource, key: Key) -> bool:
+        """Whether the controller sees the object. If it may not, the planner cannot adopt the object either."""
+        try:
+            return await self._inputs.reader.get(resource, key.namespace, key.name, metadata=True) is not None
+        except Forbidden:
+            return False
 
     async def find(self, key: Key, version: str = "") -> Manifest | None:
         """A recorded target as `lookup` finds it, by default in its recorded version."""
@@ -89,14 +99,15 @@ class OwnLookup:
         self.found = False
         self._own = own
         self._assumed: Mapping[Key, Manifest] = {key_of(item.manifest, own.namespace): item.manifest for item in assumed}
+        self._keys: dict[tuple[str, str, str], list[Key]] = {}  # by group, kind and name; the empty name has all
+        for key in sorted(own.records.keys() | self._assumed.keys()):
+            for name in (key.name, ""):
+                self._keys.setdefault((key.group, key.kind, name), []).append(key)
 
     async def __call__(self, kind: ServedKind, namespace: str, name: str) -> list[Manifest]:
         """The instance's objects of a kind. An empty namespace or name matches all."""
-        objects = []
-        for key in sorted(self._own.records.keys() | self._assumed.keys()):
-            matches = key[:2] == (kind.group, kind.kind) and namespace in ("", key.namespace) and name in ("", key.name)
-            if matches and (manifest := await self._find(key, kind)):
-                objects.append(manifest)
+        keys = [key for key in self._keys.get((kind.group, kind.kind, name), ()) if namespace in ("", key.namespace)]
+        objects = [manifest for key in keys if (manifest := await self._find(key, kind))]
         self.found = self.found or bool(objects)
         return objects
 

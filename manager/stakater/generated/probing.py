@@ -1,5 +1,6 @@
 """Renders a Go template or a chart several times, to learn which fields are generated and which of them `lookup` keeps."""
 
+from asyncio import to_thread
 from dataclasses import dataclass
 
 from apis.meta import Ref
@@ -9,6 +10,7 @@ from manager.render.helm.api_stub import Lookup
 from manager.stakater.generated.objects import OwnLookup, OwnObjects
 from manager.stakater.generated.sources import ChartSource, GoSource, Output
 from policy.kube.capabilities import Capabilities
+from policy.rbac.permissions import BINDINGS
 from policy.stakater.generated.changes import KeptFields
 from policy.stakater.generated.fields import (
     Objects,
@@ -22,7 +24,7 @@ from policy.stakater.generated.fields import (
     with_fields_of,
     with_volatility,
 )
-from policy.stakater.generated.preserved import altered_secrets, with_preserved_keys
+from policy.stakater.generated.preserved import altered_secrets, with_all_keys, with_preserved_keys
 from policy.stakater.generated.status import regenerated_fields
 
 SETTLING_RUNS = 2
@@ -35,7 +37,7 @@ def _objects(output: Output) -> Objects:
 
 async def probe_template(source: GoSource, namespace: str) -> Objects:
     """The objects of a Go template, with their generated fields."""
-    return find_generated(_objects(source.first), _objects(await source.render()), namespace)
+    return await to_thread(find_generated, _objects(source.first), _objects(await source.render()), namespace)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,8 +56,12 @@ class ChartProbe:
         if lookup.found:
             objects = await self._compare_with_installation(objects)
         else:
-            objects = find_generated(objects, await self._render(self.capabilities), self.own.namespace)
-        return await self._omitted_crds(objects) + objects, output[1]
+            objects = await to_thread(find_generated, objects, await self._render(self.capabilities), self.own.namespace)
+
+        omitted = await self._omitted_with_crds(objects)
+        if looks_up:
+            omitted = await self._with_live_values(omitted)
+        return omitted + objects, output[1]
 
     async def settle(self, objects: Objects, capabilities: Capabilities) -> Objects:
         """Render as if the objects were applied. That shows the volatile fields, and gives a checksum its final value."""
@@ -80,7 +86,7 @@ class ChartProbe:
             again = await self._render(capabilities, OwnLookup(self.own, altered))
         except Invalid:  # the chart rejects the altered values, which must not fail the instance
             return objects
-        return with_preserved_keys(objects, again, self.own.namespace)
+        return await to_thread(with_preserved_keys, objects, again, self.own.namespace)
 
     async def renders_as_with(self, earlier: Capabilities | None, stored: Objects) -> bool:
         """Whether the chart is unaffected by the change of the capabilities, as most charts are by a new CRD."""
@@ -92,29 +98,43 @@ class ChartProbe:
     async def _render(self, capabilities: Capabilities | None, lookup: Lookup | None = None) -> Objects:
         return _objects(await self.source.render(capabilities, lookup))
 
+    async def _render_twice(self, capabilities: Capabilities | None, lookup: Lookup | None = None) -> Objects:
+        first = await self._render(capabilities, lookup)
+        second = await self._render(capabilities, lookup)
+        return await to_thread(find_generated, first, second, self.own.namespace)
+
     async def _compare_with_installation(self, objects: Objects) -> Objects:
         """Add what `lookup` has hidden: which fields were generated, and the targets that are rendered only while missing."""
         namespace = self.own.namespace
         try:
-            installed = find_generated(await self._render(self.capabilities), await self._render(self.capabilities), namespace)
+            installed = await self._render_twice(self.capabilities)
         except Invalid:  # the chart requires a value unless `lookup` finds it
             installed = with_fields_of(objects, self.own.stored, namespace) + self._looked_up_only(objects)
-        omitted = self._omitted(objects, installed)
-        omitted = keep_values(omitted, values_from(omitted, await self.own.among(omitted), namespace))
-        return with_fields_of(objects + omitted, installed, namespace)
+        omitted = tuple(item for item in self._omitted(objects, installed) if not self._serves_installation(item))
+        return with_fields_of(objects + await self._with_live_values(omitted), installed, namespace)
+
+    def _serves_installation(self, omitted: RenderedObject) -> bool:
+        """Whether it is a binding that the chart drops because `lookup` finds another object."""
+        key = key_of(omitted.manifest, self.own.namespace)
+        return (key.group, key.kind) in BINDINGS and key not in self.own.found
+
+    async def _with_live_values(self, omitted: Objects) -> Objects:
+        omitted = tuple(map(with_all_keys, omitted))
+        live = values_from(omitted, await self.own.among(omitted), self.own.namespace)
+        return await to_thread(keep_values, omitted, live)
 
     def _looked_up_only(self, objects: Objects) -> Objects:
         """The stored targets that the chart has looked up, and has not rendered."""
         omitted = self._omitted(objects, self.own.stored)
         return tuple(item for item in omitted if key_of(item.manifest, self.own.namespace) in self.own.found)
 
-    async def _omitted_crds(self, objects: Objects) -> Objects:
-        """The instance's CRDs that the chart renders only while the cluster lacks them. Pruning would delete their objects."""
+    async def _omitted_with_crds(self, objects: Objects) -> Objects:
+        """The targets that the chart renders only while the cluster lacks its CRDs. Pruning a CRD would delete its objects."""
         rendered = {key_of(item.manifest, self.own.namespace) for item in objects}
         crds = {key.name for key in self.own.records.keys() - rendered if key[:2] == (CRDS.group, CRDS.kind)}
         if not crds or self.capabilities is None:
             return ()
-        return self._omitted(objects, await self._render(self.capabilities.without(crds), OwnLookup(self.own)))
+        return self._omitted(objects, await self._render_twice(self.capabilities.without(crds), OwnLookup(self.own)))
 
     def _omitted(self, objects: Objects, others: Objects) -> Objects:
         rendered = {key_of(item.manifest, self.own.namespace) for item in objects}

@@ -16,11 +16,9 @@ from policy.ssa.paths import FieldPath
 from policy.stakater.generated.fields import (
     GeneratedField,
     Objects,
-    RenderedObject,
     changed_paths,
     keep_all_values,
     keep_values,
-    key_of,
     only,
     values_from,
     with_fields_of,
@@ -75,7 +73,7 @@ class KeptFields:
 def without_stored(new: StoredRendering, own: Objects, namespace: str) -> StoredRendering:
     """The new rendering with the values of the instance's objects, as after an upgrade."""
     has_looked_up = new.basis.capabilities is not None
-    live = only(new.objects, values_from(new.objects, own, namespace), lambda _, field: field.volatile or not has_looked_up)
+    live = only(new.objects, values_from(new.objects, own, namespace), lambda field: field.volatile or not has_looked_up)
     return replace(new, objects=keep_all_values(new.objects, live))
 
 
@@ -90,19 +88,14 @@ def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept
     """The new rendering with the values that survive an edit. `own` has the instance's objects as `lookup` finds them."""
     objects = new.objects
     if stored.previous_inputs == new.basis.inputs != stored.basis.inputs:
-        existing = {key_of(item.manifest, namespace) for item in own}
+        objects = _reverted(objects, stored.previous_objects, own, namespace)
 
-        def is_lost(item: RenderedObject, field: GeneratedField) -> bool:
-            return field.volatile or key_of(item.manifest, namespace) not in existing
-
-        objects = keep_values(objects, only(objects, values_from(objects, stored.previous_objects, namespace), is_lost))
-
-    live = only(objects, values_from(objects, own, namespace), lambda _, field: field.volatile)
+    live = only(objects, values_from(objects, own, namespace), lambda field: field.volatile)
     unwarned = stored.basis.frozen or _returns_to_live_values(stored.basis, new.basis)
     if kept.everything or unwarned:
         objects = keep_all_values(objects, live)
     else:
-        objects = keep_values(objects, only(objects, live, lambda _, field: kept.contains(field)))
+        objects = keep_values(objects, only(objects, live, kept.contains))
 
     edited = replace(stored, basis=new.basis, objects=objects, hooks=new.hooks)
     if stored.previous_objects and not _was_applied(stored.generated, own, namespace):
@@ -110,12 +103,21 @@ def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept
     return replace(edited, previous_inputs=stored.basis.inputs, previous_objects=stored.generated)
 
 
+def _reverted(objects: Objects, previous: Objects, own: Objects, namespace: str) -> Objects:
+    """The objects with the values from before the last edit, except for those that `lookup` has found."""
+    found = only(objects, values_from(objects, own, namespace), lambda field: not field.volatile)
+    lost = []
+    for earlier, looked_up in zip(values_from(objects, previous, namespace), found, strict=True):
+        lost.append({path: value for path, value in earlier.items() if path not in looked_up})
+    return keep_values(objects, lost)
+
+
 def after_rotation(
     stored: StoredRendering, new: StoredRendering, own: Objects, kept: KeptFields, namespace: str
 ) -> StoredRendering:
     """The new rendering with the live values of the ignored fields, which no apply changes."""
     ignored = replace(kept, everything=False)
-    values = only(new.objects, values_from(new.objects, own, namespace), lambda _, field: ignored.contains(field))
+    values = only(new.objects, values_from(new.objects, own, namespace), ignored.contains)
     return replace(new, objects=keep_values(new.objects, values), restores=stored.restores)
 
 

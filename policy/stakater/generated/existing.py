@@ -1,6 +1,6 @@
 """Decides what a rendering takes from the live objects: what `lookup` sees of them, and when their values win."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -9,12 +9,13 @@ from apis.meta import Key, Manifest, text_at
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Record
+from apis.stakater.marks import INSTANCE_REF
 from policy.kube.velero import RESTORE_LABEL
 from policy.plan.restored_instances import earlier_instance
 from policy.ssa.masking import is_secret
 from policy.ssa.ownership import entry_of, extract, may_exist, observe
 from policy.ssa.payload import LAST_APPLIED, normalise
-from policy.stakater.generated.fields import RenderedObject, keep_values, key_of, values_from
+from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, keep_values, key_of, values_from
 from policy.stakater.generated.stored import StoredRendering
 
 _TOKEN_TYPE = "kubernetes.io/service-account-token"  # noqa: S105 - the type of a Secret
@@ -66,31 +67,63 @@ class LiveValues:
     namespace: str
     now: datetime
 
-    def win(self, key: Key, live: Manifest | None) -> bool:
-        """True for an object that is restored, about to be adopted, or another parent's. Raises Blocked."""
-        if live is None:
-            return False
+    def take(self, states: Sequence[tuple[Key, Manifest | None] | None]) -> Objects:
+        """The rendered objects with the values that win. `states` has the live state of each object. Raises Blocked."""
+        existing = {key: live for key, live in filter(None, states) if live is not None}
+        of_others = {key: live for key, live in existing.items() if self._belongs_to_other(key, live)}
+        self._check_not_revealed({key: live for key, live in of_others.items() if is_secret(live)})
+
+        winners = of_others | {key: live for key, live in existing.items() if self._wins(key, live)}
+        pairs = zip(self.rendering.objects, states, strict=True)
+        values = [item.values_in(winners.get(state[0]) if state else None) for item, state in pairs]
+        objects = keep_values(self.rendering.objects, values)
+
+        for item, state in zip(objects, states, strict=True):
+            if state is not None and state[0] not in winners:
+                self._check_not_replaced(item, *state)
+        return objects
+
+    def _belongs_to_other(self, key: Key, live: Manifest) -> bool:
         record = self.records.get(key)
-        applied = is_applied(live, record)
-        created = applied and record is not None and record.created
-        if not created and key.namespace == self.namespace and self._has_other_parent(live):
-            self._check_not_revealed(key, live)
-            return True
-        if applied:
+        created = record is not None and record.created and is_applied(live, record)
+        return not created and key.namespace == self.namespace and self._has_other_parent(live)
+
+    def _wins(self, key: Key, live: Manifest) -> bool:
+        """True for an object that is restored, or about to be adopted."""
+        record = self.records.get(key)
+        if is_applied(live, record):
             return restore_of(live) not in ("", self.rendering.restores.get(str(key)))
         # Otherwise an instance could copy a value out of any namespace, by rendering an object with the right name.
-        return key.namespace == self.namespace or earlier_instance(live, record, self.parent, self.exists, self.now) is not None
+        if key.namespace == self.namespace or text_at(live, "metadata", "annotations", INSTANCE_REF) == self._instance:
+            return True
+        return earlier_instance(live, record, self.parent, self.exists, self.now) is not None
+
+    def _check_not_replaced(self, item: RenderedObject, key: Key, live: Manifest | None) -> None:
+        """Raise Blocked if the adoption of a Secret in another namespace would replace its values with generated ones."""
+        if live is None or not is_secret(live) or is_applied(live, self.records.get(key)):
+            return
+        if not any(path[0] == "data" for path in changed_paths(item, item.values_in(live))):
+            return
+        if self._has_other_parent(live):
+            raise Blocked(Reason.TAKEN_OVER, f"{key}: another parent manages it: give the Secret another name")
+        command = f"kubectl annotate secret {key.name} --namespace {key.namespace} --overwrite {INSTANCE_REF}={self._instance}"
+        remedy = f"delete the Secret to replace its values, or let this instance keep and read them with: {command}"
+        raise Blocked(Reason.FOREIGN, f"{key} is in another namespace, and has other values than the generated ones: {remedy}")
+
+    @property
+    def _instance(self) -> str:
+        return f"{self.parent.namespace}/{self.parent.name}"
 
     def _has_other_parent(self, live: Manifest) -> bool:
         return any(may_exist(holding.manager, self.exists) for holding in observe(live).others(self.parent.manager))
 
-    def _check_not_revealed(self, key: Key, live: Manifest) -> None:
+    def _check_not_revealed(self, secrets: Mapping[Key, Manifest]) -> None:
         """The value of another parent's Secret may reach only Secrets in the same namespace."""
-        objects = self.rendering.generated if is_secret(live) else ()
-        kept = keep_values(objects, values_from(objects, (RenderedObject(live),), self.namespace))
+        objects = self.rendering.generated if secrets else ()
+        kept = keep_values(objects, values_from(objects, tuple(map(RenderedObject, secrets.values())), self.namespace))
         for item, result in zip(objects, kept, strict=True):
             target = key_of(item.manifest, self.namespace)
             is_private = is_secret(item.manifest) and target.namespace == self.namespace
             if not is_private and (item.quotes_value or result.manifest != item.manifest):
-                message = f"{key}: another parent manages it, so its values are not copied to {target}"
+                message = f"{min(secrets)}: another parent manages it, so its values are not copied to {target}"
                 raise Blocked(Reason.TAKEN_OVER, f"{message}: give the Secret another name")

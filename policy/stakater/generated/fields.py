@@ -21,6 +21,9 @@ NAME: Path = ("metadata", "name")
 MAX_FIELDS = 10_000
 """The number of generated fields in one rendering. The controller handles them itself, so more would delay other parents."""
 
+MAX_CHARACTERS = 2 << 20
+"""The total length of their values, for the same reason."""
+
 
 class GeneratedField(NamedTuple):
     """A field whose value is generated."""
@@ -111,11 +114,11 @@ def values_from(objects: Objects, others: Objects, namespace: str) -> Values:
     return [item.values_in(other.manifest if other else None) for item, other in pairs]
 
 
-def only(objects: Objects, values: Values, chosen: Callable[[RenderedObject, GeneratedField], bool]) -> Values:
+def only(objects: Objects, values: Values, chosen: Callable[[GeneratedField], bool]) -> Values:
     """The values of the chosen fields."""
     selected = []
     for item, found in zip(objects, values, strict=True):
-        selected.append({field.path: found[field.path] for field in item.fields if field.path in found and chosen(item, field)})
+        selected.append({field.path: found[field.path] for field in item.fields if field.path in found and chosen(field)})
     return selected
 
 
@@ -141,6 +144,8 @@ def find_generated(first: Objects, second: Objects, namespace: str) -> Objects:
     objects = tuple(compared)
 
     second_values = values_from(objects, second, namespace)
+    _check_length([item.values_in(item.manifest) for item in objects])
+    _check_length(second_values)
     substitution = Substitution()
     fields: list[list[GeneratedField]] = [[] for _ in objects]
     for position, field, value in _in_order(objects):
@@ -150,6 +155,12 @@ def find_generated(first: Objects, second: Objects, namespace: str) -> Objects:
             substitution.add(value, other_value)
         fields[position].append(field._replace(derived=derived, words=generated_words(value, other_value)))
     return tuple(replace(item, fields=tuple(sorted(found, key=str))) for item, found in zip(objects, fields, strict=True))
+
+
+def _check_length(values: Values) -> None:
+    if sum(len(str(value)) for found in values for value in found.values()) > MAX_CHARACTERS:
+        message = f"the fields with generated values have more than {MAX_CHARACTERS} characters"
+        raise Invalid(Reason.INVALID, f"{message}: put each generated value into a field of its own, or split the Template")
 
 
 def with_fields_of(objects: Objects, others: Objects, namespace: str) -> Objects:

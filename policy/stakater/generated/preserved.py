@@ -6,7 +6,7 @@ Such a password no longer follows the chart's values, so a restore must keep it 
 from dataclasses import replace
 
 from policy.ssa.masking import is_secret
-from policy.stakater.generated.fields import Objects, RenderedObject, find_generated
+from policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject, counterparts, find_generated
 from policy.stakater.generated.values import Path, decoded, with_values
 
 
@@ -18,19 +18,31 @@ def _fixed_keys(item: RenderedObject) -> list[Path]:
 
 
 def altered_secrets(objects: Objects) -> Objects:
-    """The Secrets that have keys which are not generated, with another value in each of those keys."""
+    """The Secrets, with another value in each key that is not generated. There are none if all keys are generated."""
+    if not any(map(_fixed_keys, objects)):
+        return ()
     altered = []
     for position, item in enumerate(objects):
         values = {path: f"altered-{position}-{number}" for number, path in enumerate(_fixed_keys(item))}
-        if values:
+        if is_secret(item.manifest):
             altered.append(replace(item, manifest=with_values(item.manifest, values)))
     return tuple(altered)
+
+
+def with_all_keys(item: RenderedObject) -> RenderedObject:
+    """Add the other keys as generated fields, for a Secret that the chart renders only once."""
+    preserved = (GeneratedField(path, volatile=False) for path in _fixed_keys(item))
+    return replace(item, fields=(*item.fields, *preserved))
 
 
 def with_preserved_keys(objects: Objects, again: Objects, namespace: str) -> Objects:
     """Add the keys as generated fields that differ in `again`, a rendering whose `lookup` found the `altered_secrets`."""
     result = []
-    for item, compared in zip(objects, find_generated(objects, again, namespace), strict=True):
+    rendered_again = counterparts(objects, again, namespace)
+    for item, other, compared in zip(objects, rendered_again, find_generated(objects, again, namespace), strict=True):
+        if other is None:
+            result.append(with_all_keys(item))
+            continue
         fixed = set(_fixed_keys(item))
         preserved = (field._replace(volatile=False) for field in compared.fields if field.path in fixed)
         result.append(replace(item, fields=(*item.fields, *preserved)))

@@ -17,6 +17,9 @@ MAX_SEARCHED_VALUES = 64
 MAX_GROWTH = 4 << 20
 """The characters that longer values may add to the fields that quote them. A tenant can choose both the value and the quotes."""
 
+MAX_WORD_GROWTH = 1024
+"""A text that is longer than twice the rendered one by this much is not split into words. A tenant can choose its length."""
+
 _WORD = re.compile(r"([\w+/=.$-]+)")  # base64, a UUID and a password hash are one word each
 
 
@@ -73,6 +76,8 @@ def split(text: str) -> list[str]:
 def differing_words(first: Any, second: Any) -> tuple[int, ...] | None:
     """The positions of the words in which two texts differ. None if they differ in more than words."""
     if not isinstance(first, str) or not isinstance(second, str):
+        return None
+    if len(second) > 2 * len(first) + MAX_WORD_GROWTH:
         return None
     first_parts = split(first)
     second_parts = split(second)

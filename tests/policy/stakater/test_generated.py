@@ -13,7 +13,15 @@ from apis.record import Record
 from policy.kube.capabilities import Capabilities, ServedKind
 from policy.stakater.generated.changes import Change, change_of
 from policy.stakater.generated.existing import looked_up, without_token
-from policy.stakater.generated.fields import Objects, RenderedObject, find_generated, keep_values, manifests_of, values_from
+from policy.stakater.generated.fields import (
+    MAX_CHARACTERS,
+    Objects,
+    RenderedObject,
+    find_generated,
+    keep_values,
+    manifests_of,
+    values_from,
+)
 from policy.stakater.generated.stored import Basis, StoredRendering, decode, encode
 
 OLD, NEW = (ServedKind(group, "v1", "Thing", "things", namespaced=True) for group in ("old.io", "new.io"))
@@ -160,3 +168,11 @@ def test_of_a_large_rendering_only_the_generated_objects_are_stored() -> None:
 def test_lookup_sees_only_the_instances_own_content(live: Manifest | None, expected: Manifest) -> None:
     record = Record(Ref.of(secret()), "secrets", cluster_scoped=False, unit="shop", tenant="", uid="1")
     assert looked_up(live, record, secret(a="stored"), "copyhold.dev/templateinstance/1").get("data") == expected.get("data")
+
+
+@pytest.mark.parametrize("lengths", [(MAX_CHARACTERS + 1, 1), (1, MAX_CHARACTERS + 1)])
+def test_very_long_generated_values_are_refused_before_they_are_compared(lengths: tuple[int, int]) -> None:
+    config = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "large"}}
+    first, second = ((RenderedObject(config | {"data": {"text": "a" * length}}),) for length in lengths)
+    with pytest.raises(Invalid, match="a field of its own"):
+        find_generated(first, second, "dev")

@@ -51,6 +51,11 @@ class Database:
 
     def install(self) -> "Database":
         """Create the instance, and wait until it is Ready."""
+        self.stage.ready(self.create().instance, timeout=60)
+        return self
+
+    def create(self) -> "Database":
+        """Create the instance."""
         sync = self._sync["mode"] != "off"
         if self.kind == "v2":
             self.instance = self.stage.v2_instance("db", self.template, self.space)
@@ -58,7 +63,6 @@ class Database:
             self.instance = self.stage.instance("db", self.template, self.space, sync=sync)
         else:
             self.instance = self.stage.cluster_instance("db", self.template, labelled(team=self.stage.mark), sync=sync)
-        self.stage.ready(self.instance, timeout=60)
         return self
 
     def values(self, name: str = "db") -> dict[str, str]:

@@ -111,14 +111,43 @@ def test_reverting_an_edit_that_pruned_the_secret_brings_the_password_back(stage
     assert database.values() == before
 
 
+def test_reverting_an_edit_that_renamed_the_key_brings_the_password_back(publish: Publish) -> None:
+    secret = SECRET.replace("password:", "{{ $key }}:").replace('"password"', "$key")
+    database = publish("v1", '{{ $key := print "password-" .Values.port }}' + secret).install()
+    before = database.values()
+    database.set_port("6432")
+    assert list(database.values()) == ["password-6432"]
+    database.set_port("5432")
+    assert database.values() == before
+
+
+def unless_found(text: str, lookup: str = LOOKUP) -> str:
+    return f"{{{{ if not {lookup} }}}}\n{text}\n{{{{ end }}}}"
+
+
 @KINDS
-def test_a_secret_that_is_rendered_only_while_it_is_missing_is_not_pruned(publish: Publish, kind: str) -> None:
-    database = publish(kind, f"{{{{ if not {LOOKUP} }}}}{WITHOUT_LOOKUP}{{{{ end }}}}").install()
+@pytest.mark.parametrize("password", ["randAlphaNum 24", 'print "initial-" .Values.port'], ids=["random", "from-values"])
+def test_a_secret_that_is_rendered_only_while_it_is_missing_stays_unchanged(publish: Publish, kind: str, password: str) -> None:
+    database = publish(kind, unless_found(WITHOUT_LOOKUP.replace("randAlphaNum 24", password))).install()
     before = database.values()
     database.set_port("6432")
     assert database.restart() == []
     assert database.values() == before
     assert not database.warning()
+
+
+def test_a_binding_for_the_installation_is_pruned_at_the_next_edit(stage: TemplateStage, publish: Publish) -> None:
+    rbac = "rbac.authorization.k8s.io"
+    binding = f"---\napiVersion: {rbac}/v1\nkind: RoleBinding\nroleRef: {{apiGroup: {rbac}, kind: ClusterRole, name: view}}\n"
+    setup = unless_found(binding + "metadata: {name: setup}")
+    lasting = unless_found(
+        binding + "metadata: {name: lasting}", f'(lookup "{rbac}/v1" "RoleBinding" .Release.Namespace "lasting")'
+    )
+    database = publish("v1", other=setup + lasting).install()
+    created = {name: stage.read(ref(f"{rbac}/v1", "RoleBinding", name, database.space)) for name in ("setup", "lasting")}
+    database.set_port("6432")
+    stage.gone(created["setup"])
+    assert stage.read(created["lasting"]) == created["lasting"]
 
 
 @pytest.mark.essential
@@ -139,8 +168,11 @@ def test_lookup_finds_nothing_but_the_instances_own_content(stage: TemplateStage
 
 
 @KINDS
-def test_a_restore_keeps_a_password_that_lookup_prefers_to_the_values(stage: TemplateStage, publish: Publish, kind: str) -> None:
-    database = publish(kind, SECRET.replace("randAlphaNum 24", 'print "initial-" .Values.port')).install()
+@pytest.mark.parametrize("secret", [SECRET, unless_found(WITHOUT_LOOKUP)], ids=["key", "object"])
+def test_a_restore_keeps_a_password_that_lookup_prefers_to_the_values(
+    stage: TemplateStage, publish: Publish, kind: str, secret: str
+) -> None:
+    database = publish(kind, secret.replace("randAlphaNum 24", 'print "initial-" .Values.port')).install()
     database.set_port("6432")
     saved = velero.back_up(stage.api, database.secret, database.settings, database.instance)
     for manifest in reversed(saved):
@@ -201,11 +233,14 @@ def test_an_api_that_the_chart_does_not_use_changes_nothing(stage: TemplateStage
 
 def test_a_crd_that_is_rendered_only_while_it_is_missing_is_not_pruned(stage: TemplateStage, publish: Publish) -> None:
     crd = widgets.definition(stage, widgets.version())
-    database = publish("v2", other=if_widgets(stage, yaml.safe_dump(crd), "not")).install()
+    database = publish("v2", "", if_widgets(stage, f"{yaml.safe_dump(crd)}---{WITHOUT_LOOKUP}", "not")).install()
+    before = database.values()
     widgets.served(stage, crd)
     widget = stage.create(widgets.widget(stage, "data", {}, database.space))
     database.restart()
     database.set_port("6432")
     assert "deletionTimestamp" not in stage.read(crd)["metadata"]
     assert stage.read(widget) == widget
+    assert database.values() == before
+    assert not database.warning()
     stage.delete(database.instance)

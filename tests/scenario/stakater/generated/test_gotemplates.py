@@ -1,10 +1,14 @@
 """The generated values of a Go template stay until an edit or a rotation."""
 
 from hashlib import sha256
+from typing import Any
 
 import pytest
 
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
+from apis.problems import Forbidden
+from apis.stakater.marks import INSTANCE_REF
+from manager.kube.client import ApiCluster
 from manager.stakater.generated.store import sweep_renderings
 from tests.scenario.stakater.generated.database import GOTEMPLATE, Database
 from tests.support.api import eventually, ref
@@ -204,11 +208,46 @@ def test_an_existing_secret_keeps_its_password(stage: TemplateStage, kind: str) 
     database.install().shows(password="from-the-old-release", uri="postgres://app:from-the-old-release@db:5432")
 
 
-def test_an_instance_cannot_copy_a_value_out_of_another_namespace(stage: TemplateStage) -> None:
+@pytest.mark.parametrize("remedy", ["annotate", "delete"])
+def test_a_password_in_another_namespace_is_neither_copied_nor_replaced(stage: TemplateStage, remedy: str) -> None:
+    stage.manager()
     other = stage.create(ref("v1", "Secret", "db", stage.home) | {"stringData": {"password": "of-another-tenant"}})
-    grab = f"---\napiVersion: v1\nkind: Secret\nmetadata: {{name: db, namespace: {other['metadata']['namespace']}}}\n"
-    database = installed(stage, "v2", GOTEMPLATE + grab + 'stringData: {password: "{{ $password }}"}')
-    assert "of-another-tenant" not in str(database.content())
+    second = f"---\napiVersion: v1\nkind: Secret\nmetadata: {{name: db, namespace: {stage.home}}}\n"
+    database = Database(stage, "v2", GOTEMPLATE + second + 'stringData: {password: "{{ randAlphaNum 24 }}"}').create()
+    stage.phase(database.instance, "Failed")
+    message = database.warning("Ready")
+    assert stage.read(other) == other
+    assert "of-another-tenant" not in str(stage.read(database.instance))
+
+    owner = f"{database.space}/{database.instance['metadata']['name']}"
+    assert f"{INSTANCE_REF}={owner}" in message
+    if remedy == "annotate":
+        stage.api.merge_patch(other, {"metadata": {"annotations": {INSTANCE_REF: owner}}}).expect(200)
+    else:
+        stage.api.delete(other).expect(200)
+    stage.ready(database.instance)
+    assert (stage.read(other)["data"] == other["data"]) == (remedy == "annotate")
+
+
+def test_a_secret_that_the_service_account_may_not_read_is_not_overwritten(stage: TemplateStage) -> None:
+    class WithoutGet:
+        def __init__(self, inner: ApiCluster) -> None:
+            self._inner = inner
+
+        def __getattr__(self, name: str) -> Any:
+            return getattr(self._inner, name)
+
+        async def get(self, resource: Any, namespace: str, name: str, **options: Any) -> Any:
+            if resource.kind == "Secret" and options.get("actor"):
+                raise Forbidden("the ServiceAccount may not get secrets")
+            return await self._inner.get(resource, namespace, name, **options)
+
+    stage.wrapped_manager(WithoutGet)
+    database = Database(stage, "v2")
+    stage.create(database.secret | {"stringData": {"password": "restored"}})
+    stage.phase(database.create().instance, "Failed")
+    assert "may not get secrets" in database.warning("Ready")
+    assert database.values() == {"password": "restored"}
 
 
 def test_a_namespace_gets_its_own_password_and_gets_it_again_after_it_was_deselected(stage: TemplateStage) -> None:
