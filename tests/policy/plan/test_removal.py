@@ -18,7 +18,7 @@ from policy.plan.departure import departures
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.orphaning import guess
-from policy.plan.removal import Claim, Facts, judge
+from policy.plan.removal import Claim, Facts, judge, may_recreate
 from policy.record_index import RecordIndex
 from policy.ssa.agreement import differences, disputed
 from tests.policy.test_tenancy import WORLD, intent
@@ -216,3 +216,12 @@ def test_new_object_fits_the_quota_if_the_old_one_frees_enough(old, name, amount
 def test_a_stateful_set_keeps_its_claims_unless_it_deletes_them(policy):
     spec = {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": policy}}
     assert keeps_claims({"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": spec}) == (policy == "Retain")
+
+
+@pytest.mark.parametrize("recorded", Deletion)
+@pytest.mark.parametrize("desired", Deletion)
+def test_a_target_with_a_desired_or_recorded_orphan_is_not_recreated(desired, recorded):
+    target = replace(MAP, policy=replace(MAP.policy, deletion=desired, recreate=True))
+    before = record(MAP, policy=replace(MAP.policy, deletion=recorded))
+    owner = replace(OWNER, title="GlobalTenantResource//baseline")
+    assert may_recreate(decide(item(target, live(hold()), before), owner), owner) == (Deletion.ORPHAN not in (desired, recorded))
