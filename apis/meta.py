@@ -10,6 +10,9 @@ from apis.values import value_class
 Manifest: TypeAlias = dict[str, Any]
 """A Kubernetes object as plain JSON."""
 
+RBAC = "rbac.authorization.k8s.io"
+"""The API group of roles and bindings."""
+
 GROUP = "copyhold.dev"
 
 # Copyhold's labels and annotations on a target (docs/reference/labels.md).

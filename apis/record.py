@@ -11,6 +11,9 @@ from apis.values import value_class
 SHARED = "*"
 """The unit of a target that several units render. Only a reconcile of all of them shows whether it is still desired."""
 
+MESSAGE_LIMIT = 1024
+"""The maximum length of a target's message."""
+
 
 class Change(NamedTuple):
     """An unfinished change of a target: its new manifest is not Ready, or it is withdrawn and not pruned yet."""

@@ -11,13 +11,13 @@ from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
-from manager.progress import advanced
+from manager.common.progress import advanced
 from manager.reconcile.context import Observer
 from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics, Share, kind_word
-from policy.plan.progress import Phase, Progress
+from policy.rollout.progress import Phase, Progress
 
 log = structlog.get_logger("copyhold")
 

@@ -35,6 +35,7 @@ from manager.app.restores import GuardedClient, RestoreGuard
 from manager.app.settings import Settings
 from manager.app.startup import Startup
 from manager.app.wiring import WiredController
+from manager.common.progress import ended
 from manager.controller.controller import TENANT_WORKERS, Controller, Options
 from manager.controller.informers import NOT_STARTED
 from manager.election.elector import Elector as Holder
@@ -48,7 +49,6 @@ from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
-from manager.progress import ended
 from manager.render.coercion import Schemas
 from manager.render.helm.binary import HelmLimits
 from manager.render.helm.charts import Charts

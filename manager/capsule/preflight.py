@@ -10,6 +10,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
 from manager.admission.evaluate import REVIEWS
+from manager.common.pacing import gathered
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
 from manager.dryrun.overlay import Overlay
@@ -17,7 +18,6 @@ from manager.dryrun.preview import DryRun, Preview
 from manager.inspect.plan import Planner, plan
 from manager.inspect.plan_report import PlannedTarget, PlanReport
 from manager.kube.client import ApiCluster
-from manager.pacing import gathered
 from manager.reconcile.live import resource_of
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer

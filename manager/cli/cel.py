@@ -16,9 +16,9 @@ import click
 
 from apis.problems import Invalid
 from manager.cli.common import plain
+from manager.common.yaml_writer import compact_yaml
 from manager.dryrun.files import STDIN, decode, parse_one, read_text
 from manager.dryrun.files import name_of as file_name
-from manager.yaml_writer import compact_yaml
 from policy import cel
 from policy.cel import types
 from policy.cel.times import Duration, Timestamp, from_datetime, parse_duration, parse_timestamp

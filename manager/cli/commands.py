@@ -111,7 +111,7 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
     """
     from apis.crd import crd
     from apis.kind import EVERY, kinds
-    from manager.yaml_writer import compact_yaml
+    from manager.common.yaml_writer import compact_yaml
 
     known = {kind.group for kind in kinds(EVERY)}
     unknown = sorted(set(groups) - known)

@@ -53,8 +53,8 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       1  an error, or the object or the field does not exist and is not rendered
       2  wrong usage
     """
+    from manager.common.yaml_writer import compact_yaml
     from manager.inspect.explain import explain as ask
-    from manager.yaml_writer import compact_yaml
 
     async def work() -> Explanation:
         with Progress() as progress:

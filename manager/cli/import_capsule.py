@@ -137,7 +137,7 @@ def _warn(message: str) -> None:
 
 async def _convert(options: _Options, renderer: Renderer) -> int:
     from manager.capsule.documents import import_all
-    from manager.yaml_writer import to_yaml
+    from manager.common.yaml_writer import to_yaml
 
     found, served = await _read(options)
     result = await import_all(found, options.service_account, renderer, served)

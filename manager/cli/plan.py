@@ -309,7 +309,7 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
 
 
 def _print(document: dict[str, Any], output: str) -> None:
-    from manager.yaml_writer import compact_yaml
+    from manager.common.yaml_writer import compact_yaml
 
     if output == "json":
         click.echo(json.dumps(document, indent=2, ensure_ascii=False))

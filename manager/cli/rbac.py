@@ -48,7 +48,7 @@ def rbac(names: tuple[str, ...], **given: Any) -> int:
       1  an error
       2  wrong usage
     """
-    from manager.yaml_writer import to_yaml
+    from manager.common.yaml_writer import to_yaml
 
     sources = PlanSources(**given)
     if not (names or sources.paths):

@@ -39,8 +39,8 @@ def render(output: str, show_secrets: bool, names: tuple[str, ...], **given: Any
       1  an error, or there is nothing to render for
       2  wrong usage
     """
+    from manager.common.yaml_writer import to_yaml
     from manager.inspect import rendered
-    from manager.yaml_writer import to_yaml
 
     sources = PlanSources(render_only=True, **given)
     reports = plan_with_progress(sources, names)

@@ -99,7 +99,7 @@ def promote(
     """
     from manager.cli.rollout_status import find_parent
     from manager.cli.rollout_steer import caught_up, perform
-    from policy.plan import steering
+    from policy.rollout import steering
 
     async def work() -> int:
         async with connect(kubeconfig, context, allow_as=True) as cluster:
@@ -135,7 +135,7 @@ def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, con
     """
     from manager.cli.rollout_status import find_parent
     from manager.cli.rollout_steer import perform
-    from policy.plan import steering
+    from policy.rollout import steering
 
     async def work() -> int:
         async with connect(kubeconfig, context, allow_as=True) as cluster:
@@ -171,7 +171,7 @@ def resume(name: str, namespace: str, timeout: float, kubeconfig: str | None, co
     """
     from manager.cli.rollout_status import find_parent
     from manager.cli.rollout_steer import caught_up, perform
-    from policy.plan import steering
+    from policy.rollout import steering
 
     async def work() -> int:
         async with connect(kubeconfig, context, allow_as=True) as cluster:

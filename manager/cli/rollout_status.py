@@ -17,9 +17,9 @@ from manager.cli.common import plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
-from policy.plan.progress import Phase, Progress
-from policy.plan.rollout_messages import stage_name, user_step
-from policy.plan.steering import is_current
+from policy.rollout.messages import stage_name, user_step
+from policy.rollout.progress import Phase, Progress
+from policy.rollout.steering import is_current
 
 BAR = 20
 """The width of the progress bar, in characters."""

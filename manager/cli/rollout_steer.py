@@ -12,8 +12,8 @@ from apis.problems import Gone, Rejected, Stale, Unavailable
 from manager.cli.common import MANAGER, plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
-from policy.plan.progress import Progress
-from policy.plan.steering import Action, command, is_current, promotion_result
+from policy.rollout.progress import Progress
+from policy.rollout.steering import Action, command, is_current, promotion_result
 
 
 async def caught_up(cluster: ApiCluster, parent: Parent, seconds: float) -> Parent:

@@ -17,6 +17,8 @@ from apis.intent import Family
 from apis.kind import NATIVE, Kind, Parent
 from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
+from manager.common.pacing import paced
+from manager.common.progress import Progress, ended
 from manager.controller.cache import Cache, is_ready
 from manager.controller.informers import Informers
 from manager.controller.queue import Queue, Work
@@ -24,8 +26,6 @@ from manager.controller.scheduler import ReplicaScheduler, kinds_of
 from manager.controller.triggers import Listeners, Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
-from manager.pacing import paced
-from manager.progress import Progress, ended
 from manager.reconcile.apply import patch_finalizer, retry_delay
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
 from manager.reconcile.finalize import prune_unguarded

@@ -9,8 +9,8 @@ from apis.kind import EVERY, parents
 from apis.meta import ACCOUNT_PREFIX, Key
 from apis.problems import Blocked, Problem, Stale
 from apis.reasons import Reason
+from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.pacing import paced
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import sweep as sweep_shards
 from policy.plan.restore import was_restored

@@ -30,6 +30,7 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older, split_api_version
 from apis.problems import Gone, Problem
+from manager.common.progress import ended
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, cached_namespace, relevant_fields, resource_of
 from manager.controller.source_watches import SourceWatches
@@ -38,7 +39,6 @@ from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, SERVICE_ACCOUNTS
 from manager.kube.watch import Outage, Replace, WatchState, follow, places_of
-from manager.progress import ended
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source

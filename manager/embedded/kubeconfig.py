@@ -9,7 +9,7 @@ import yaml
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.yaml_writer import to_yaml
+from manager.common.yaml_writer import to_yaml
 
 NAME = "copyhold"
 """The name of the cluster, user and context. It identifies the files that Copyhold wrote."""

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from apis.meta import Manifest
-from manager.yaml_writer import compact_yaml
+from manager.common.yaml_writer import compact_yaml
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import paths
 

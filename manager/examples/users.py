@@ -2,9 +2,8 @@
 
 from collections.abc import Iterable
 
-from apis.meta import Manifest, Ref
+from apis.meta import RBAC, Manifest, Ref
 from manager.examples.script import Script
-from policy.permits.grants import RBAC
 from policy.permits.roles import BINDINGS, Binding
 
 

@@ -39,9 +39,9 @@ from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
-from policy.plan.progress import Progress, Requests
-from policy.plan.revision import begin
 from policy.record_index import indexed
+from policy.rollout.progress import Progress, Requests
+from policy.rollout.revision import begin
 from policy.stakater.v1deletion import leave
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 
 from apis.kind import Parent
 from manager.inspect.plan_report import PlannedWave
-from policy.plan.progress import EVERY_STAGE, Phase, Progress, Requests
-from policy.plan.steering import command
-from policy.plan.waves import Fleet
+from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests
+from policy.rollout.steering import command
+from policy.rollout.waves import Fleet
 
 
 def planned_waves(progress: Progress, fleet: Fleet) -> Iterator[PlannedWave]:

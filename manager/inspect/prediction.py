@@ -9,8 +9,8 @@ from apis.meta import Key
 from apis.problems import Conflict
 from apis.reasons import Reason
 from apis.record import Record
+from manager.common.pacing import gathered
 from manager.inspect.plan_report import PlannedTarget
-from manager.pacing import gathered
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext

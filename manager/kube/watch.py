@@ -24,8 +24,8 @@ from typing import Any, NoReturn
 
 from apis.meta import Manifest, older
 from apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
+from manager.common.pacing import paced
 from manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
-from manager.pacing import paced
 from manager.transport.connections import Interrupted
 from policy.kube.history import continues, mark_of, marks_of, place_of, rewound
 

@@ -17,10 +17,10 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Expired, Gone, Invalid
 from apis.record import Record
+from manager.common.pacing import gathered
 from manager.kube.addressing import collection_path
 from manager.kube.interfaces import Actor
 from manager.library.cluster import OwnerCluster
-from manager.pacing import gathered
 from manager.reconcile.live import read_metadata, resource_of
 from policy.plan.deletion import ORPHANING
 from policy.ssa.references import has_lost_reference, refers_to

@@ -15,8 +15,8 @@ from apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import STRICT
+from manager.common.pacing import paced
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
-from manager.pacing import paced
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
 from manager.reconcile.health import HealthChecks

@@ -10,8 +10,8 @@ from apis.meta import Key, Ref
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
+from manager.common.pacing import paced
 from manager.kube.interfaces import ClusterReader, Resource
-from manager.pacing import paced
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs

@@ -13,8 +13,8 @@ from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, 
 from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
+from manager.common.pacing import paced
 from manager.kube.interfaces import Cluster
-from manager.pacing import paced
 from manager.reconcile.denials import Denials
 from manager.reconcile.live import read_metadata
 from manager.reconcile.ssa import (

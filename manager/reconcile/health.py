@@ -9,7 +9,7 @@ from apis.meta import Key, Manifest, older
 from apis.problems import Forbidden, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
-from manager.pacing import gathered
+from manager.common.pacing import gathered
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.denials import Denials
 from manager.reconcile.executor import Outcome
@@ -17,9 +17,9 @@ from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.ssa import actor_for
 from manager.reconcile.state import Checked, ParentState
+from policy.health.rules import UNCHECKED, Health, judge, needs_check, predates_apply, with_health
 from policy.plan.apply_condition import uses_now
 from policy.plan.decide import Owner
-from policy.plan.health import UNCHECKED, Health, judge, needs_check, predates_apply, with_health
 
 POLL_PERIOD = 30.0
 """Seconds between two reads of unhealthy targets whose kind the controller may not watch."""

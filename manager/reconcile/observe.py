@@ -11,8 +11,8 @@ from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
-from manager.pacing import gathered, paced
 from manager.reconcile.desired import Rendering
 from manager.reconcile.live import LiveReader, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest

@@ -8,7 +8,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Invalid
 from apis.record import Record
-from manager.pacing import paced
+from manager.common.pacing import paced
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import sample
 from policy.plan.departure import departures

@@ -13,8 +13,8 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
 from apis.reasons import Reason
+from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
-from manager.pacing import gathered, paced
 from manager.reconcile.live import current_resource, resource_of
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import Sample, sample, unit_for

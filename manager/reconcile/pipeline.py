@@ -15,7 +15,7 @@ from apis.meta import Key
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED
-from manager.pacing import paced
+from manager.common.pacing import paced
 from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import Strategy

@@ -9,8 +9,8 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Invalid, Problem
 from apis.record import Record
+from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Resource
-from manager.pacing import paced
 from manager.reconcile.desired import render
 from manager.reconcile.live import resource_of
 from manager.reconcile.observe import observe_records, observe_targets

@@ -20,12 +20,12 @@ from policy.kube.timestamps import parse_time
 from policy.plan.batching import batch_size
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
-from policy.plan.progress import Phase, Progress, Requests, WaitingFor
 from policy.plan.restore import is_restored
-from policy.plan.revision import begin, is_deferred, is_starving
-from policy.plan.rollout import Evidence, advance, next_check, passes
-from policy.plan.rollout_messages import events, wave_event
-from policy.plan.rollout_targets import Waiting, counts, group_of, pending_record, unready_units
+from policy.rollout.advance import Evidence, advance, next_check, passes
+from policy.rollout.messages import events, wave_event
+from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
+from policy.rollout.revision import begin, is_deferred, is_starving
+from policy.rollout.targets import Waiting, counts, group_of, pending_record, unready_units
 from policy.tenancy import select
 
 SOON = 1.0

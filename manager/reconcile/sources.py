@@ -10,8 +10,8 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
+from manager.common.pacing import gathered
 from manager.kube.interfaces import Actor, ClusterReader, Resource
-from manager.pacing import gathered
 from manager.reconcile.denials import Denials
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer

@@ -19,14 +19,14 @@ from manager.reconcile.planner import Proposal
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
 from manager.reconcile.survey import Survey
+from policy.health.rules import Health
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
-from policy.plan.health import Health
 from policy.plan.hints import Finding, ScopeHints
 from policy.plan.order import Plan
-from policy.plan.progress import Progress
 from policy.plan.prune_budget import WINDOW, Pruned
 from policy.record_index import RecordIndex, indexed
+from policy.rollout.progress import Progress
 
 WHOLE = "*"
 """The unit name that means all units of a parent."""

@@ -9,20 +9,19 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import AUTHOR, Reason
-from apis.record import SHARED, Record
+from apis.record import MESSAGE_LIMIT, SHARED, Record
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
+from policy.health.rules import is_awaited
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
 from policy.plan.confirmations import delays
 from policy.plan.failures import counted, located, render_failures, some, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
-from policy.plan.health import is_awaited
-from policy.plan.progress import Phase, Progress
 from policy.plan.prune_budget import Pruned
-from policy.plan.records import MESSAGE_LIMIT
-from policy.plan.rollout_messages import halt_remedy, missing_targets, next_step, position, user_step
 from policy.record_index import indexed
+from policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
+from policy.rollout.progress import Phase, Progress
 from policy.ssa.payload import digest_of
 
 MAX_LISTED_FAILURES = 3

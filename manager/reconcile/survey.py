@@ -9,9 +9,9 @@ from apis.problems import Problem
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source
 from manager.render.documents import visible
-from policy.plan.findings import Findings, Planned
-from policy.plan.rollout_targets import group_of
 from policy.record_index import RecordIndex
+from policy.rollout.findings import Findings, Planned
+from policy.rollout.targets import group_of
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
 

@@ -19,7 +19,7 @@ import orjson
 
 from apis.problems import Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager import processes
+from manager.common import processes
 from manager.render import wire
 from manager.render.gosyntax import CONVERTER
 from manager.render.nullable import is_nullable, null_paths, nullable_tree

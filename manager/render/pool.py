@@ -21,7 +21,7 @@ from apis.intent import Engine, Group, Query
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager.progress import rendering
+from manager.common.progress import rendering
 from manager.render import wire
 from manager.render.copies import Copier, blank_copy
 from manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob

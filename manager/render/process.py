@@ -9,7 +9,7 @@ from typing import Any
 
 import orjson
 
-from manager import processes
+from manager.common import processes
 from manager.render import wire
 
 LIBRARIES = ("jinja2", "markupsafe", "orjson", "yaml", "re2", "tzdata", "cryptography", "_cffi_backend", "bcrypt")

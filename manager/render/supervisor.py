@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from time import monotonic, process_time
 
-from manager.confine import resident_memory
+from manager.common.confine import resident_memory
 from manager.render import wire
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import Exceeded

@@ -29,7 +29,7 @@ import orjson
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.confine import allow_cpu, confine_self, resident_memory
+from manager.common.confine import allow_cpu, confine_self, resident_memory
 from manager.render import substitute as substitution
 from manager.render import wire
 from manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job

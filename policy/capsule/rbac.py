@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping
 
 from apis.intent import Group, Identity
 from apis.kind import Parent
-from apis.meta import Manifest, Ref, text_at
+from apis.meta import RBAC, Manifest, Ref, text_at
 from policy.capsule.convert import Conversion
 from policy.capsule.hand_over import status_account
 from policy.rbac.needs import read_kinds, written_kinds
-from policy.rbac.permissions import BINDINGS, RBAC, READ, ROLES, WRITE, GroupKind, binding, rbac_object
+from policy.rbac.permissions import BINDINGS, READ, ROLES, WRITE, GroupKind, binding, rbac_object
 from policy.ssa.predecessor import listed_targets
 
 

@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
-from apis.meta import Manifest, Ref
+from apis.meta import RBAC, Manifest, Ref
 from policy.kube.canonical import canonical
-from policy.permits.grants import LISTS, RBAC
+from policy.permits.grants import LISTS
 from policy.permits.risks import Risk, risks_of, worst_first
 from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey
 

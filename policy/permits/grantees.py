@@ -3,8 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
-from apis.meta import Manifest, Ref
-from policy.permits.grants import RBAC
+from apis.meta import RBAC, Manifest, Ref
 from policy.permits.roles import BINDINGS, Binding, subject
 
 

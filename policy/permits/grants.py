@@ -10,14 +10,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import product
 from typing import Any, Final
 
-from apis.meta import Manifest
+from apis.meta import RBAC, Manifest
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, member
 from policy.cel.types import BOOL, DYN, STRING, list_of, map_of
 from policy.kube.canonical import canonical
 
-RBAC: Final = "rbac.authorization.k8s.io"
 ALL: Final = "*"
 ANYBODY: Final = "*"
 """The subject of a grant whose recipients are unknown."""

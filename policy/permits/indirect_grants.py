@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Final
 
-from apis.meta import GROUP, Manifest, Ref
-from policy.permits.grants import ANYBODY, RBAC, unresolved
+from apis.meta import GROUP, RBAC, Manifest, Ref
+from policy.permits.grants import ANYBODY, unresolved
 from policy.permits.roles import BINDINGS, ROLES, account
 
 _TEMPLATE: Final = ("spec", "template", "spec")

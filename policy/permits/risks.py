@@ -4,8 +4,8 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from apis.meta import GROUP
-from policy.permits.grants import ALL, RBAC, amounts_to_all, overlaps
+from apis.meta import GROUP, RBAC
+from policy.permits.grants import ALL, amounts_to_all, overlaps
 from policy.permits.indirect_grants import WORKLOADS
 
 

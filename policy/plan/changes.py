@@ -12,9 +12,9 @@ from apis.intent import Deletion
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Change, Record
+from policy.health.rules import needs_check
 from policy.kube.contents import is_stateless
 from policy.plan.decide import PRUNES, Decision
-from policy.plan.health import needs_check
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 from policy.ssa.payload import Desired

@@ -17,14 +17,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from apis.meta import Key, Manifest
+from apis.meta import RBAC, Key, Manifest
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import STORAGE_KINDS
 from policy.kube.timestamps import parse_time
 from policy.kube.velero import RESTORE_LABEL
 from policy.plan.decide import Decision, Item, Verb
-from policy.plan.order import RBAC
 from policy.ssa.permit_marks import PermitMarks
 
 UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"

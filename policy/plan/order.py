@@ -3,14 +3,12 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from apis.meta import Key, Manifest
+from apis.meta import RBAC, Key, Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.ssa.payload import Desired, digest_of, merge, stands
-
-RBAC = "rbac.authorization.k8s.io"
 
 # Kinds that others depend on are applied first. The order within a rank does not matter.
 RANKS: dict[tuple[str, str], int] = {

@@ -5,15 +5,12 @@ from operator import attrgetter
 
 from apis.problems import Conflict, Forbidden, Invalid, Problem, Stale
 from apis.reasons import KEPT, Reason
-from apis.record import Record
+from apis.record import MESSAGE_LIMIT, Record
 from policy.kube.conditions import cut
 from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
 from policy.plan.remedies import field_taken
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
-
-MESSAGE_LIMIT = 1024
-"""The maximum length of a target's message."""
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 

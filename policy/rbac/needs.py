@@ -11,10 +11,10 @@ from typing import Any, NamedTuple
 
 from apis.intent import Creation, Deletion, Family, Group, Policy, Query
 from apis.kind import find
-from apis.meta import Manifest, split_api_version, text_at
+from apis.meta import RBAC, Manifest, split_api_version, text_at
 from apis.record import Record
 from policy.plan.failures import some
-from policy.rbac.permissions import BINDINGS, RBAC, ROLES, WRITE, GroupKind, Permission
+from policy.rbac.permissions import BINDINGS, ROLES, WRITE, GroupKind, Permission
 from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
 from policy.tenancy import fixed_names
 

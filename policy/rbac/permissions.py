@@ -5,9 +5,8 @@ from itertools import product
 from typing import NamedTuple
 
 from apis.intent import Identity
-from apis.meta import GROUP, Manifest
+from apis.meta import GROUP, RBAC, Manifest
 
-RBAC = "rbac.authorization.k8s.io"
 READ = ("get", "list")
 WRITE = ("get", "create", "patch", "delete")
 

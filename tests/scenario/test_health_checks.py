@@ -121,7 +121,7 @@ async def test_a_bug_fails_the_liveness_probe(place: Place, monkeypatch: pytest.
 
     place.end()
     monkeypatch.setattr(*((Queue, "review") if check == "tasks" else (Controller, "_attempt")), bug)
-    monkeypatch.setattr("manager.progress.STUCK", 0.0 if check == "workers" else 600.0)
+    monkeypatch.setattr("manager.common.progress.STUCK", 0.0 if check == "workers" else 600.0)
     monkeypatch.setattr(assembly, "_tune_garbage_collector", lambda: None)  # it would tune the collector of the test process
     parent = place.parent(place.tenant(), group(config_map("settings")))
     with capture_logs() as lines:

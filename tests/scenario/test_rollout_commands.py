@@ -14,7 +14,7 @@ from manager.cli.commands import main
 from manager.cli.common import connect
 from manager.cli.rollout_status import outcome
 from manager.cli.rollout_steer import caught_up, perform
-from policy.plan.steering import pause, promote
+from policy.rollout.steering import pause, promote
 from tests.support.rollouts import Rollouts, later, version
 from tests.support.timeouts import scaled
 from tests.support.workloads import shows

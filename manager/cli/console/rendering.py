@@ -15,8 +15,8 @@ from apis.problems import Problem
 from manager.cli.console.remedies import for_browser
 from manager.cli.permit.describe import approvers, automatic_and_start
 from manager.cli.permit.prompts import format_value
+from manager.common.yaml_writer import to_yaml
 from manager.permits.status import count_approvals, obstacle, phase_end, span, who
-from manager.yaml_writer import to_yaml
 from policy.kube.timestamps import format_time
 from policy.permits.access import namespaces_of
 from policy.permits.schedule import time_limit

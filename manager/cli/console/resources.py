@@ -15,11 +15,11 @@ from manager.cli.console.page import Page
 from manager.cli.console.viewer import Viewer
 from manager.reconcile.inventory import Inventory
 from policy.inventory import records_of
+from policy.overview.grid import Row, columns_of, matching, rows_of
+from policy.overview.states import State, parent_standing, unit_standings
 from policy.plan.failures import counted, target_causes
-from policy.plan.grid import Row, columns_of, matching, rows_of
-from policy.plan.progress import Requests
-from policy.plan.states import State, parent_standing, unit_standings
-from policy.plan.steering import command
+from policy.rollout.progress import Requests
+from policy.rollout.steering import command
 
 KINDS = {kind.crd_name: kind for kind in parents(EVERY) if not kind.gated}
 COLUMNS = 25

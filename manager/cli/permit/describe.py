@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
+from manager.common.yaml_writer import compact_yaml
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
-from manager.yaml_writer import compact_yaml
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 from policy.permits.schedule import time_limit

@@ -188,7 +188,7 @@ def as_json(document: Manifest, indent: int | None = None) -> str:
 
 def print_document(document: Manifest, output: str) -> None:
     """Print an object as `yaml` or `json`."""
-    from manager.yaml_writer import compact_yaml, to_yaml
+    from manager.common.yaml_writer import compact_yaml, to_yaml
 
     if output == "json":
         click.echo(as_json(document, indent=2))

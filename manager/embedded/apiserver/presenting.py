@@ -16,9 +16,9 @@ from apis.meta import Manifest
 from manager.apimachinery.meta import convert
 from manager.apimachinery.meta.served import Served, TableColumn
 from manager.apimachinery.meta.status import StatusError, not_acceptable
+from manager.common.yaml_writer import compact_yaml
 from manager.embedded.meta.request import JSON
 from manager.embedded.storage.store import Stored
-from manager.yaml_writer import compact_yaml
 
 YAML = "application/yaml"
 OFFERED = (JSON, YAML, "application/vnd.kubernetes.protobuf")

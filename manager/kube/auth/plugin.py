@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Any
 
 from apis.problems import Invalid, Unavailable
-from manager import processes
+from manager.common import processes
 from manager.kube.auth.entry import Entry
 from manager.kube.auth.files import parse
 

@@ -17,7 +17,7 @@ from time import monotonic
 import structlog
 
 from apis.copyhold.resourcepermit import KIND
-from apis.meta import MANAGED, Key, Manifest, Ref
+from apis.meta import MANAGED, RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Problem, Stale
 from apis.record import Record
 from manager.controller.controller import Controller
@@ -38,7 +38,6 @@ from policy.permits.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.left_behind import release_command
 from policy.plan.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
-from policy.plan.order import RBAC
 from policy.plan.succession import grants_access
 from policy.ssa.ownership import Live, observe
 from policy.ssa.permit_marks import PermitMarks, permit_marks

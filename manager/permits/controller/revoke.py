@@ -10,7 +10,7 @@
 
 from dataclasses import replace
 
-from apis.meta import Key, Manifest
+from apis.meta import RBAC, Key, Manifest
 from apis.problems import Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
@@ -24,7 +24,6 @@ from manager.reconcile.ssa import actor_for, proof_for
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.succession import with_successor
 from policy.plan.decide import Item, Owner, decide
-from policy.plan.order import RBAC
 from policy.ssa.ownership import observe
 
 RECHECK_DELAY = 2.0

@@ -11,7 +11,7 @@ from datetime import datetime
 import structlog
 
 from apis.meta import Manifest, Ref
-from manager.pacing import paced
+from manager.common.pacing import paced
 from manager.permits.notifications.known_permits import KnownPermits
 from manager.permits.notifications.outbox import Outbox
 from policy.permits.delivery import Entry

@@ -20,7 +20,7 @@ from datetime import datetime
 
 from apis.intent import Intent
 from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
+from apis.meta import RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.dryrun.preview import DryRun, Preview
@@ -31,7 +31,6 @@ from manager.permits.snapshot.layout import with_targets
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, propose
 from policy.kube.velero import EXCLUDE_LABEL
-from policy.permits.grants import RBAC
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
 from policy.plan.remedies import field_taken

@@ -10,11 +10,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from apis.meta import Manifest, Ref
+from apis.meta import RBAC, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from manager.kube.interfaces import Actor, ClusterReader, Resource
 from policy.permits.bindings import RbacObjects, resolve_bindings, rows
-from policy.permits.grants import ANYBODY, RBAC, sort_grants, unresolved
+from policy.permits.grants import ANYBODY, sort_grants, unresolved
 from policy.permits.indirect_grants import display_name, indirect_grants, needs_live, otherwise
 from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey, laid_over, role_status
 

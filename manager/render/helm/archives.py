@@ -20,7 +20,7 @@ import structlog
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager import processes
+from manager.common import processes
 from manager.render import wire
 from manager.render.helm.chart import ChartRef
 from manager.render.helm.pull.job import MIB, Pulled, PullJob, PullLimits

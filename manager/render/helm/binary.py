@@ -15,8 +15,8 @@ from typing import Final
 
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from manager import processes
-from manager.confine import confine_child
+from manager.common import processes
+from manager.common.confine import confine_child
 from manager.render.helm.api_stub import ApiStub, Lookup
 from manager.render.helm.chart import Release
 from policy.withheld import withhold

@@ -9,7 +9,7 @@ from typing import Final
 import orjson
 
 from apis.problems import Unavailable
-from manager.progress import rendering
+from manager.common.progress import rendering
 from manager.render.helm import binary
 from manager.render.helm.api_stub import Lookup
 from manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable

@@ -13,8 +13,8 @@ from time import monotonic
 from apis.intent import WriteOptions
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
 from apis.record import SHARED
+from manager.common.pacing import gathered
 from manager.kube.capabilities import CapabilityReader
-from manager.pacing import gathered
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import GeneratedValues
 from manager.reconcile.sources import Inputs

@@ -7,8 +7,8 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden
 from apis.reasons import Reason
 from apis.record import Record
+from manager.common.pacing import gathered
 from manager.kube.interfaces import Resource
-from manager.pacing import gathered
 from manager.reconcile.denials import Denials
 from manager.reconcile.live import current_resource, resource_of
 from manager.reconcile.sources import Inputs

@@ -6,7 +6,7 @@ from dataclasses import replace
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.template import SetValue
-from manager.pacing import gathered
+from manager.common.pacing import gathered
 from manager.reconcile.plan_context import PlanContext
 from manager.render.documents import ChartJob, ChartTexts, Document
 from manager.render.helm.api_stub import Lookup

@@ -5,7 +5,7 @@ from datetime import datetime
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.pacing import gathered
+from manager.common.pacing import gathered
 from manager.render.documents import Document, GoJob, SubstitutionJob
 from manager.render.output import RenderedText
 from manager.render.pool import Renderer

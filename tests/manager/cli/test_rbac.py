@@ -10,14 +10,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.intent import Engine, Group
-from apis.meta import Manifest, Ref
+from apis.meta import RBAC, Manifest, Ref
 from apis.record import Record
 from manager.cli.commands import main
 from manager.dryrun.files import parse
 from manager.dryrun.template_outline import outlined
 from policy.inventory import status_items
 from policy.rbac.needs import Outline, ResourceName, needs, written_kinds
-from policy.rbac.permissions import RBAC, WATCHED
+from policy.rbac.permissions import WATCHED
 from tests.support.api import ref
 from tests.support.printed_rbac import printed_rbac
 

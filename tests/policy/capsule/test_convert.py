@@ -6,12 +6,12 @@ import pytest
 
 from apis.intent import Identity
 from apis.kind import Parent
+from apis.meta import RBAC
 from apis.problems import Invalid
 from policy.capsule.convert import Conversion, convert
 from policy.capsule.hand_over import BEFORE, as_written, prepared, prunes, unrendered_fields
 from policy.capsule.model import KINDS
 from policy.capsule.rbac import needed_verbs, permissions
-from policy.rbac.permissions import RBAC
 from policy.ssa.predecessor import listed_targets, manager_prefix
 from tests.support.api import Manifest, ref
 from tests.support.replications import replication

@@ -2,9 +2,9 @@
 
 import pytest
 
-from apis.meta import Manifest
+from apis.meta import RBAC, Manifest
 from policy.permits.access import access_of, namespaces_of
-from policy.permits.grants import ANYBODY, RBAC, unresolved
+from policy.permits.grants import ANYBODY, unresolved
 
 RULES = {"view": ["pods", "services"], "edit": ["pods", "secrets"]}
 

@@ -7,11 +7,10 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Manifest
+from apis.meta import RBAC, Manifest
 from policy.permits import manager_steps
 from policy.permits.chat import chat_lines, is_news
 from policy.permits.chat_grants import SHOWN_GRANTS
-from policy.permits.grants import RBAC
 from policy.permits.notification import Notification
 from policy.permits.risks import Risk
 from policy.permits.slack import slack_message

@@ -2,7 +2,8 @@
 
 import pytest
 
-from policy.permits.grants import RBAC, unresolved
+from apis.meta import RBAC
+from policy.permits.grants import unresolved
 from policy.permits.risks import Risk, risks_of, worst_first
 
 

@@ -8,8 +8,8 @@ from apis.intent import Deletion, Group, Policy
 from apis.meta import Ref
 from apis.record import Record
 from policy.inventory import decode, encode
-from policy.plan import findings
 from policy.plan.expiry import has_ended, seconds_left, with_ends
+from policy.rollout import findings
 
 NOW = datetime(2030, 1, 1, 12, tzinfo=UTC)
 EARLIER, AT, LATER = "2030-01-01T11:00:00Z", "2030-01-01T12:00:00Z", "2030-01-01T12:00:00.500000Z"

@@ -6,11 +6,10 @@ from datetime import UTC, datetime
 import pytest
 
 from apis.intent import Deletion
-from apis.meta import Key, Manifest
+from apis.meta import RBAC, Key, Manifest
 from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
 from policy.plan.decide import Item, Verb
 from policy.plan.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
-from policy.plan.order import RBAC
 from policy.ssa.ownership import Holding, Live, orphan_patch
 from policy.ssa.payload import payload
 from policy.ssa.permit_marks import PermitMarks, permit_marks

@@ -10,10 +10,10 @@ from hypothesis import strategies as st
 from apis.intent import Creation, Deletion
 from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
-from apis.record import Record
+from apis.record import MESSAGE_LIMIT, Record
 from policy.plan.decide import Decision, Item, Verb, conflict_basis, decide
 from policy.plan.order import held_back
-from policy.plan.records import MESSAGE_LIMIT, announce, first_record, joined_record, settle
+from policy.plan.records import announce, first_record, joined_record, settle
 from tests.support.build import OWNER, hold, item, live, policy, record, want
 
 WANT = want()

@@ -8,7 +8,7 @@ from dataclasses import asdict
 from hashlib import sha256
 from typing import Any
 
-from manager.confine import confine_self
+from manager.common.confine import confine_self
 from manager.render.helm.pull import registry, repository
 from manager.render.helm.pull.archive import leaves
 from manager.render.helm.pull.errors import InvalidChart, PullError

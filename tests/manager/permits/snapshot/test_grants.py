@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Grant, RoleSeen
 from apis.intent import Identity
-from apis.meta import Manifest
+from apis.meta import RBAC, Manifest
 from apis.problems import Unavailable
 from manager.cli.permit.grants import line, lines
 from manager.dryrun.folder import Folder, Found
@@ -24,7 +24,7 @@ from manager.permits.snapshot import grants as snapshot_grants
 from manager.permits.snapshot.grants import resolve
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint
-from policy.permits.grants import RBAC, allows
+from policy.permits.grants import allows
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 

@@ -10,11 +10,11 @@ from apis.record import SHARED, Change, Record
 from policy.kube.contents import grants_access
 from policy.plan.changes import withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
-from policy.plan.progress import Progress
 from policy.plan.prune_budget import is_blocked
 from policy.plan.records import first_record
-from policy.plan.rollout import Unready
 from policy.record_index import RecordIndex
+from policy.rollout.advance import Unready
+from policy.rollout.progress import Progress
 
 _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
 

@@ -2,10 +2,10 @@
 
 from dataclasses import dataclass, replace
 
-from policy.plan.halt import Rendered
-from policy.plan.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
-from policy.plan.rollout import counted, may_start, next_wave, within
-from policy.plan.waves import Fleet, Units
+from policy.rollout.advance import counted, may_start, next_wave, within
+from policy.rollout.halt import Rendered
+from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.rollout.waves import Fleet, Units
 
 MAX_RESTARTS = 2
 """The number of consecutive restarts that sources may cause. A later version then waits until an overdue wave is applied."""

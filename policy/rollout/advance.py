@@ -11,8 +11,8 @@ from enum import IntEnum
 
 from apis.intent import Rollout
 from apis.record import SHARED
-from policy.plan.progress import EVERY_STAGE, UNIT_LISTS, Phase, Progress, Requests, WaitingFor
-from policy.plan.waves import Fleet
+from policy.rollout.progress import EVERY_STAGE, UNIT_LISTS, Phase, Progress, Requests, WaitingFor
+from policy.rollout.waves import Fleet
 
 SETTLE = 15.0
 """Seconds after an apply for which a wave waits for a new status. Many controllers write none if nothing has changed."""

@@ -9,7 +9,7 @@ from apis.meta import CONFIRM_PRUNE, Manifest
 from apis.reasons import AUTHOR, Reason
 from apis.record import Record
 from policy.kube.conditions import ready_of
-from policy.plan.progress import Progress
+from policy.rollout.progress import Progress
 
 
 class State(IntEnum):

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from apis.meta import Key
 from apis.reasons import Reason
-from policy.plan.health import HEALTHY, UNJUDGED, judge, predates_apply
+from policy.health.rules import HEALTHY, UNJUDGED, judge, predates_apply
 
 OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY
 WIDGET = Key("example.com", "Widget", "shop", "web")

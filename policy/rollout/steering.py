@@ -10,7 +10,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from policy.kube.conditions import ready_of
 from policy.plan.failures import counted, some
-from policy.plan.progress import Phase, Progress, Requests, WaitingFor
+from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 
 _NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.ROLLOUT_HALTED)
 _UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"

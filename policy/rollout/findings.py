@@ -10,15 +10,15 @@ from apis.intent import Engine, Group, Intent, Pace, Policy, Rollout
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from policy.health.rules import needs_check
 from policy.plan.decide import Decision
-from policy.plan.halt import Failure, Rendered, Target, halt_of
-from policy.plan.health import needs_check
 from policy.plan.order import Plan
-from policy.plan.progress import Phase, Progress
-from policy.plan.revision import Revision
-from policy.plan.rollout_targets import counts, group_of, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
-from policy.plan.waves import Fleet
 from policy.record_index import RecordIndex
+from policy.rollout.halt import Failure, Rendered, Target, halt_of
+from policy.rollout.progress import Phase, Progress
+from policy.rollout.revision import Revision
+from policy.rollout.targets import counts, group_of, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
+from policy.rollout.waves import Fleet
 from policy.ssa.payload import digest_of
 
 

@@ -9,8 +9,8 @@ import yaml
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from manager.common.yaml_writer import compact_yaml, template_yaml, to_yaml
 from manager.render.text import document
-from manager.yaml_writer import compact_yaml, template_yaml, to_yaml
 
 WORDS = [
     *(

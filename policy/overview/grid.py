@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from apis.record import SHARED, Record
-from policy.plan.states import Standing, State, assess
+from policy.overview.states import Standing, State, assess
 
 
 class Column(NamedTuple):

@@ -8,10 +8,10 @@ import pytest
 from apis.intent import Stage
 from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
 from apis.record import SHARED
-from policy.plan.progress import Phase, Progress, Requests
-from policy.plan.rollout import SETTLE, Evidence, Unready, advance, next_check
-from policy.plan.waves import Fleet
-from tests.policy.plan.rollout_world import CANARY, LABELS, PLAIN, STAGED, START, World, selecting
+from policy.rollout.advance import SETTLE, Evidence, Unready, advance, next_check
+from policy.rollout.progress import Phase, Progress, Requests
+from policy.rollout.waves import Fleet
+from tests.policy.rollout.world import CANARY, LABELS, PLAIN, STAGED, START, World, selecting
 
 ALL = "".join(LABELS)
 

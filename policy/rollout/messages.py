@@ -6,10 +6,10 @@ from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from apis.reasons import Reason
 from policy.plan.failures import counted, some
-from policy.plan.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
-from policy.plan.rollout import SETTLE
-from policy.plan.steering import command
 from policy.record_index import RecordIndex
+from policy.rollout.advance import SETTLE
+from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.rollout.steering import command
 
 MAX_NAMES = 10
 """The maximum number of targets that a message names."""

@@ -6,8 +6,8 @@ from random import Random
 
 import pytest
 
-from policy.plan.progress import EVERY_STAGE, Phase
-from tests.policy.plan.rollout_world import CANARY, LABELS, PLAIN, STAGED, World
+from policy.rollout.progress import EVERY_STAGE, Phase
+from tests.policy.rollout.world import CANARY, LABELS, PLAIN, STAGED, World
 
 EVENTS = {"time": 8, "image": 2, "secret": 3, "down": 2, "up": 2, "unseen": 1, "owner": 1, "member": 1, "restart": 1, "nudge": 1}
 EVENTS |= {"resume": 0.5, "promote": 2, "stale": 0.5, "full": 0.3, "pause": 0.7}

@@ -5,14 +5,12 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from typing import Any
 
-from apis.meta import Key, Manifest
+from apis.meta import RBAC, Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
-from apis.record import Record
+from apis.record import MESSAGE_LIMIT, Record
+from policy.health.conventions import UNOBSERVED, is_behind, may_be_outdated, read_status
 from policy.kube.conditions import cut
-from policy.plan.health_conventions import UNOBSERVED, is_behind, may_be_outdated, read_status
-from policy.plan.order import RBAC
-from policy.plan.records import MESSAGE_LIMIT
 from policy.record_index import UNJUDGED_NOTE
 from policy.ssa.ownership import MANAGER_PREFIX
 from policy.ssa.payload import Desired

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from manager import processes
+from manager.common import processes
 
 FOREVER = (sys.executable, "-S", "-E", "-c", "import time; time.sleep(600)")
 

@@ -10,8 +10,8 @@ from pydantic.alias_generators import to_camel
 
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
 from policy.kube.timestamps import parse_time
-from policy.plan.halt import Halt
-from policy.plan.waves import Units
+from policy.rollout.halt import Halt
+from policy.rollout.waves import Units
 from policy.ssa.payload import digest_of
 
 LONGEST_TOKEN = 64

@@ -15,13 +15,13 @@ from apis.record import Record
 from apis.selector import Requirement, Selector
 from policy.plan.changes import numbered
 from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.findings import Findings, Planned
 from policy.plan.order import Plan
-from policy.plan.progress import Progress, Requests
-from policy.plan.revision import begin, is_deferred, is_starving
-from policy.plan.rollout import Evidence, advance, passes
-from policy.plan.rollout_targets import Waiting, unready_units
 from policy.record_index import RecordIndex
+from policy.rollout.advance import Evidence, advance, passes
+from policy.rollout.findings import Findings, Planned
+from policy.rollout.progress import Progress, Requests
+from policy.rollout.revision import begin, is_deferred, is_starving
+from policy.rollout.targets import Waiting, unready_units
 from policy.ssa.payload import Desired
 
 START = datetime(2026, 1, 1, microsecond=900_000, tzinfo=UTC)

@@ -10,8 +10,8 @@ from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from policy.plan.grid import columns_of, matching, rows_of
-from policy.plan.states import State, assess, parent_standing, unit_standings
+from policy.overview.grid import columns_of, matching, rows_of
+from policy.overview.states import State, assess, parent_standing, unit_standings
 from tests.support.build import ref
 
 

@@ -9,8 +9,8 @@ from apis.copyhold import globaltenantresource, tenantresource
 from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from apis.problems import Blocked
-from policy.plan.progress import Phase, Progress
-from policy.plan.steering import is_current, pause, promote, promotion_result, resume
+from policy.rollout.progress import Phase, Progress
+from policy.rollout.steering import is_current, pause, promote, promotion_result, resume
 
 COMPLETE = Progress(rendered="c1")
 RUNNING = replace(COMPLETE, phase=Phase.PROGRESSING, wave=1, current=frozenset("a"), pending=frozenset("bcd"))

@@ -1,0 +1,1 @@
+"""Helpers that know nothing of parents or targets: child processes, long loops and YAML output."""

@@ -1,0 +1,1 @@
+"""Summarizes a parent's status for the commands and the web console."""
