@@ -3,7 +3,7 @@
 import importlib
 import pkgutil
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
@@ -15,6 +15,7 @@ from apis.invalid import explain
 from apis.meta import FINALIZER, GROUP, Manifest, Model, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.traits import Traits, traits_of
 
 # The fields that are not validated. Only the controller writes `status`, and it must not make a spec invalid.
 _NOT_SPECIFIED = frozenset({"apiVersion", "kind", "metadata", "status"})
@@ -71,6 +72,14 @@ class Kind:
     selectable: tuple[str, ...] = ()  # JSONPaths for `--field-selector`, on servers that support them
     library: bool = False  # the kind of an owner of the Python library; the controller does not serve it
     origins: bool = True  # False if admission would refuse the origin annotation on its targets
+    traits: Traits = field(init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        native = self.family is Family.NATIVE
+        traits = traits_of(
+            temporary=self.gated, library=self.library, target_finalizer=bool(self.target_finalizer), native=native
+        )
+        object.__setattr__(self, "traits", traits)
 
     def is_called(self, word: str) -> bool:
         """Whether a word on a command line names this kind, such as `gtr` or `globaltenantresources.copyhold.dev`."""
@@ -114,6 +123,11 @@ class Parent:
     @property
     def _metadata(self) -> Mapping[str, Any]:
         return self.object.get("metadata") or {}
+
+    @property
+    def traits(self) -> Traits:
+        """How its kind behaves."""
+        return self.kind.traits
 
     @property
     def ref(self) -> Ref:

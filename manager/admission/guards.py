@@ -238,7 +238,7 @@ def orphaning() -> AdmissionPolicy:
     It is the only trace of `--cascade=orphan`, and the garbage collector removes it within moments. If the policy denies that
     request, the garbage collector retries it.
     """
-    guarded = [kind for kind in parents(EVERY) if not kind.gated]
+    guarded = [kind for kind in parents(EVERY) if not kind.traits.temporary]
     finalizers = json.dumps({kind.crd_name: kind.finalizer for kind in guarded})
     return AdmissionPolicy(
         name="copyhold-orphaning",

@@ -57,7 +57,7 @@ class WiredController(Controller):
         cache, elector, observer = Cache(tenant_source=options.tenants), elector or NoElection(), observer or Observer()
         shared = isinstance(elector, ShardedElection)  # with any other elector, this process never takes over other parents
         common = cluster, cache, elector, now
-        reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
+        reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.traits.temporary}
         reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
         renderings = RenderingStore(cluster, options.accounts.manager_namespace, writer=cluster)
         swept = renderings.namespace if options.families & DROP_IN else ""

@@ -216,7 +216,7 @@ def _read(view: PlanSources, *, needs_parent: bool) -> list[Found]:
         fix = "add a GlobalTenantResource, TenantResource or Template instance with -f, or use --context to read a cluster"
         raise Invalid(Reason.INVALID, f"{names}: contains no parent: {fix}")
     for item, kind in parents:
-        if kind.gated:
+        if kind.traits.temporary:
             why = "a permit is rendered when it is requested: review it with `copyhold permit show`"
             say(f"copyhold: note: {kind.title(item.manifest)} is left out, because {why}")
     for note in offline_notes(found) if view.offline else ():

@@ -170,7 +170,7 @@ def _row(parent: Parent, state: ParentState | None, news: Mapping[tuple[str, Key
     targets = [_target(record, news.get((parent.uid, key))) for key, record in records.items()]
     targets.sort(key=lambda target: (target.ok, target.key))
     status = "Unknown" if parent.deleting else ready.get("status", "Unknown")
-    phase = phase_of(parent.object) if parent.kind.gated else ""
+    phase = phase_of(parent.object) if parent.traits.temporary else ""
     reason = str(Reason.DELETING) if parent.deleting else phase or ready.get("reason", str(Reason.WAITING))
     said = (*_permit_terms(parent), ready.get("message", ""))
     return ParentRow(str(parent), status, reason, ", ".join(filter(None, said)), tuple(targets))
@@ -178,7 +178,7 @@ def _row(parent: Parent, state: ParentState | None, news: Mapping[tuple[str, Key
 
 def _permit_terms(parent: Parent) -> Iterator[str]:
     """The requester and the end time of a permit. Other parents have none."""
-    if parent.kind.gated:
+    if parent.traits.temporary:
         yield f"for {who((parent.object.get('spec') or {}).get('requester'))}"
         until = (parent.status.get("active") or {}).get("until")
         yield f"until {until}" if until else ""

@@ -177,7 +177,7 @@ def _selector(tenant: Manifest | None, source: TenantSource) -> Selector | None:
 def _cached_intent(
     known: dict[str, tuple[int | str, Intent | None]], parent: Parent, form: Callable[[Intent], Intent]
 ) -> Intent | None:
-    version = parent.resource_version if parent.kind.gated else parent.generation
+    version = parent.resource_version if parent.traits.signed_status else parent.generation
     if parent.uid not in known or known[parent.uid][0] != version:
         try:
             known[parent.uid] = version, form(parent.intent())
@@ -202,7 +202,7 @@ def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
             yield "any namespace"
     if template := parent.template:
         yield template.key
-    if parent.kind.gated:
+    if parent.traits.temporary:
         yield "template", *(text_at(parent.object, "spec", "template", field) for field in ("kind", "name"))
         yield "permits", parent.namespace
 
@@ -224,7 +224,7 @@ def visible_change(before: Parent | None, after: Parent) -> bool:
     """Whether a change requires a reconcile. Changes of finalizers and of the status do not, except for a permit's transition."""
     if before is None:
         return True
-    if after.kind.gated and any(before.status.get(field) != after.status.get(field) for field in _SIGNED):
+    if after.traits.signed_status and any(before.status.get(field) != after.status.get(field) for field in _SIGNED):
         return True
     return (
         before.generation != after.generation

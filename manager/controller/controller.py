@@ -308,7 +308,7 @@ class Controller:
     def _can_wait(self, state: ParentState, work: Work) -> bool:
         """Whether a newly loaded parent looks unchanged. If so, it is requeued, so that drifted parents are repaired first."""
         parent = state.parent
-        if len(self.queue) <= self.options.workers or work.units or parent.kind.gated or not is_ready(parent):
+        if len(self.queue) <= self.options.workers or work.units or parent.traits.temporary or not is_ready(parent):
             return False
         return len(state.records) <= INLINE and not any(self.index.differing(state.records, parent.manager))
 
@@ -359,4 +359,6 @@ class Controller:
 
 def _has_new_transition(known: Parent, parent: Parent) -> bool:
     """Whether a user has written the status of a gated parent. The inventory must then be loaded again before it is saved."""
-    return parent.kind.gated and older(known.resource_version, parent.resource_version) and known.status != parent.status
+    return (
+        parent.traits.signed_status and older(known.resource_version, parent.resource_version) and known.status != parent.status
+    )

@@ -58,7 +58,7 @@ class EventHandlers:
 
     def _guard(self, before: Parent | None, parent: Parent, *, deleted: bool) -> None:
         """Queue a parent that has lost its finalizer, and record a deletion that happened before the finalizer was restored."""
-        if parent.kind.family is Family.V2:
+        if parent.traits.finalizes_targets:
             # In the published API, removing the finalizer and then deleting the instance keeps its objects.
             if lacks_finalizer(parent):
                 self._triggers.queue.later(parent.uid, None, V2_FINALIZER_DELAY)

@@ -155,13 +155,13 @@ class _Explainer:
             found += [_unlisted_claim(live, held[uid]) for uid in sorted(held.keys() - self.cache.parents.keys())]
         if found or (live is not None and not isinstance(self.planner.reader, Folder)):
             return found
-        makers = [await self._claim(parent, None, None) for parent in parents if not parent.kind.gated]
+        makers = [await self._claim(parent, None, None) for parent in parents if not parent.traits.temporary]
         return [claim for claim in makers if claim.sources]
 
     async def _claim(self, parent: Parent, hold: Holding | None, record: Record | None) -> ParentClaim:
         self.planner.progress(f"planning {parent}")
         claim = ParentClaim(str(parent), hold.mark if hold is not None else "", record, deleting=parent.deleting)
-        if parent.deleting or parent.kind.gated:
+        if parent.deleting or parent.traits.temporary:
             return claim
         unit = record.unit if record is not None else self.key.namespace
         records = await self.inventory.of(parent)

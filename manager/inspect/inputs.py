@@ -98,7 +98,7 @@ def copyhold_objects(found: Iterable[Found]) -> Iterator[tuple[Found, Kind]]:
 
 def parent_names(found: Iterable[Found]) -> tuple[str, ...]:
     """The parents in the files except permits, as the arguments `KIND/NAME` and `KIND/NAMESPACE/NAME`."""
-    parents = (Parent(kind, item.manifest) for item, kind in copyhold_objects(found) if kind.lower and not kind.gated)
+    parents = (Parent(kind, item.manifest) for item, kind in copyhold_objects(found) if kind.lower and not kind.traits.temporary)
     return tuple("/".join(filter(None, (each.kind.crd_name, each.namespace, each.name))) for each in parents)
 
 
@@ -108,7 +108,7 @@ def _invalid_objects(found: Sequence[Found]) -> Iterator[tuple[Found, str]]:
         if (item.manifest["apiVersion"], item.manifest["kind"]) == ("v1", "Namespace"):
             yield from ((item, f"{Ref.of(item.manifest)}: {error}") for error in schemas.errors(item.manifest, complete=False))
     for item, kind in copyhold_objects(found):
-        if kind.family is Family.NATIVE and (kind.lower is None or kind.gated):
+        if kind.family is Family.NATIVE and (kind.lower is None or kind.traits.temporary):
             try:
                 kind.parse(item.manifest)
             except Invalid as problem:

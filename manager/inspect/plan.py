@@ -138,7 +138,7 @@ async def objects_of(reader: ClusterReader, kind: Kind) -> list[Manifest]:
 def select_parents(found: Iterable[Parent], names: Sequence[str]) -> list[Parent]:
     """The named parents, or all if there are no names, sorted. Raises Invalid for a name that matches no parent."""
     # Permits have their own preview, because the values of Secrets cannot be known from the permit alone.
-    lasting = (parent for parent in found if not parent.kind.gated)
+    lasting = (parent for parent in found if not parent.traits.temporary)
     ordered = sorted(lasting, key=lambda parent: (parent.kind.kind, parent.namespace, parent.name))
     if not names:
         return ordered

@@ -55,7 +55,7 @@ class Prediction:
         if proposal.rendered:
             facts = replace(facts, has_left=departures(parent.intent(), plan_ctx.tenancy, plan_ctx.reserved))
         removals = judge(plan.having(plan.removals), facts)
-        if plan.owner.hands_over:
+        if plan.owner.traits.hands_over:
             removals = judge(removals, replace(facts, claims=await Peers(plan_ctx, parent, facts.now).claims(removals)))
         targets += await gathered(map(preview, removals.decisions))
         after = _after(targets, plan)

@@ -161,7 +161,9 @@ class _Builder:
         """The inventory of a parent, or those of the permits of a template."""
         parents = [subject]
         if subject.kind in _TEMPLATES:
-            parents = [each for each in self.cache.parents.values() if each.kind.gated and _template_of(each) == subject.ref]
+            parents = [
+                each for each in self.cache.parents.values() if each.traits.temporary and _template_of(each) == subject.ref
+            ]
         self.output.without_status |= not subject.status
         records: list[Record] = []
         for parent in parents:

@@ -44,7 +44,7 @@ CONTROLLER_TIMEOUT = 15.0
 
 def grants(parent: Parent) -> bool:
     """Whether this is a permit with targets."""
-    return parent.kind.gated and holds(parent.status)
+    return parent.traits.temporary and holds(parent.status)
 
 
 async def ask_controller(cluster: ApiCluster, tell: Tell) -> None:

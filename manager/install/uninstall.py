@@ -208,7 +208,7 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
 
 def _retained_until(parent: Parent) -> str:
     """The time until which the controller retains an ended permit. Empty for every other parent."""
-    retained = parent.kind.gated and is_finished(parent.status) and not is_old_denial(parent.object)
+    retained = parent.traits.temporary and is_finished(parent.status) and not is_old_denial(parent.object)
     until = kept_until(parent.status, deleting=True) if retained else None
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 

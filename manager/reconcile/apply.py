@@ -101,7 +101,7 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
     announced = {d.key: record async for d in paced(plan.decisions) if (record := announce(d, plan.owner)) is not None}
     if not announced:
         # Without a status write, nothing confirms that the parent still exists, and its watch may lag.
-        claims = any(each.verb in (Verb.CREATE, Verb.ADOPT) for each in plan.decisions) and not plan.owner.library
+        claims = any(each.verb in (Verb.CREATE, Verb.ADOPT) for each in plan.decisions) and plan.owner.traits.in_controller
         if claims and ((live := await read_parent(ctx, state.parent)) is None or live.deleting):
             raise Gone(f"{state.parent} has been deleted")
         return
@@ -222,7 +222,7 @@ def _needs_watch(state: ParentState, decision: Decision, reason: Reason) -> bool
     live = decision.item.live
     if reason in (Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED):
         return live is None or live.held_by(state.parent.manager) is None
-    if reason == Reason.TERMINATING and state.parent.kind.target_finalizer:  # the object of a deleted v2 instance may remain
+    if reason == Reason.TERMINATING and state.parent.traits.finalizes_targets:  # the object of a deleted v2 instance may remain
         return live is not None and live.held_by(state.parent.manager) is None
     return reason in (Reason.FOREIGN, Reason.FIELD_TAKEN, Reason.TAKEN_OVER, Reason.CONTROLLER_TAKEN, Reason.AWAITING_RESTORE)
 
@@ -273,7 +273,9 @@ async def patch_finalizer(cluster: Cluster, known: Parent, *, present: bool) -> 
     """Add or remove the finalizer, and return the parent in its known generation. Raises Gone if it is too late to add it."""
     parent = known
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-    proof = parent.uid if parent.kind.gated or STRICT in parent.labels else ""  # admission protects permits and strict targets
+    proof = (
+        parent.uid if parent.traits.signed_status or STRICT in parent.labels else ""
+    )  # admission protects permits and strict targets
     for _ in range(MAX_ATTEMPTS):
         others = [name for name in parent.finalizers if name != parent.kind.finalizer]
         wanted = [*others, parent.kind.finalizer] if present else others

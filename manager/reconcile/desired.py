@@ -87,8 +87,8 @@ async def render(
                 trusted=bool(group.rendered) or group.instance is not None,
                 elsewhere=group.instance is not None and group.instance.elsewhere,
                 write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
-                immutable=bool(group.rendered) and not inputs.parent.kind.library,
-                library=inputs.parent.kind.library,
+                immutable=bool(group.rendered) and inputs.parent.traits.in_controller,
+                library=not inputs.parent.traits.in_controller,
             )
             documents.append((document, where))
     targets = await _to_targets(plan_ctx, documents, result, records)

@@ -30,12 +30,11 @@ from manager.reconcile.ssa import (
     try_read,
     write,
 )
-from policy.kube.timestamps import format_time
-from policy.plan.decide import OLD_KEYS, Decision, Owner, Verb, after_delete, spares_keys
+from policy.plan.decide import Decision, Owner, Verb, after_delete
 from policy.plan.left_behind import release_command
 from policy.plan.leftovers import UNKNOWN_FIELDS
 from policy.plan.order import Plan, steps
-from policy.plan.records import joined_record, settle
+from policy.plan.records import applied_record, joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
 from policy.ssa.added_fields import removal_patch
 from policy.ssa.entries import pinned
@@ -243,7 +242,8 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         raise Stale(f"{decision.key} already exists") from problem
     if applied.created and not options.holds():
         return await _undo(options, owner, decision, observe(applied.object))
-    return _write_outcome(options, owner, decision, await _remove_previous_metadata(options, owner, decision, applied.object))
+    after = await _remove_previous_metadata(options, owner, decision, applied.object)
+    return Outcome(decision, applied_record(decision, owner, after, options.now()), live=after, wrote=True)
 
 
 async def _remove_previous_metadata(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
@@ -277,32 +277,6 @@ async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, probl
     )
     after = observe(applied.object)
     return Outcome(decision, joined_record(decision, owner, problem, after), problem, live=after, wrote=True)
-
-
-def _write_outcome(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
-    desired = decision.item.desired
-    mine = live.held_by(owner.manager)
-    assert desired is not None  # noqa: S101 - see _apply
-    record = Record(  # faster than `replace`, and this runs for each target
-        ref=desired.ref,
-        resource=desired.resource,
-        cluster_scoped=desired.cluster_scoped,
-        unit=desired.unit,
-        tenant=desired.tenant,
-        policy=desired.policy.kept,
-        account=owner.account,
-        uid=live.uid,
-        created=decision.created,
-        payload=desired.digest,
-        fields=mine.fields if mine else "",
-        last_apply=format_time(options.now()),
-        generation=live.generation,
-        ok=True,
-        reason=Reason.SUCCEEDED,
-    )
-    if mine is not None and spares_keys(mine, desired):
-        record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
-    return Outcome(decision, record, live=live, wrote=True)
 
 
 async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
@@ -392,10 +366,10 @@ async def _orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         return Outcome(decision, None)
     if live is not None and found["metadata"]["uid"] != live.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
-    if live is not None and owner.prunes_as_v2 and observe(found).retention != live.retention:
+    if live is not None and owner.traits.finalizes_targets and observe(found).retention != live.retention:
         raise Stale(f"the deletion policy of {key} changed after it was planned")
     operations = orphan_patch(found, owner.manager, exists=options.exists)
-    if decision.verb == Verb.ORPHAN and owner.library:
+    if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
         operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
     if len(operations) > 1:
         found = await options.cluster.json_patch(

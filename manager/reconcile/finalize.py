@@ -39,7 +39,9 @@ class SaveStatus(Protocol):
 
 async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
     """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
-    library = state.parent.kind.library  # the operator's own finalizer may keep such an owner alive without Copyhold's
+    library = (
+        not state.parent.traits.in_controller
+    )  # the operator's own finalizer may keep such an owner alive without Copyhold's
     if state.parent.kind.finalizer not in state.parent.finalizers and not (library and state.records):
         return Result(finished=True)
     result = await hooks.finalize(ctx, state, partial(save, working=True))
@@ -79,7 +81,7 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
             continue
         message = (
             f"{cause}: create it again with its permissions, or Copyhold leaves the target behind at {format_time(deadline)}"
-            f"{'' if state.parent.kind.library else SEE_RBAC}"
+            f"{SEE_RBAC if state.parent.traits.in_controller else ''}"
         )
         waiting = (record for record in records if not _is_being_deleted(record))
         state.put_all({each.key: replace(each, ok=False, reason=Reason.ACCOUNT_MISSING, message=message) for each in waiting})

@@ -2,7 +2,6 @@
 
 import structlog
 
-from apis.intent import Family
 from apis.kind import Parent
 from apis.problems import Problem
 from apis.reasons import Reason
@@ -22,14 +21,14 @@ async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState 
     refused = state is not None and state.inventory.failure is problem
     reason, message = (Reason.STATUS_NOT_WRITTEN, unsaved(problem)) if refused else (problem.reason, str(problem))
     ctx.observer.event(parent, "Warning", reason, message)
-    if parent.kind.gated and reason not in (Reason.STATUS_NOT_WRITTEN, Reason.UNRESOLVED):
+    if parent.traits.signed_status and reason not in (Reason.STATUS_NOT_WRITTEN, Reason.UNRESOLVED):
         return  # the Ready condition of a permit belongs to its phase
     # An empty status is the only sign of a lost inventory, so it must stay empty until the recovered records are saved.
     new = state is not None and not any(record.uid for record in state.records.values())
     if not parent.status and not new:
         return
     # Template Operator's kinds observe a generation only when it is rendered.
-    observes = parent.kind.family is Family.NATIVE and (new or "observedGeneration" in parent.status)
+    observes = parent.traits.native_status and (new or "observedGeneration" in parent.status)
     try:
         inventory = state.inventory if state is not None else await Inventory.unread(ctx.cluster, parent)
         conditions = not_ready(inventory.status, reason, message, generation=parent.generation, now=format_time(ctx.clock.now()))

@@ -71,7 +71,7 @@ class Inventory:
         self._saved: RecordIndex | None = None  # it differs from `records` only in its changed keys
         self._sent: Manifest | None = None  # the status last sent, if the API server stored another one
         self._unconfirmed: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
-        self._proof = parent.uid if parent.kind.gated else ""  # admission protects the status of a permit
+        self._proof = parent.uid if parent.traits.signed_status else ""  # admission protects the status of a permit
 
     def after(self, parent: Parent) -> Parent:
         """The parent from the latest response, with the saved status.
@@ -105,7 +105,7 @@ class Inventory:
     async def unread(cls, cluster: Cluster, parent: Parent) -> "Inventory":
         """An inventory whose records are not loaded. It may only `amend` the status."""
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-        return cls(cluster, parent, None, resource, inline=parent.kind.family is Family.NATIVE)
+        return cls(cluster, parent, None, resource, inline=parent.traits.native_status)
 
     @classmethod
     async def load(cls, cluster: Cluster, parent: Parent) -> "Inventory":
@@ -309,7 +309,9 @@ class Inventory:
     async def _send(self, patch: Manifest, wanted: Manifest) -> Manifest:
         """Patch the status. A merge patch would drop the nulls in the targets of a permit, so a JSON patch sends those."""
         where = self._resource, self._parent.namespace, self._parent.name
-        if self._parent.kind.gated and any(_has_null(group) for group in (patch.get("request") or {}).get("resources") or ()):
+        if self._parent.traits.signed_status and any(
+            _has_null(group) for group in (patch.get("request") or {}).get("resources") or ()
+        ):
             test = {"op": "test", "path": "/metadata/resourceVersion", "value": self._version}
             operations: list[Manifest] = [test, {"op": "add", "path": "/status", "value": wanted}]
             return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._proof)

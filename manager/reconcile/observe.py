@@ -188,7 +188,7 @@ async def _unrendered_item(live_reader: LiveReader, parent: Parent, record: Reco
     """The item of a target that is recorded but no longer rendered."""
     live: Live | None = None
     unit_problem: Problem | None = None
-    if known or parent.kind.target_finalizer:  # if another client deleted the target, its finalizer must be removed
+    if known or parent.traits.finalizes_targets:  # if another client deleted the target, its finalizer must be removed
         try:
             live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
         except Problem as problem:

@@ -20,7 +20,7 @@ async def match_orphans(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], now: datetime
 ) -> tuple[dict[Key, Record], dict[Key, str]]:
     """The changed records, and a message for each one that cannot be matched. Nothing is rendered after a match."""
-    if not parent.kind.library and orphan_groups(parent) in ("", parent.status.get("orphanGroups")):
+    if parent.traits.in_controller and orphan_groups(parent) in ("", parent.status.get("orphanGroups")):
         return {}, {}
     removable = [key for key, one in records.items() if one.policy.deletion is Deletion.REMOVE and (one.uid or one.pending)]
     try:

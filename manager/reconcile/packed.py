@@ -48,7 +48,7 @@ def packed(parent: Parent, known: Parent | None = None) -> Parent:
     """
     if isinstance(known, PackedParent) and known == parent:
         return known
-    if parent.kind.gated or isinstance(parent, PackedParent):
+    if parent.traits.signed_status or isinstance(parent, PackedParent):
         return parent
     try:
         return PackedParent(parent.kind, parent.object)

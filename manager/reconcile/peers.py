@@ -8,7 +8,7 @@ from functools import partial
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from apis.intent import Creation, Family
+from apis.intent import Creation
 from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
@@ -56,7 +56,7 @@ class Peers:
         compared: dict[Key, Desired] = {}
         for uid, targets in sorted(shared.items()):
             other = self._plan_ctx.parent_of(uid)
-            if other is None or other.kind.gated or other.cordoned or other.deleting:
+            if other is None or other.traits.temporary or other.cordoned or other.deleting:
                 continue
             async for key, theirs in paced((await self._sample(other, targets.keys()))[0].desired.items()):
                 mine = compared.get(key, targets[key])
@@ -198,7 +198,7 @@ def _ready(parent: Parent) -> str:
 
 def _may_take_over(other: Parent) -> bool:
     """Whether a parent may still adopt a target. A template instance has no conditions or waves, so it adopts all at once."""
-    return not other.deleting and not other.kind.gated and (other.kind.family is Family.NATIVE or _ready(other) == "Unknown")
+    return not other.deleting and not other.traits.temporary and (other.traits.has_groups or _ready(other) == "Unknown")
 
 
 def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:

@@ -112,7 +112,7 @@ async def plan_units(
     items = await Peers(plan_ctx, parent, request.now).compare(items)
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
-        plan=plan if owner.temporary or owner.prunes_as_v2 else numbered(plan, records),
+        plan=plan if owner.traits.all_or_nothing else numbered(plan, records),
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),
@@ -172,11 +172,12 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
         parent.manager,
         parent.uid,
         name,
-        parent.kind.gated,
+        parent.traits.temporary,
         finalizer=parent.kind.target_finalizer,
         title=origin_title(parent),
         controller_namespace=accounts.manager_namespace if accounts else "",
         blocks=blocked_by(parent) if parent.deleting else frozenset(),
+        native=parent.traits.native_status,
     )
 
 

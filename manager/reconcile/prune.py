@@ -3,7 +3,6 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from apis.intent import Family
 from apis.meta import Key, older
 from apis.reasons import Reason
 from manager.reconcile.apply import ApplyHooks, Save, apply_plan, read_parent, unit_of
@@ -75,7 +74,7 @@ async def prune(
         if each.reason == Reason.ORPHAN_UNMATCHED:
             result.requeue_after(WHOLE, SHORT_WAIT)
         elif each.reason == Reason.HANDOVER_PENDING and each.item.live is not None:
-            if not index.synced(each.key.group, each.key.kind) or state.parent.kind.family is not Family.NATIVE:
+            if not index.synced(each.key.group, each.key.kind) or not state.parent.traits.native_status:
                 result.requeue_after(WHOLE, SHORT_WAIT)
             if (live := index.live(each.key)) and older(each.item.live.version, live.version):
                 result.requeue_after(unit_of(each), 0.0)  # the target changed before its record was set to wait for a change
@@ -84,7 +83,7 @@ async def prune(
 
 async def _with_claims(ctx: ReconcileContext, state: ParentState, plan: Plan, facts: Facts, result: Result) -> Plan:
     """Apply the removal rule again, with the current state of this parent and of the other parents."""
-    if not plan.removals or not plan.owner.hands_over:
+    if not plan.removals or not plan.owner.traits.hands_over:
         return plan
     peers = Peers(ctx.scheduler.plan_context(state.parent), state.parent, facts.now)
     claims = await peers.claims(plan)

@@ -91,7 +91,9 @@ async def _select(
         yield selecting(units | (kept - (state.last_plan.units or set())))
     state.note(covered=0)
     while True:  # it repeats only if the inputs of the waves have changed meanwhile
-        await waves.start(intent, save)
+        with blocking():
+            await waves.start(intent)
+        await waves.store(save)
         yield selecting(None)
         yield selecting(None, divide=False)
 

@@ -20,7 +20,7 @@ async def recover(
     The policy is unknown until the next apply. Until then, pruning deletes a created target and releases an adopted one.
     """
     records: dict[Key, Record] = {}
-    selectors = [f"{PARENT_PREFIX}{parent.uid}", *([f"{INSTANCE_UID}={parent.uid}"] if parent.kind.target_finalizer else [])]
+    selectors = [f"{PARENT_PREFIX}{parent.uid}", *([f"{INSTANCE_UID}={parent.uid}"] if parent.traits.finalizes_targets else [])]
     for resource in await cluster.served() if kinds is None else kinds:
         if not {"list", "patch", "delete"} <= resource.verbs:
             continue

@@ -10,7 +10,6 @@ from apis.record import SHARED, Record
 from manager.reconcile.apply import Save, retry
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.health import POLL_PERIOD, HealthChecks
-from manager.reconcile.pipeline import blocking
 from manager.reconcile.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.sources import Reads
@@ -56,8 +55,8 @@ class Waves:
         late = (unit for unit, since in progress.unhealthy.items() if (now - since).total_seconds() >= patience)
         return None if units is None else units.union(progress.due, late)
 
-    async def start(self, intent: Intent, save: Save) -> None:
-        """Plan all units without writing, and store a new rollout before its first write. Raises ParentBlocked."""
+    async def start(self, intent: Intent) -> None:
+        """Plan all units without writing, to find the current rollout. Raises the problems that block the parent."""
         state, stored = self._state, Progress.of(self._state.inventory.status)
         previous, state.rollout, self.reads = state.rollout.survey if state.rollout else None, None, {}
         if intent.rollout is None:
@@ -74,23 +73,29 @@ class Waves:
         if is_starving(progress, self._requests):
             survey.kept = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
-        if progress.due and progress.revision != stored.revision:
+
+    async def store(self, save: Save) -> None:
+        """Store a rollout that `start` has begun, before its first write."""
+        state = self._state
+        if state.rollout is None:
+            return
+        progress = state.rollout.progress
+        if progress.due and progress.revision != Progress.of(state.inventory.status).revision:
             await save()
             self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
     async def _survey(self, intent: Intent, spec: Rollout, reads: Reads) -> Survey:
         ctx, state, survey = self._ctx, self._state, Survey(intent, spec)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
-        with blocking():
-            units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
-            size = batch_size(intent, state.records, state.inventory.layout)
-            for at in range(0, len(units), size):
-                request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
-                proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
-                for each in proposal.problems:
-                    if isinstance(each.problem, Unavailable):  # an outage must not look like a change
-                        raise each.problem
-                await survey.add(state.parent, proposal, reads)
+        units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
+        size = batch_size(intent, state.records, state.inventory.layout)
+        for at in range(0, len(units), size):
+            request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
+            proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
+            for each in proposal.problems:
+                if isinstance(each.problem, Unavailable):  # an outage must not look like a change
+                    raise each.problem
+            await survey.add(state.parent, proposal, reads)
         survey.conclude(state.records)
         return survey
 

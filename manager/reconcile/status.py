@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from apis.intent import Family, Identity, ScopeKind
+from apis.intent import Identity, ScopeKind
 from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Invalid, Problem
@@ -103,17 +103,13 @@ def report(status_input: StatusInput) -> Manifest:
 
 def summary_field(parent: Parent, message: str) -> Manifest:
     """The field that `kubectl get` shows in place of the Ready message. Only the two tenant resource kinds have it."""
-    return {"summary": summary(message, str(parent), parent.namespace + parent.name)} if _is_tenant_resource(parent) else {}
-
-
-def _is_tenant_resource(parent: Parent) -> bool:
-    return parent.kind.family is Family.NATIVE and not parent.kind.gated
+    return {"summary": summary(message, str(parent), parent.namespace + parent.name)} if parent.traits.has_groups else {}
 
 
 def _render_failures(status_input: StatusInput) -> list[Manifest]:
     if status_input.cordoned:
         return list(status_input.parent.status.get("renderFailures") or ())
-    return render_failures(_unit_failures(status_input), status_input.noun) if _is_tenant_resource(status_input.parent) else []
+    return render_failures(_unit_failures(status_input), status_input.noun) if status_input.parent.traits.has_groups else []
 
 
 def _expired_confirmation(status_input: StatusInput) -> str:

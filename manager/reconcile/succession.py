@@ -12,7 +12,7 @@ from policy.plan.succession import extends, succeeds
 
 async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
     """The item, with any handover to or from another parent of its object."""
-    if not parent.kind.gated:
+    if not parent.traits.temporary:
         return await _with_offer(plan_ctx, parent, item)
     return _with_continuation(plan_ctx, parent, item) if item.desired else await with_successor(plan_ctx, parent, item, now)
 

@@ -1,7 +1,6 @@
 """Postpones the writes to namespaces that Capsule has cordoned, because its webhook would refuse them."""
 
 from apis import capsule
-from apis.intent import Family
 from apis.kind import Parent
 from apis.problems import Blocked
 from apis.reasons import Reason
@@ -11,7 +10,7 @@ from policy.tenancy import Tenancy, TenantSource, labels_of, terminating
 
 def cordon(parent: Parent, namespace: str, world: Tenancy) -> Blocked | None:
     """The problem if a tenant resource must not write in this namespace, or None. A cordon never stops a permit's revocation."""
-    if world.source is not TenantSource.CAPSULE or parent.kind.gated or parent.kind.family is not Family.NATIVE:
+    if world.source is not TenantSource.CAPSULE or not parent.traits.has_groups:
         return None
     found = world.namespaces.get(namespace)
     labels = labels_of(found) if found and not terminating(found) else {}

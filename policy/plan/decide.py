@@ -34,7 +34,7 @@ Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an atte
 With `once` or `salt`, a restored object is Adopt Restored (metadata only). With `spared`, dropped keys are Skip KeptSinceUpgrade.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from apis.intent import Creation, Deletion
@@ -43,6 +43,7 @@ from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
+from apis.traits import Traits, traits_of
 from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.remedies import NOT_TAKEN, foreign
@@ -104,11 +105,14 @@ class Owner:
     controller_namespace: str = ""
     blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
     predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
+    native: bool = True  # its kind is not one of Template Operator
+    traits: Traits = field(init=False, compare=False, repr=False)
 
-    @property
-    def library(self) -> bool:
-        """Whether it is an owner of the Python library, which has no watches and knows no other parents."""
-        return is_library(self.manager)
+    def __post_init__(self) -> None:
+        library = is_library(self.manager)
+        finalizes = self.finalizer == OUTPUT_FINALIZER
+        traits = traits_of(temporary=self.temporary, library=library, target_finalizer=finalizes, native=self.native)
+        object.__setattr__(self, "traits", traits)
 
     @property
     def restores(self) -> bool:
@@ -118,17 +122,7 @@ class Owner:
     @property
     def recreates(self) -> bool:
         """Whether its kind has `policy.recreate`."""
-        return self.restores or self.library
-
-    @property
-    def prunes_as_v2(self) -> bool:
-        """Whether Template Operator's v2 API defines its pruning: an annotation keeps a target, and no finalizer is awaited."""
-        return self.finalizer == OUTPUT_FINALIZER
-
-    @property
-    def hands_over(self) -> bool:
-        """Whether it keeps a target for another parent that renders it."""
-        return not (self.temporary or self.library or self.prunes_as_v2)
+        return self.restores or not self.traits.in_controller
 
 
 @value_class
@@ -313,7 +307,7 @@ def _is_earlier_child(item: Item, live: Live, owner: Owner) -> bool:
 
     A reference that only the owner's own apply has set proves nothing: it may have merged into the object.
     """
-    if live.controller != owner.parent or not owner.library:
+    if live.controller != owner.parent or owner.traits.in_controller:
         return False
     taken = item.record is not None and item.record.created and bool(item.record.payload)
     return not _is_managed(item, owner) or (live.foreign_reference and not taken)
@@ -388,14 +382,14 @@ def _decide_unwanted(item: Item, owner: Owner) -> Decision:
 def after_delete(item: Item, owner: Owner) -> Decision:
     """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
     others = item.live is not None and any(name != owner.finalizer for name in item.live.finalizers)
-    done = owner.prunes_as_v2 and others and item.desired is None
+    done = owner.traits.finalizes_targets and others and item.desired is None
     return Decision(item, Verb.SKIP, Reason.DELETING if done else Reason.TERMINATING, _WAITING)
 
 
 def _prune(item: Item, live: Live, owner: Owner) -> Decision:
     """Choose how to prune a managed object. A delete is pinned to this version, so it cannot miss a new annotation."""
     created, record = _was_created(item, owner), item.record
-    retention = live.retention if owner.prunes_as_v2 else Retention.DELETE
+    retention = live.retention if owner.traits.finalizes_targets else Retention.DELETE
     if retention is Retention.INVALID:
         return Decision(item, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY, created=created)
     if retention is Retention.KEEP or (record is not None and record.policy.deletion == Deletion.ORPHAN):
@@ -417,7 +411,7 @@ def _awaits_own_finalizer(live: Live, owner: Owner) -> bool:
 
 def _has_lost_ownership(live: Live, owner: Owner) -> bool:
     """Whether a v2 target has lost both its finalizer and its proof of ownership. It must then not be deleted."""
-    return owner.prunes_as_v2 and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
+    return owner.traits.finalizes_targets and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
 
 
 def _is_taken_over(item: Item, owner: Owner) -> bool:
@@ -448,7 +442,7 @@ def _restored_origin(item: Item, owner: Owner) -> Origin | None:
         return None
     house, user = owner.manager.rpartition("/")[0], f"system:serviceaccount:{owner.account.replace('/', ':')}"
     named = [origin for origin in live.origins if origin.names(item.key, owner.title, user)]
-    if record is not None and record.uid == live.uid and not owner.library:
+    if record is not None and record.uid == live.uid and owner.traits.in_controller:
         return next((origin for origin in named if origin.title and origin.parent != owner.parent), None)
     others = {hold.parent for hold in live.holdings if hold in item.held or hold.house != house}
     return next((origin for origin in named if origin.title or origin.parent not in others), None)

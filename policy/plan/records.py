@@ -1,13 +1,15 @@
 """Computes a target's inventory record before a write, after a failed write, and after a decision that wrote nothing."""
 
 from dataclasses import replace
+from datetime import datetime
 from operator import attrgetter
 
 from apis.problems import Conflict, Forbidden, Invalid, Problem, Stale
 from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, Record
 from policy.kube.conditions import cut
-from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
+from policy.kube.timestamps import format_time
+from policy.plan.decide import OLD_KEYS, TRIED, Decision, Owner, Verb, conflict_basis, spares_keys
 from policy.plan.remedies import field_taken
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -64,6 +66,33 @@ def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> 
     return _settle_desired(decision, decision.item.desired, owner)
 
 
+def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) -> Record:
+    """Return the record after a successful apply. `live` is the object in the response."""
+    desired = decision.item.desired
+    mine = live.held_by(owner.manager)
+    assert desired is not None  # noqa: S101 - only desired targets are applied
+    record = Record(  # faster than `replace`, and this runs for each target
+        ref=desired.ref,
+        resource=desired.resource,
+        cluster_scoped=desired.cluster_scoped,
+        unit=desired.unit,
+        tenant=desired.tenant,
+        policy=desired.policy.kept,
+        account=owner.account,
+        uid=live.uid,
+        created=decision.created,
+        payload=desired.digest,
+        fields=mine.fields if mine else "",
+        last_apply=format_time(now),
+        generation=live.generation,
+        ok=True,
+        reason=Reason.SUCCEEDED,
+    )
+    if mine is not None and spares_keys(mine, desired):
+        record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
+    return record
+
+
 def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
     """Return the record of a target that a related parent created, if its fields conflict. This parent owns only its labels."""
     desired = decision.item.desired
@@ -81,7 +110,7 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     if decision.reason == Reason.UNRESOLVED:
         if _never_created(record, reading := decision.item.condition):
             return None
-        if isinstance(reading, Problem) and owner.library:  # no other signal shows that the pruning waits
+        if isinstance(reading, Problem) and not owner.traits.in_controller:  # no other signal shows that the pruning waits
             hint = f"; {DELETED_NAMESPACE}" if isinstance(reading, Forbidden) and record.ref.namespace else ""
             return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
         return record
@@ -123,7 +152,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
             # Without a payload, the manifest is applied as soon as the instance starts to sync.
             payload = "" if desired.write_options.once else desired.digest
             return replace(placed, uid=live.uid, payload=payload, pending=False, ok=True, reason=decision.reason, message="")
-        case Reason.CONDITION_NOT_MET if owner.library and _has_applied(record, desired, live):
+        case Reason.CONDITION_NOT_MET if not owner.traits.in_controller and _has_applied(record, desired, live):
             return replace(placed, policy=policy)  # after `object == null` has created it, the next call writes no status
         case Reason.CONDITION_NOT_MET:
             mine = live.held_by(owner.manager) if live is not None else None

@@ -7,7 +7,6 @@ would be lost.
 from collections.abc import Iterable, Mapping
 from datetime import datetime
 
-from apis.intent import Family
 from apis.kind import Kind, Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
@@ -36,16 +35,16 @@ VELERO_LABEL = RESTORE_LABEL
 def origin_title(parent: Parent) -> str:
     """The parent's name in the origin annotation. Template instances write no origin: see `restored_instances.py`."""
     kind = parent.kind
-    if kind.family is not Family.NATIVE or not kind.origins:
+    if not kind.traits.native_status or not kind.origins:
         return ""
-    return f"{kind if kind.library else kind.kind}/{parent.namespace}/{parent.name}"
+    return f"{kind.kind if kind.traits.in_controller else kind}/{parent.namespace}/{parent.name}"
 
 
 def await_restore(
     decisions: Iterable[Decision], parent: Parent, namespaces: Mapping[str, Manifest], now: datetime
 ) -> tuple[list[Decision], float | None]:
     """Turn the creates that must wait into Skip AwaitingRestore. Also returns the seconds until the first wait ends."""
-    if parent.kind.gated or not parent.kind.origins:
+    if parent.traits.temporary or not parent.kind.origins:
         return list(decisions), None
     parent_age = age(parent.object, now) if is_restored(parent) else None
     result: list[Decision] = []
@@ -69,7 +68,9 @@ def is_restored(parent: Parent) -> bool:
         return False
     path = ("f:metadata", "f:finalizers", f'v:"{parent.kind.finalizer}"')
     owners = [entry for entry in entries_of(parent.object) if below(entry, path) is not None and entry.get("manager") != WIPED]
-    if parent.kind.library and not owners:  # without a spec, it was created with no managedFields, so no update is tracked
+    if (
+        not parent.traits.in_controller and not owners
+    ):  # without a spec, it was created with no managedFields, so no update is tracked
         return False
     added = (entry for entry in owners if entry.get("manager") == "copyhold")
     return not any(entry.get("time", "") >= metadata.get("creationTimestamp", "") for entry in added)

@@ -39,7 +39,7 @@ def earlier_instance(
     live, labels = observe(found), found["metadata"].get("labels") or {}
     annotations = found["metadata"].get("annotations") or {}
     marks = {key.removeprefix(PARENT_PREFIX): mark for key, mark in labels.items() if key.startswith(PARENT_PREFIX)}
-    proven, v2 = {hold.parent for hold in live.holdings}, bool(parent.kind.target_finalizer)
+    proven, v2 = {hold.parent for hold in live.holdings}, parent.traits.finalizes_targets
 
     def is_from_backup(uid: str) -> bool:
         # With its owner reference, it is the object of a deleted instance and waits for the garbage collector.

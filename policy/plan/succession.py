@@ -10,7 +10,12 @@ from policy.kube.timestamps import parse_time
 def grants_access(permit: Parent, now: datetime) -> bool:
     """Whether a permit is Active or is being activated, and has not reached its end. An invalid end time counts as passed."""
     status = permit.status
-    if not permit.kind.gated or permit.deleting or status.get("phase") not in ("Approved", "Active") or not status.get("active"):
+    if (
+        not permit.traits.temporary
+        or permit.deleting
+        or status.get("phase") not in ("Approved", "Active")
+        or not status.get("active")
+    ):
         return False
     until = text_at(status, "active", "until")
     try:

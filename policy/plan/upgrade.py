@@ -6,7 +6,7 @@ The status shows which release has reconciled the spec: 0.1.0 wrote no `summary`
 from collections.abc import Callable, Container, Mapping
 from dataclasses import replace
 
-from apis.intent import Family, Intent
+from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
@@ -34,7 +34,7 @@ def is_of_first_release(parent: Parent) -> bool:
 
 
 def _is_of_earlier_release(parent: Parent) -> bool:
-    resource = parent.kind.family is Family.NATIVE and not (parent.kind.gated or parent.kind.library)
+    resource = parent.traits.has_groups and parent.traits.in_controller
     return resource and is_unedited(parent) and "appliedSpec" not in parent.status
 
 

@@ -21,7 +21,7 @@ from policy.plan.failures import counted, target_causes
 from policy.rollout.progress import Requests
 from policy.rollout.steering import command
 
-KINDS = {kind.crd_name: kind for kind in parents(EVERY) if not kind.gated}
+KINDS = {kind.crd_name: kind for kind in parents(EVERY) if not kind.traits.temporary}
 COLUMNS = 25
 
 

@@ -33,7 +33,7 @@ class PermitStandby:
 
     async def __call__(self, ctx: ReconcileContext, uid: str, permit: Parent | None) -> float | None:
         """Wait until a permit ends and its own replica has had time to act. Then revoke until the status has no targets."""
-        if permit is None or not permit.kind.gated:
+        if permit is None or not permit.traits.temporary:
             self._overdue.pop(uid, None)
             return None
         now = ctx.clock.now()  # read once, or the end could fall between two checks

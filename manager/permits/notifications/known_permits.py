@@ -22,7 +22,7 @@ class KnownPermits:
 
     def all(self) -> list[Manifest]:
         """Every permit."""
-        return [parent.object for parent in self.cache.parents.values() if parent.kind.gated]
+        return [parent.object for parent in self.cache.parents.values() if parent.traits.temporary]
 
     def get(self, uid: str) -> Manifest | None:
         """A permit, or None if it is deleted."""
