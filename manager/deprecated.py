@@ -36,7 +36,7 @@ def _desk(cluster: Any, around: Any, now: Any, monotonic: Any, **given: Any) -> 
     observer = Observer(given.pop("tell")) if "tell" in given else Observer()
     answers = {"holds": True, "grace": 0.0, "urgent": frozenset(), "watch": None, "unwatched": (), "settled": None}
     defaults = {name: lambda *_, answer=answer: answer for name, answer in answers.items()}
-    scheduler = SimpleNamespace(plan_context=around, **(defaults | given))
+    scheduler = SimpleNamespace(plan_context=around, latest=lambda parent: parent, **(defaults | given))
     return ReconcileContext(cluster, Clock(now, monotonic), scheduler, observer, **limits)
 
 

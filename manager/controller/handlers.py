@@ -67,9 +67,12 @@ class EventHandlers:
             self._triggers.queue.add(parent.uid)
         state = self._triggers.states.get(parent.uid)
         # A deletion that is detected after a relist has no status. It may have orphaned the targets, so they stay.
-        ended = (deleted or parent.deleting) and parent.status and parent.kind.finalizer not in parent.finalizers
-        if ended and state is not None and before is not None and lacks_finalizer(before):
-            state.unguarded = parent
+        if state is None or not parent.status:
+            return
+        ends_unguarded = (deleted or parent.deleting) and parent.kind.finalizer not in parent.finalizers
+        was_unguarded = before is not None and lacks_finalizer(before)
+        if ends_unguarded and was_unguarded:
+            state.note_unguarded(parent)
 
     def _library(self, event: Event) -> None:
         """The handler for Template Operator's Templates."""
@@ -77,9 +80,7 @@ class EventHandlers:
         before = self._cache.library.pop(key, None)
         if event.type != "DELETED":
             self._cache.library[key] = event.object
-        self._triggers.library(
-            key, changed=event.type == "DELETED" or before is None or _template_version(before) != _template_version(event.object)
-        )
+        self._triggers.library(key, changed=_changes(event, before, _template_version))
 
     def _template(self, event: Event) -> None:
         """The handler for permit templates."""
@@ -89,7 +90,7 @@ class EventHandlers:
             self._cache.templates.pop(uid, None)
         else:
             self._cache.templates[uid] = event.object
-        if event.type == "DELETED" or before is None or _permit_template_fields(before) != _permit_template_fields(event.object):
+        if _changes(event, before, _permit_template_fields):
             self._triggers.template(event.object)
 
     def _tenant(self, event: Event) -> None:
@@ -99,13 +100,18 @@ class EventHandlers:
             self._cache.tenants.pop(name, None)
         else:
             self._cache.tenants[name] = without_managed_fields(event.object)
-        if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
+        if before is None or _changes(event, before, relevant_fields):
             self._tenant_moved(name)
         elif before.get("status") != event.object.get("status"):
             if self._cache.tenant_source is TenantSource.CAPSULE:
                 self._tenant_moved(name)  # templates read the status
             else:
                 self._triggers.tenant_changed(name)  # the status loop may have compared with an outdated status
+
+
+def _changes(event: Event, before: Manifest | None, fields: Callable[[Manifest], object]) -> bool:
+    """Whether an event creates or deletes the object, or changes these fields."""
+    return event.type == "DELETED" or before is None or fields(before) != fields(event.object)
 
 
 def resource_of(kind: Kind) -> Resource:

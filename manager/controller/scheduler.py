@@ -41,9 +41,15 @@ class ReplicaScheduler:
             if parent is not None:
                 self.observer.event(parent, "Normal", Reason.SOURCE_MISSING, text)
 
-        cache, others = self.triggers.cache, Inventories(self.cluster, self.triggers.cache, self.triggers.states)
+        cache = self.triggers.cache
+        others = Inventories(self.cluster, cache, self.triggers.states)
         return PlanContext(
-            *(self.cluster, self.renderer, self.schemas, cache.tenancy, self.accounts, self.triggers.index),
+            self.cluster,
+            self.renderer,
+            self.schemas,
+            cache.tenancy,
+            self.accounts,
+            self.triggers.index,
             exists=cache.exists,
             created_by=others.created_by,
             note=note,
@@ -56,12 +62,17 @@ class ReplicaScheduler:
 
     def _parent_of(self, uid: str) -> Parent | None:
         """The cached parent, or the response to this replica's last write if that is newer."""
-        parent, state = self.triggers.cache.parents.get(uid), self.triggers.states.get(uid)
-        outdated = parent is not None and state is not None and older(parent.resource_version, state.parent.resource_version)
-        return state.parent if state is not None and outdated else parent
+        parent = self.triggers.cache.parents.get(uid)
+        state = self.triggers.states.get(uid)
+        if parent is None or state is None:
+            return parent
+        return state.parent if older(parent.resource_version, state.parent.resource_version) else parent
 
     def dependencies(self, parent: Parent) -> Dependencies:
         return self.triggers.cache.dependencies(parent)
+
+    def latest(self, parent: Parent) -> Parent | None:
+        return self.triggers.cache.parents.get(parent.uid)
 
     def holds(self, uid: str) -> bool:
         return self.elector.holds(uid)
@@ -83,9 +94,13 @@ class ReplicaScheduler:
 
     def settled(self, state: ParentState, outcome: Outcome) -> None:
         # The watch event of this write will equal the index and trigger nothing, so other parents are triggered here.
-        key, live, index = outcome.decision.key, outcome.live, self.triggers.index
+        key = outcome.decision.key
+        live = outcome.live
+        index = self.triggers.index
         deleted = live is not None and (live.uid in state.in_flight.deleted or index.gone_since(key, live))
-        if live is not None and outcome.wrote and live.holdings and not deleted:
+        exists_as_written = outcome.wrote and not deleted
+
+        if exists_as_written and live is not None and live.holdings:
             before, after = index.note(key, live)
             self.triggers.target(key, before, after)
             if after is not live:  # a newer watch event arrived during the write, and was ignored then
@@ -102,5 +117,5 @@ class ReplicaScheduler:
 
 def kinds_of(state: ParentState) -> frozenset[Resource]:
     """The resources of a parent's recorded targets."""
-    recorded = (one for one in state.records.counts if one.resource)
-    return frozenset(Resource(one.group, one.version, one.kind, one.resource, not one.cluster_scoped) for one in recorded)
+    recorded = (tally for tally in state.records.counts if tally.resource)
+    return frozenset(Resource(kind.group, kind.version, kind.kind, kind.resource, not kind.cluster_scoped) for kind in recorded)

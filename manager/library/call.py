@@ -235,7 +235,7 @@ class Call:
     async def _before_finalizing(self, state: ParentState) -> None:
         """Start the wait for missing ServiceAccounts at the deletion, and delete the TargetRecords that a crash has left."""
         accounts = {f"{self.identity.namespace}/{self.identity.name}", *(record.account for record in state.records.values())}
-        state.missing_accounts = dict.fromkeys(accounts, parse_time(state.parent.object["metadata"]["deletionTimestamp"]))
+        state.note_missing_accounts(accounts, parse_time(state.parent.object["metadata"]["deletionTimestamp"]))
         if state.parent.kind.finalizer in state.parent.finalizers:
             with suppress(Blocked):  # without their CRD or the permission, the caller has created no TargetRecords
                 await state.inventory.drop_unused()

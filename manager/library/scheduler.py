@@ -54,6 +54,9 @@ class SingleCall:
     def dependencies(self, parent: Parent) -> Dependencies:
         return {}, {}
 
+    def latest(self, parent: Parent) -> Parent | None:
+        return parent
+
     def holds(self, uid: str) -> bool:
         return True
 

@@ -18,7 +18,7 @@ from apis.stakater.marks import STRICT
 from manager.common.pacing import paced
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
 from manager.reconcile.context import ReconcileContext, Result, Wait
-from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
+from manager.reconcile.executor import Between, ExecuteOptions, Outcome, Stopped, execute, never
 from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest
@@ -49,7 +49,7 @@ class Turns:
 
 @dataclass(frozen=True, slots=True)
 class ApplyHooks:
-    """The callbacks and options for `apply_plan`. `between`, `until` and `whole` are passed on to `ExecuteOptions`."""
+    """The callbacks and options for `apply_plan`. `between`, `until`, `whole` and `stopped` are passed on to `ExecuteOptions`."""
 
     write: Save
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
@@ -57,13 +57,15 @@ class ApplyHooks:
     until: datetime | None = None
     whole: bool = False
     turns: Turns = field(default_factory=Turns)
+    stopped: Stopped = never
 
 
 async def plan_targets(
     ctx: ReconcileContext, state: ParentState, stale: frozenset[Key] | None = None, *, intent: Intent | None = None
 ) -> Proposal:
     """Plan the whole parent at once. With `stale`, read only these targets again and plan only them."""
-    parent, request = state.parent, PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), only=stale)
+    parent = state.parent
+    request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), only=stale)
     return await plan_units(ctx.scheduler.plan_context(parent), parent, intent or parent.intent(), state.records, request, {})
 
 
@@ -72,15 +74,22 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     result = Result()
     for attempt in range(MAX_ATTEMPTS):
         async with hooks.turns.recording:
-            await _record_first(ctx, state, plan, hooks)
-        stale, executed = await _execute(ctx, state, plan, hooks, last=attempt == MAX_ATTEMPTS - 1)
-        result.merge(executed)
-        if not stale:
+            unannounced = await _record_first(ctx, state, plan, hooks)
+        tally = await _execute(ctx, state, plan, hooks, last=attempt == MAX_ATTEMPTS - 1)
+        result.merge(tally.result)
+
+        if not hooks.whole:
+            # These writes were never sent. A pending record would make the finalizer wait for them.
+            for key in tally.unsent & unannounced.keys():
+                state.put(key, unannounced[key])
+        if not tally.stale:
             break
-        before, plan = plan, await hooks.again(stale)
+
+        earlier = plan
+        plan = await hooks.again(frozenset(tally.stale))
         # A target drops out of the new plan if its kind was just removed. Only a reconcile of its unit reports that.
-        dropped = (stale & state.records.keys()) - {decision.key for decision in plan.decisions}
-        for unit in {unit_of(decision) for decision in before.decisions if decision.key in dropped}:
+        dropped = (tally.stale & state.records.keys()) - {decision.key for decision in plan.decisions}
+        for unit in {unit_of(decision) for decision in earlier.decisions if decision.key in dropped}:
             result.requeue_after(unit, STALE_STEP)
     return result
 
@@ -89,22 +98,25 @@ async def finish(ctx: ReconcileContext, state: ParentState) -> Result:
     """Delete the empty inventory of a deleted parent, and then remove the finalizer."""
     state.inventory.see(state.parent)
     await state.inventory.forget()
-    state.use(state.inventory.after(state.parent))
+    state.use_saved_parent()
     await set_finalizer(ctx, state, present=False)
     return Result(finished=True)
 
 
-async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks) -> None:
-    """Add the finalizer and record the new targets before creating them, so that a crash leaks nothing."""
-    if plan.writes and not state.parent.deleting and state.parent.kind.finalizer not in state.parent.finalizers:
+async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks) -> dict[Key, Record | None]:
+    """Add the finalizer and record the new targets, so that a crash leaks nothing. Returns the records that this has replaced."""
+    needs_finalizer = not state.parent.deleting and state.parent.kind.finalizer not in state.parent.finalizers
+    if needs_finalizer and plan.writes:
         await set_finalizer(ctx, state, present=True)
-    announced = {d.key: record async for d in paced(plan.decisions) if (record := announce(d, plan.owner)) is not None}
+
+    announced = {}
+    async for decision in paced(plan.decisions):
+        if (record := announce(decision, plan.owner)) is not None:
+            announced[decision.key] = record
     if not announced:
-        # Without a status write, nothing confirms that the parent still exists, and its watch may lag.
-        claims = any(each.verb in (Verb.CREATE, Verb.ADOPT) for each in plan.decisions) and plan.owner.traits.in_controller
-        if claims and ((live := await read_parent(ctx, state.parent)) is None or live.deleting):
-            raise Gone(f"{state.parent} has been deleted")
-        return
+        await _confirm_parent(ctx, state.parent, plan)
+        return {}
+
     before = {key: state.records.get(key) for key in announced}
     state.put_all(announced)
     try:
@@ -114,6 +126,17 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
         for key, record in before.items():
             state.put(key, record)
         raise
+    return before
+
+
+async def _confirm_parent(ctx: ReconcileContext, parent: Parent, plan: Plan) -> None:
+    """Raise Gone if a deleted parent is about to claim a target. Without a status write, only its watch would show that."""
+    claims = any(decision.verb in (Verb.CREATE, Verb.ADOPT) for decision in plan.decisions)
+    if not claims or not plan.owner.traits.in_controller:
+        return
+    live = await read_parent(ctx, parent)
+    if live is None or live.deleting:
+        raise Gone(f"{parent} has been deleted")
 
 
 async def read_parent(ctx: ReconcileContext, parent: Parent) -> Parent | None:
@@ -123,46 +146,76 @@ async def read_parent(ctx: ReconcileContext, parent: Parent) -> Parent | None:
     return Parent(parent.kind, found) if found is not None and found["metadata"]["uid"] == parent.uid else None
 
 
-async def _execute(
-    ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks, *, last: bool
-) -> tuple[frozenset[Key], Result]:
-    """Execute a plan once. Returns the targets that must be planned again, and the result for the others."""
-    result, pruned = Result(), 0
-    stale: set[Key] = set()
-    failed: dict[str, list[Problem]] = {}
-    exists, holds = ctx.scheduler.plan_context(state.parent).exists, partial(ctx.scheduler.holds, state.parent.uid)
-    options = ExecuteOptions(
-        ctx.cluster, ctx.clock.now, exists, holds, hooks.between, hooks.until, hooks.whole, ctx.width, writers=hooks.turns.writers
-    )
+@dataclass(slots=True)
+class _Tally:
+    """The outcomes of one execution of a plan."""
+
+    unsent: set[Key]  # the writes without an outcome
+    stale: set[Key] = field(default_factory=set)  # the targets to plan again
+    failed: dict[str, list[Problem]] = field(default_factory=dict)  # by unit
+    pruned: int = 0
+    result: Result = field(default_factory=Result)
+
+    def count(self, outcome: Outcome, *, last: bool) -> None:
+        decision = outcome.decision
+        self.unsent.discard(decision.key)
+        has_pruned = outcome.wrote and decision.verb in PRUNES
+        if has_pruned and not is_replaced(decision.item.record):
+            self.pruned += 1
+
+        if outcome.stale and not last:
+            self.stale.add(decision.key)
+        elif (problem := outcome.problem or _read_failure(decision)) is not None:
+            self.failed.setdefault(unit_of(decision), []).append(problem)
+
+
+async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks, *, last: bool) -> _Tally:
+    """Execute a plan once. In the `last` attempt, a stale target counts as failed."""
+    tally = _Tally(unsent={decision.key for decision in plan.writes})
     before = {decision.key: state.records.get(decision.key) for decision in plan.decisions}
     checks = HealthChecks(ctx, state, plan.owner)
-    state.in_flight.update(written := [decision.key for decision in plan.writes])
+
+    state.in_flight.update(tally.unsent)
     try:
-        async for outcome in execute(options, plan):
+        async for outcome in execute(_options(ctx, state.parent, hooks), plan):
             decision = outcome.decision
             if (record := stamped(decision, outcome.record, plan)) is not outcome.record:
                 outcome = replace(outcome, record=record)
-            # Keep a record that a nested reconcile has changed, unless this write came after it.
+            # Keep a record that an urgent batch has changed, unless this write came after it.
             if outcome.wrote or state.records.get(decision.key) is before[decision.key]:
-                _settle(ctx, state, outcome, result)
+                _settle(ctx, state, outcome, tally.result)
                 checks.add(outcome)
-            pruned += outcome.wrote and decision.verb in PRUNES and not is_replaced(decision.item.record)
-            if outcome.stale and not last:
-                stale.add(decision.key)
-            elif (problem := outcome.problem or _read_failure(decision)) is not None:
-                failed.setdefault(unit_of(decision), []).append(problem)
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(decision.key, ctx.clock.monotonic())
+            tally.count(outcome, last=last)
+            if decision.key in tally.stale:  # no urgent batch may decide about it before it is planned again
+                state.in_flight.add(decision.key)
     finally:
-        state.in_flight.difference_update(written)
-    state.count_pruned(pruned, ctx.clock.now().timestamp())
+        state.in_flight.difference_update(decision.key for decision in plan.writes)
+
+    state.count_pruned(tally.pruned, ctx.clock.now().timestamp())
     for unit, problem in await checks.run():
-        failed.setdefault(unit, []).append(problem)
-    for unit in {unit_of(decision) for decision in plan.decisions} - failed.keys():
+        tally.failed.setdefault(unit, []).append(problem)
+    for unit in {unit_of(decision) for decision in plan.decisions} - tally.failed.keys():
         state.retries.reset(unit)
-    for unit, problems in failed.items():
-        result.merge(retry(state, unit, problems))
-    return frozenset(stale), result
+    for unit, problems in tally.failed.items():
+        tally.result.merge(retry(state, unit, problems))
+    return tally
+
+
+def _options(ctx: ReconcileContext, parent: Parent, hooks: ApplyHooks) -> ExecuteOptions:
+    return ExecuteOptions(
+        cluster=ctx.cluster,
+        now=ctx.clock.now,
+        exists=ctx.scheduler.plan_context(parent).exists,
+        holds=partial(ctx.scheduler.holds, parent.uid),
+        between=hooks.between,
+        until=hooks.until,
+        whole=hooks.whole,
+        width=ctx.width,
+        writers=hooks.turns.writers,
+        stopped=hooks.stopped,
+    )
 
 
 def retry_delay(problem: Problem, attempt: int) -> float | None:
@@ -172,7 +225,8 @@ def retry_delay(problem: Problem, attempt: int) -> float | None:
 
 def retry(state: ParentState, unit: str, problems: Iterable[Problem]) -> Result:
     """Count one failure of a unit, and requeue it after the shortest back-off of its problems."""
-    result, attempt = Result(), state.retries.failed(unit)
+    result = Result()
+    attempt = state.retries.failed(unit)
     for problem in problems:
         result.requeue_after(unit, retry_delay(problem, attempt))
     return result
@@ -180,10 +234,13 @@ def retry(state: ParentState, unit: str, problems: Iterable[Problem]) -> Result:
 
 def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
     """Postpone the repair of targets that another client keeps changing or deleting."""
-    now, result, decisions = ctx.clock.monotonic(), Result(), []
+    now = ctx.clock.monotonic()
+    result = Result()
+    decisions = []
     for decision in plan.decisions:
         repairs = state.retries.repairs.get(decision.key)
-        if repairs and (wait := repair_delay(repairs, now)) > 0 and (postponed := contested(decision)) is not None:
+        wait = repair_delay(repairs, now) if repairs else 0.0
+        if wait > 0 and (postponed := contested(decision)) is not None:
             decision = postponed
             result.requeue_after(unit_of(decision), wait)
         decisions.append(decision)
@@ -192,21 +249,23 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
 
 def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) -> Result:
     """Update the record of a target with the outcome of its decision."""
-    _settle(ctx, state, outcome, result := Result())
+    result = Result()
+    _settle(ctx, state, outcome, result)
     return result
 
 
 def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result: Result) -> None:
-    decision, record = outcome.decision, outcome.record
-    former, desired = decision.item.record, decision.item.desired
-    if record is None and former is not None and desired is None and (tombstone := _tombstone(ctx, state, former)):
-        record, seconds = tombstone
-        result.requeue_after(former.unit, seconds)
-    state.put(decision.key, record)
-    if record is None and desired is not None and outcome.wrote:
+    decision = outcome.decision
+    record = outcome.record
+    desired = decision.item.desired
+    if desired is None:
+        record = record or _tombstone(ctx, state, decision.item.record, result)
+    elif record is None and outcome.wrote:
         result.requeue_after(desired.unit, 0.0)  # another client deleted a wanted target: create it again
-    if record is not None and desired is not None and _needs_watch(state, decision, record.reason):
+    elif record is not None and _needs_watch(state, decision, record.reason):
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit))
+    state.put(decision.key, record)
+
     if isinstance(outcome.problem, Conflict):
         ctx.observer.conflict(state.parent)
     if outcome.wrote and decision.reason == Reason.INVALID_DELETION_POLICY:
@@ -233,18 +292,24 @@ def _read_failure(decision: Decision) -> Problem | None:
     return problem if isinstance(problem, Forbidden | Unavailable | Stale) else None
 
 
-def _tombstone(ctx: ReconcileContext, state: ParentState, former: Record) -> tuple[Record, float] | None:
-    """The record to keep for an absent target, and for how many seconds.
+def _tombstone(ctx: ReconcileContext, state: ParentState, former: Record | None, result: Result) -> Record | None:
+    """The record to keep for an absent target. Its unit is requeued for the time when the record can be dropped.
 
     A write that got no response, or a write of the previous replica, may still arrive.
     """
-    grace = max(ctx.scheduler.grace(state.parent.uid), WRITE_TIMEOUT if former.pending else 0.0)
-    if not grace or not former.resource:
+    if former is None or not former.resource:
         return None
+    grace = max(ctx.scheduler.grace(state.parent.uid), WRITE_TIMEOUT if former.pending else 0.0)
+    if not grace:
+        return None
+
     now = ctx.clock.now()
     since = parse_time(former.gone) if former.gone else now
-    left = grace - (now - since).total_seconds()
-    return (replace(former, gone=format_time(since), ok=True, reason=Reason.ABSENT, message=""), left) if left > 0 else None
+    remaining = grace - (now - since).total_seconds()
+    if remaining <= 0:
+        return None
+    result.requeue_after(former.unit, remaining)
+    return replace(former, gone=format_time(since), ok=True, reason=Reason.ABSENT, message="")
 
 
 def unit_of(decision: Decision) -> str:

@@ -66,6 +66,9 @@ class Scheduler(Protocol):
     def dependencies(self, parent: Parent) -> Dependencies:
         """The dependency graph of a parent, and whether each parent in it is Ready."""
 
+    def latest(self, parent: Parent) -> Parent | None:
+        """The version of a parent that the watch has delivered last, or None after its deletion."""
+
     def holds(self, uid: str) -> bool:
         """Whether this replica may still write for the parent."""
 

@@ -64,7 +64,15 @@ class Outcome:
 
 
 Between = Callable[[], Awaitable[None]]
-"""Awaited before each write, so that other units of the same parent can be reconciled in between."""
+"""Awaited before each write. Only programs for release 0.1.0 pass it."""
+
+Stopped = Callable[[], bool]
+"""Called before each write. Once it is true, the writes in flight complete, and no other starts."""
+
+
+def never() -> bool:
+    """The `Stopped` of work that must complete, such as a revocation."""
+    return False
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,12 +89,14 @@ class ExecuteOptions:
     width: int = MAX_CONCURRENT_WRITES
     denials: Denials = field(default_factory=Denials)
     writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
+    stopped: Stopped = never
 
 
 async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]:
     """Execute a plan rank by rank, and yield each outcome as it arrives.
 
     Each target gets at most one attempt. A failure stops no other target, unless `options.whole` is set.
+    A write that was not started has no outcome.
     """
     failed = False
     for step in steps(plan.decisions, temporary=plan.owner.temporary):
@@ -104,32 +114,35 @@ async def _execute_concurrently(options: ExecuteOptions, owner: Owner, decisions
     """Execute decisions concurrently. A few workers share one iterator, which avoids a task for each target."""
     if not decisions:
         return
-    done: asyncio.Queue[Outcome | BaseException] = asyncio.Queue()
+    done: asyncio.Queue[Outcome | asyncio.Task[None]] = asyncio.Queue()
     waiting = iter(decisions)
-    workers = [asyncio.create_task(_work(options, owner, waiting, done)) for _ in range(min(options.width, len(decisions)))]
+    count = min(options.width, len(decisions))
+    workers = {asyncio.create_task(_work(options, owner, waiting, done.put_nowait)) for _ in range(count)}
+    for worker in workers:
+        worker.add_done_callback(done.put_nowait)
+
     try:
         for _ in decisions:
-            outcome = await done.get()
-            if isinstance(outcome, BaseException):
-                raise outcome
-            yield outcome
+            while not isinstance(arrival := await done.get(), Outcome):
+                arrival.result()  # raises the error of a bug
+                workers.remove(arrival)
+                if not workers:
+                    return
+            yield arrival
     finally:
         for worker in workers:
             worker.cancel()
         await asyncio.gather(*workers, return_exceptions=True)
 
 
-async def _work(
-    options: ExecuteOptions, owner: Owner, waiting: Iterator[Decision], done: "asyncio.Queue[Outcome | BaseException]"
-) -> None:
-    try:
-        async with options.writers or nullcontext():
-            for decision in waiting:
-                if options.between is not None:
-                    await options.between()
-                done.put_nowait(await execute_one(options, owner, decision))
-    except Exception as error:  # a bug: raise it in the task that awaits the outcomes
-        done.put_nowait(error)
+async def _work(options: ExecuteOptions, owner: Owner, waiting: Iterator[Decision], deliver: Callable[[Outcome], None]) -> None:
+    async with options.writers or nullcontext():
+        for decision in waiting:
+            if options.between is not None:
+                await options.between()
+            if options.stopped():
+                return
+            deliver(await execute_one(options, owner, decision))
 
 
 async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:

@@ -39,10 +39,9 @@ class SaveStatus(Protocol):
 
 async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
     """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
-    library = (
-        not state.parent.traits.in_controller
-    )  # the operator's own finalizer may keep such an owner alive without Copyhold's
-    if state.parent.kind.finalizer not in state.parent.finalizers and not (library and state.records):
+    library = not state.parent.traits.in_controller
+    outlives_finalizer = library and state.records  # the operator's own finalizer may keep such an owner alive
+    if state.parent.kind.finalizer not in state.parent.finalizers and not outlives_finalizer:
         return Result(finished=True)
     result = await hooks.finalize(ctx, state, partial(save, working=True))
     result.merge(await give_up_without_account(ctx, state))
@@ -59,18 +58,13 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
 
     A target is pruned as the spec's ServiceAccount or as the recorded one, so both must be missing.
     """
-    result, now = Result(), ctx.clock.now()
-    remaining = [record for record in state.records.values() if not record.gone and record.reason not in _TRANSIENT]
-    current = (
-        await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, {}, PlanRequest(now))
-    ).plan.owner.account
-    by_accounts: dict[frozenset[str], list[Record]] = {}
-    for record in remaining:
-        by_accounts.setdefault(frozenset({current, record.account} - {""}), []).append(record)
+    result = Result()
+    now = ctx.clock.now()
+    by_accounts = await _remaining_by_accounts(ctx, state)
     names = sorted(frozenset[str]().union(*by_accounts))
-    since = state.missing_accounts = {
-        name: state.missing_accounts.get(name, now) for name in names if await _is_missing(ctx, name)
-    }
+    state.note_missing_accounts([name for name in names if await _is_missing(ctx, name)], now)
+
+    since = state.missing_accounts
     for accounts, records in by_accounts.items():
         if not accounts or not accounts <= since.keys():
             continue
@@ -83,10 +77,22 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
             f"{cause}: create it again with its permissions, or Copyhold leaves the target behind at {format_time(deadline)}"
             f"{SEE_RBAC if state.parent.traits.in_controller else ''}"
         )
-        waiting = (record for record in records if not _is_being_deleted(record))
-        state.put_all({each.key: replace(each, ok=False, reason=Reason.ACCOUNT_MISSING, message=message) for each in waiting})
+        for record in records:
+            if not _is_being_deleted(record):
+                state.put(record.key, replace(record, ok=False, reason=Reason.ACCOUNT_MISSING, message=message))
         result.requeue_after(WHOLE, (deadline - now).total_seconds())
     return result
+
+
+async def _remaining_by_accounts(ctx: ReconcileContext, state: ParentState) -> dict[frozenset[str], list[Record]]:
+    """The targets that could not be pruned, by the ServiceAccounts that could prune them."""
+    proposal = await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, {}, PlanRequest(ctx.clock.now()))
+    by_accounts: dict[frozenset[str], list[Record]] = {}
+    for record in state.records.values():
+        if not record.gone and record.reason not in _TRANSIENT:
+            accounts = frozenset({proposal.plan.owner.account, record.account} - {""})
+            by_accounts.setdefault(accounts, []).append(record)
+    return by_accounts
 
 
 async def _is_missing(ctx: ReconcileContext, account: str) -> bool:
@@ -120,13 +126,14 @@ async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Paren
 def _leave_behind(ctx: ReconcileContext, state: ParentState, records: Iterable[Record], cause: str) -> None:
     """Drop these records, and report the targets that may still exist in the log and in a Warning Event."""
     dropped = list(records)
-    left = sorted(each.key for each in dropped if (each.uid or each.pending) and not _is_being_deleted(each))
+    written = (record for record in dropped if record.uid or record.pending)
+    left = sorted(record.key for record in written if not _is_being_deleted(record))
     for key in left:
         logger().warning(
             "target left behind", parent=str(state.parent), target=str(key), cause=cause, command=release_command(key)
         )
     if left:
-        orphans = ORPHANING in state.parent.finalizers or any(each.policy.deletion == Deletion.ORPHAN for each in dropped)
+        orphans = ORPHANING in state.parent.finalizers or any(record.policy.deletion == Deletion.ORPHAN for record in dropped)
         note = describe(cause, left, state.parent.uid, deletable=not orphans)
         ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, note)
     for record in dropped:

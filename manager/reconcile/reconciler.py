@@ -1,33 +1,31 @@
-"""The standard reconciler. Its stages are select, render, observe, decide, apply, prune and report."""
+"""The standard reconciler: checks a parent, runs the loop of steps, and reports how it has ended."""
 
-from collections.abc import AsyncGenerator, Callable
-from contextlib import aclosing, suppress
+from collections.abc import Callable
 from functools import partial
-from itertools import chain
 
 from apis.intent import Intent
 from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Invalid, Problem
-from apis.reasons import Reason
-from manager.reconcile.apply import Save, announce_ready, retry
+from apis.problems import Problem
+from manager.reconcile.apply import retry
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import finalize
 from manager.reconcile.health import poll_delay
 from manager.reconcile.hooks import NATIVE, Hooks
-from manager.reconcile.pipeline import Entangled, ParentBlocked, Pipeline, Units, blocking
+from manager.reconcile.interruption import Interruption
+from manager.reconcile.loop import Loop
 from manager.reconcile.plan_context import Dependencies, PlanContext, PlanRequest
 from manager.reconcile.planner import check_templates, propose_outside
 from manager.reconcile.prune import prune, record_choices
-from manager.reconcile.rollout import Waves, progress_of
+from manager.reconcile.report import save_status
+from manager.reconcile.rollout import Waves
+from manager.reconcile.selection import requested_units
 from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.status import StatusInput, is_waiting, listing
+from manager.reconcile.steps import Steps
 from policy.account import account
-from policy.kube.timestamps import format_time
-from policy.plan.denials import SEE_RBAC
+from policy.agenda.results import Failed, ParentBlocked, Units
+from policy.agenda.state import Extent
+from policy.plan.confirmations import confirmed_records
 from policy.plan.dependencies import check_dependencies
-from policy.plan.hints import ScopeHints, health_hints, source_hints
-from policy.plan.upgrade import closed_namespaces, stays_closed
 
 
 class ResourceReconciler:
@@ -53,49 +51,69 @@ async def reconcile(
 
     Raises the problems of saving the inventory, and Stale if another replica has saved it.
     """
-    parent, waves, report = state.parent, Waves(ctx, state), partial(_save, ctx, state, hooks)
-    units, save = await waves.resume(units), partial(report, working=True)
-    if units is None or state.last_plan.covered != parent.generation:
+    parent = state.parent
+    waves = Waves(ctx, state)
+    units = await waves.resume(units)
+    if units is None or not state.is_covered:
         await record_choices(ctx, state)
+
     if parent.deleting:
-        return await finalize(ctx, state, hooks, report)
+        return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks))
     if parent.cordoned:
-        await report(cordoned=True)
+        state.note_completed()
+        await save_status(ctx, state, hooks, cordoned=True)
         return Result()
+    return await _run_steps(ctx, state, hooks, waves, units)
+
+
+async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, units: Units) -> Result:
+    # If every edit interrupted the reconcile, frequent edits would keep it from the last units.
+    interruption = Interruption(ctx.scheduler, state.parent, yields_to_edits=not state.was_interrupted)
+
+    async def save() -> None:
+        await save_status(ctx, state, hooks, working=True)
+        interruption.see(state.inventory.after(state.parent))  # the response can be ahead of the watch
+
     try:
-        with blocking():
-            intent = await _prepare(ctx, state, hooks)
-        async with aclosing(_select(ctx, state, intent, waves, save, units)) as selections:
-            async for pipeline in selections:
-                with suppress(Entangled):  # the next selection is wider
-                    await pipeline.apply()  # for each batch: render, observe, decide, apply
-                    break
-    except ParentBlocked as blocked:
-        return await _report_blocked(ctx, state, hooks, *blocked.args)
-    result = await pipeline.prune()
+        intent = await _prepare(ctx, state, hooks)
+    except Problem as problem:
+        return await _report_blocked(ctx, state, hooks, problem, interruption)
+
+    steps = Steps(ctx, state, intent, waves, save, requested_units(state, units))
+    extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
+    report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
+    state.inventory.expected = 0
+
+    match report.stop:
+        case None:
+            steps.result.requeue_after(WHOLE, 0.0 if report.repeat else None)
+            return await _report_completed(ctx, state, hooks, waves, steps.result)
+        case Failed(error):
+            raise error
+        case ParentBlocked(cause):
+            return await _report_blocked(ctx, state, hooks, cause, interruption)
+        case _:
+            return _give_way(state)
+
+
+async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, result: Result) -> Result:
+    if confirmed_records(state.parent, state.records):  # the annotation came together with the change
+        result.requeue_after(WHOLE, 0.0)
     result.requeue_after(WHOLE, poll_delay(ctx, state))
-    result.merge(await waves.report(partial(report, working=pipeline.unfinished)))
-    state.note(covered=parent.generation)
-    state.use(state.inventory.after(state.parent))  # the next reconcile sees this status even if the watch lags
+
+    unfinished = bool(state.retries.unwanted) or result.after.get(WHOLE) == 0.0
+    result.merge(await waves.report(partial(save_status, ctx, state, hooks, working=unfinished)))
+    state.note_covered()
+    state.note_completed()
+    state.use_saved_parent()
     return result
 
 
-async def _select(
-    ctx: ReconcileContext, state: ParentState, intent: Intent, waves: Waves, save: Save, units: Units
-) -> AsyncGenerator[Pipeline, None]:
-    """Yield wider and wider selections: the requested units, all units in batches, and all units at once."""
-    selecting = partial(Pipeline, ctx, state, intent, waves, save)
-    if units is not None and state.last_plan.covered == state.parent.generation:
-        # After a change of spec.scope, a kept target belongs to none of the units that it waits for.
-        kept = {record.unit for record in state.records.with_reason(Reason.REPLACEMENT_PENDING)}
-        yield selecting(units | (kept - (state.last_plan.units or set())))
-    state.note(covered=0)
-    while True:  # it repeats only if the inputs of the waves have changed meanwhile
-        with blocking():
-            await waves.start(intent)
-        await waves.store(save)
-        yield selecting(None)
-        yield selecting(None, divide=False)
+def _give_way(state: ParentState) -> Result:
+    """End an interrupted reconcile. The next one saves the records, with a status for the changed parent."""
+    state.note_interrupted()
+    state.use_saved_parent()
+    return Result({WHOLE: 0.0})
 
 
 def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
@@ -106,92 +124,32 @@ def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependen
 
 
 async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Intent:
-    parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
+    parent = state.parent
+    plan_ctx = ctx.scheduler.plan_context(parent)
     intent = parent.intent()
     if state.last_plan.checked != parent.generation:  # once for each generation, even if a later check fails
         await check_templates(plan_ctx, parent, intent)
-        state.note(checked=parent.generation)
+        state.note_checked()
     check_parent(plan_ctx, parent, intent, ctx.scheduler.dependencies)
     await hooks.adopt(ctx, state)
     return intent
 
 
-async def _report_blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem) -> Result:
+async def _report_blocked(
+    ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem, interruption: Interruption
+) -> Result:
     """Report a problem that blocks the whole parent. Targets in namespaces that have left the scope are still pruned."""
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     proposal = await propose_outside(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)
-    state.rollout = None
-    state.note(problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
-    state.put_all(proposal.noted)
-    state.put_removals(proposal.plan)
-    save = partial(_save, ctx, state, hooks, hold=problem, outside=frozenset(each.key for each in proposal.plan.decisions))
+    state.accept_blocked(proposal)
+
+    outside = frozenset(decision.key for decision in proposal.plan.decisions)
+    save = partial(save_status, ctx, state, hooks, hold=problem, outside=outside)
     result = retry(state, WHOLE, [problem])
-    result.merge(await prune(ctx, state, proposal.plan, save))
+    result.merge(await prune(ctx, state, proposal.plan, save, stopped=interruption.is_due))
+    if interruption.is_due():
+        return _give_way(state)
+
+    state.note_completed()
     await save()
     return result
-
-
-async def _save(
-    ctx: ReconcileContext,
-    state: ParentState,
-    hooks: Hooks,
-    *,
-    hold: Problem | None = None,
-    cordoned: bool = False,
-    working: bool = False,
-    outside: frozenset[Key] = frozenset(),
-) -> None:
-    last = state.last_plan
-    facts = StatusInput(
-        parent=state.parent,
-        records=state.records,
-        now=format_time(ctx.clock.now()),
-        hold=hold,
-        cordoned=cordoned,
-        working=working,
-        problems=tuple(last.all_problems()),
-        identity=last.identity,
-        tenants=last.tenants,
-        pruned=state.pruned,
-        warnings=_warnings(ctx, state),
-        leaving=state.leaving,
-        outside=outside,
-        hints=(
-            *last.hints.unexpected,
-            *last.hints.unmatched,
-            *source_hints(chain.from_iterable(last.findings.values())),
-            *health_hints(state.records),
-        ),
-        units=last.units,
-        instances=last.instances,
-        spaces=ctx.scheduler.plan_context(state.parent).tenancy.namespaces,
-        orphan_groups=last.orphan_groups,
-        rollout=progress_of(state),
-        rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
-    )
-    status = hooks.report(facts)
-    await state.save(status, keep_generation=True)
-    announce_ready(ctx, state, status)
-    if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":
-        state.note_ready("Unknown", "")  # a wait can be long, so the metrics must not keep showing Ready
-
-
-def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:
-    """The additional conditions that warn without failing the parent."""
-    # If the last plan could not decide about the blocked targets, only their records have the message.
-    blocked = next(state.records.with_reason(Reason.PRUNE_BLOCKED), None)
-    found = [(Reason.PRUNE_BLOCKED, state.last_plan.blocked or blocked.message)] if blocked else []
-    if left_out := state.last_plan.hints.left_out:
-        found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))
-    with suppress(Invalid):  # Ready reports it, and only an edit corrects it
-        if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
-            message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
-            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
-    if unwatched := ctx.scheduler.unwatched(state):
-        message = (
-            f"the controller may not watch {', '.join(unwatched)}, so it detects changes only at the resync: grant it "
-            'list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
-            f"{SEE_RBAC}"
-        )
-        found.append((Reason.WATCH_FORBIDDEN, message))
-    return tuple(found)

@@ -1,6 +1,7 @@
 """The in-memory state of one parent on a replica. Everything that must survive a restart is in the inventory."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import chain
@@ -24,7 +25,7 @@ from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
 from policy.plan.hints import Finding, ScopeHints
 from policy.plan.order import Plan
-from policy.plan.prune_budget import WINDOW, Pruned
+from policy.plan.prune_budget import WINDOW, LimitedPlan, Pruned
 from policy.record_index import RecordIndex, indexed
 from policy.rollout.progress import Progress
 
@@ -65,7 +66,7 @@ class AllExcept(Set[Key]):
 
 @dataclass(frozen=True, slots=True)
 class LastPlan:
-    """The results of the most recent plans of a parent. Only `ParentState.note` replaces it."""
+    """The results of the most recent plans of a parent. Only the methods of `ParentState` replace it."""
 
     problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
@@ -86,6 +87,40 @@ class LastPlan:
         """The problems of all units."""
         return chain.from_iterable(self.problems.values())
 
+    def merged(self, proposal: Proposal, units: frozenset[str] | None, wanted: Set[Key]) -> "LastPlan":
+        """With the proposal in place of the earlier results for these units, or for all."""
+        if units is None:
+            kept = LastPlan()
+            selected = frozenset(proposal.selection.units)
+            planned = selected.union(self.instances)
+        else:
+            kept = self
+            selected = frozenset(unit for unit in units if unit in proposal.selection.units)
+            planned = units
+
+        problems = _without(kept.problems, planned)
+        for problem in proposal.problems:
+            problems[problem.unit] = (*problems.get(problem.unit, ()), problem)
+
+        sources = dict(kept.sources)
+        for source, readers in proposal.sources.items():
+            sources[source] = _union(sources.get(source), readers)
+
+        deselected = planned - selected
+        remaining = kept.units - deselected if kept.units and deselected else kept.units
+        return replace(
+            self,
+            problems=problems,
+            sources=sources,
+            wanted=wanted,
+            instances=_without(self.instances, planned - proposal.frozen) | dict(proposal.instances),
+            units=_union(remaining, selected),
+            tenants=proposal.selection.tenants,
+            identity=proposal.identity,
+            hints=proposal.hints,
+            findings=_without(kept.findings, planned) | dict(proposal.findings),
+        )
+
 
 @dataclass(slots=True)
 class Retries:
@@ -104,6 +139,23 @@ class Retries:
         """Forget the failures of a unit."""
         self.attempts.pop(unit, None)
 
+    @contextmanager
+    def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
+        """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""
+        after_applies = dict(self.attempts)
+        self.attempts |= {unit: earlier[unit] for unit in units if unit in earlier}
+        yield
+        self.attempts |= after_applies
+
+    def keep(self, keys: Set[Key]) -> None:
+        """These targets no longer wait for their removal."""
+        for key in self.unwanted.keys() & keys:
+            del self.unwanted[key]
+
+    def postpone(self, keys: Iterable[Key], since: float) -> None:
+        """These targets have waited for their removal since this time."""
+        self.unwanted |= dict.fromkeys(keys, since)
+
     def repaired(self, key: Key, now: float) -> None:
         """Record a drift repair, and drop the repairs that no longer count."""
         self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
@@ -113,10 +165,12 @@ class Retries:
         since = self.unwanted.pop(decision.key, now)
         # A target that waits for a handover has been delayed before.
         offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
-        if decision.verb != Verb.REMOVE or offered or since + delay - now <= TIMER_SLACK:
+        is_delayed = decision.verb == Verb.REMOVE and not offered
+        remaining = since + delay - now
+        if not is_delayed or remaining <= TIMER_SLACK:
             return 0.0
         self.unwanted[decision.key] = since
-        return since + delay - now
+        return remaining
 
 
 @value_class
@@ -172,6 +226,7 @@ class ParentState:
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
+    was_interrupted: bool = False
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
@@ -198,33 +253,103 @@ class ParentState:
         """Whether a target is rendered in two different ways. Only one plan of all units shows whether that is resolved."""
         return any(self.records.with_reason(Reason.DUPLICATE_TARGET))
 
-    def note(self, **found: Any) -> None:
-        """Set these fields of the last plan."""
-        self.last_plan = replace(self.last_plan, **found)
+    @property
+    def is_covered(self) -> bool:
+        """Whether a full reconcile of this generation has completed, so that single units can be reconciled."""
+        return self.last_plan.covered == self.parent.generation
+
+    def is_gone(self, key: Key) -> bool:
+        """Whether a target is pruned."""
+        record = self.records.get(key)
+        return record is None or bool(record.gone)
+
+    def note_checked(self) -> None:
+        """The templates and conditions of this generation are valid."""
+        self.last_plan = replace(self.last_plan, checked=self.parent.generation)
+
+    def note_covered(self) -> None:
+        """All units of this generation are reconciled."""
+        self.last_plan = replace(self.last_plan, covered=self.parent.generation)
+
+    def require_full_reconcile(self) -> None:
+        """Reconcile no single unit until `note_covered`."""
+        self.last_plan = replace(self.last_plan, covered=0)
+
+    def note_interrupted(self) -> None:
+        """A change of the parent has interrupted the reconcile."""
+        self.was_interrupted = True
+        self.require_full_reconcile()
+
+    def note_completed(self) -> None:
+        """The reconcile has reached its report."""
+        self.was_interrupted = False
+
+    def note_orphans(self, unmatched: Mapping[Key, str], groups: str) -> None:
+        """The records were matched to the groups with Orphan, whose digest is `groups`."""
+        self.last_plan = replace(self.last_plan, unmatched=unmatched, orphan_groups="" if unmatched else groups)
+
+    def note_missing_accounts(self, accounts: Iterable[str], now: datetime) -> None:
+        """Exactly these ServiceAccounts are missing now."""
+        self.missing_accounts = {name: self.missing_accounts.get(name, now) for name in accounts}
+
+    def note_unguarded(self, last: Parent) -> None:
+        """The parent was deleted in this version, while it had no finalizer."""
+        self.unguarded = last
+
+    def want(self, keys: Set[Key], identity: Identity | None = None) -> None:
+        """Only these targets are wanted, and this ServiceAccount applies them."""
+        self.last_plan = replace(self.last_plan, wanted=keys, identity=identity or self.last_plan.identity)
+
+    def set_sources(self, sources: Iterable[Source]) -> None:
+        """Only these sources trigger the parent."""
+        self.last_plan = replace(self.last_plan, sources=dict.fromkeys(sources, ALL_UNITS))
+
+    def add_sources(self, sources: Iterable[Source]) -> None:
+        """These sources trigger all units too."""
+        self.last_plan = replace(self.last_plan, sources={**self.last_plan.sources, **dict.fromkeys(sources, ALL_UNITS)})
+
+    def begin_batches(self) -> None:
+        """Forget the sources and the unwanted targets, which the batches of a full reconcile find again."""
+        self.last_plan = replace(self.last_plan, sources={}, wanted=AllExcept(self.records, frozenset()))
 
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
         """Merge the proposal for these units, or for all, into the last plan."""
-        last, records, selection = self.last_plan, self.records, proposal.selection
-        selected = frozenset(selection.units if units is None else (unit for unit in units if unit in selection.units))
-        kept, planned = (LastPlan(), selected.union(last.instances)) if units is None else (last, units)
-        problems = _without(kept.problems, planned)
-        for each in proposal.problems:
-            problems[each.unit] = (*problems.get(each.unit, ()), each)
-        untouched = records.of(proposal.frozen | {SHARED}) if proposal.frozen else ()
-        unwanted = frozenset(records) if units is None else self.leaving.union(records.of(units))
-        self.note(
-            problems=problems,
-            sources={**kept.sources, **{one: _union(kept.sources.get(one), of) for one, of in proposal.sources.items()}},
-            wanted=AllExcept(records, unwanted.difference(proposal.wanted, proposal.noted, untouched)),
-            instances=_without(last.instances, planned - proposal.frozen) | dict(proposal.instances),
-            units=_union(kept.units - left if kept.units and (left := planned - selected) else kept.units, selected),
-            tenants=selection.tenants,
-            identity=proposal.identity,
-            hints=proposal.hints,
-            findings=_without(kept.findings, planned) | dict(proposal.findings),
-        )
+        records = self.records
+        frozen = records.of(proposal.frozen | {SHARED}) if proposal.frozen else ()
+        candidates = frozenset(records) if units is None else self.leaving.union(records.of(units))
+        unwanted = candidates.difference(proposal.wanted, proposal.noted, frozen)
+
+        self.last_plan = self.last_plan.merged(proposal, units, AllExcept(records, unwanted))
         self.put_all(proposal.noted)
         self.put_removals(proposal.plan)
+
+    def accept_whole(self, proposal: Proposal) -> None:
+        """Replace the last plan of a parent that applies all targets or none. A failed rendering must not change its records."""
+        self.last_plan = replace(
+            self.last_plan,
+            problems={self.parent.namespace: proposal.problems} if proposal.problems else {},
+            sources=proposal.sources,
+            units=frozenset(proposal.selection.units),
+            identity=proposal.identity,
+            wanted=frozenset(self.records) if proposal.frozen else proposal.wanted,
+            instances=proposal.instances,
+        )
+
+    def accept_blocked(self, proposal: Proposal) -> None:
+        """Accept the plan of a blocked parent, which renders nothing."""
+        self.rollout = None
+        self.last_plan = replace(self.last_plan, problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
+        self.put_all(proposal.noted)
+        self.put_removals(proposal.plan)
+
+    def accept_budget(self, limited: LimitedPlan) -> None:
+        """Record the verdict of the delete budget on all removals."""
+        self.put_all(limited.records)
+        self.last_plan = replace(self.last_plan, blocked=limited.message)
+
+    def use_saved_parent(self) -> None:
+        """Continue with the response to the last save, so that the next reconcile sees it even if the watch lags."""
+        self.parent = self.inventory.after(self.parent)
 
     def use(self, parent: Parent) -> None:
         """Continue with this version of the parent."""
@@ -243,7 +368,7 @@ class ParentState:
 
     def put_removals(self, plan: Plan) -> None:
         """Keep the data that planning has added to the records of removals: their change, policy or confirmation."""
-        self.put_all({each.key: each.item.record for each in plan.removals if each.item.record is not None})
+        self.put_all({removal.key: removal.item.record for removal in plan.removals if removal.item.record is not None})
 
     async def save(self, status: Manifest, *, keep_generation: bool = False) -> None:
         """Write the records and the status if they changed, and continue with the parent from the response.
@@ -267,7 +392,8 @@ class ParentState:
 
     def note_ready(self, status: str, message: str) -> bool:
         """Record the Ready condition. Returns whether it changed."""
-        before, self.ready = self.ready, (status, message)
+        before = self.ready
+        self.ready = status, message
         return before != self.ready
 
 
@@ -278,8 +404,10 @@ def pruned_of(parent: Parent) -> tuple[Pruned, ...]:
 
 def ready_of(parent: Parent) -> tuple[str, str]:
     """Status and message of the stored Ready condition, so that a restart does not repeat its Event."""
-    found = (each for each in parent.status.get("conditions") or () if each["type"] == "Ready")
-    return next(((each["status"], each["message"]) for each in found), ("", ""))
+    for condition in parent.status.get("conditions") or ():
+        if condition["type"] == "Ready":
+            return condition["status"], condition["message"]
+    return "", ""
 
 
 def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
@@ -291,4 +419,6 @@ def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
 
 def _union(known: frozenset[str] | None, units: frozenset[str]) -> frozenset[str]:
     """The union. It is `known` itself if nothing is new, so that the triggers can compare by identity."""
-    return units if known is None else known if units <= known else known | units
+    if known is None:
+        return units
+    return known if units <= known else known | units

@@ -18,6 +18,9 @@ from policy.ssa.payload import Desired
 BATCH = 500
 """The number of targets that are planned at a time."""
 
+LANES = 2
+"""The number of concurrent batches. A parent that would not have more batches than this is reconciled as one batch."""
+
 FEWEST = 5
 """The minimum number of targets that is assumed for a unit, because a template or a selector can produce many."""
 
@@ -37,7 +40,8 @@ def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:
 
     A TargetRecord is then rewritten for one batch, and not for two or three.
     """
-    fewest, most = size - size // 3, size + size // 2
+    fewest = size - size // 3
+    most = size + size // 2
     units = list(islice(waiting, most + 1))
     if len(units) <= most:
         return frozenset(units)
@@ -51,12 +55,15 @@ def is_independent(plan: Plan, scope: ScopeKind) -> bool:
 
     A unit of scope Tenant has no namespace of its own, even if one has its name.
     """
-    return all(
-        (scope != ScopeKind.TENANT and item.key.namespace == item.desired.unit)
-        or (item.record is not None and item.record.payload == item.desired.digest)
-        for item in (decision.item for decision in plan.decisions)
-        if item.desired is not None
-    )
+    for decision in plan.decisions:
+        item = decision.item
+        if item.desired is None:
+            continue
+        in_own_namespace = scope != ScopeKind.TENANT and item.key.namespace == item.desired.unit
+        unchanged = item.record is not None and item.record.payload == item.desired.digest
+        if not in_own_namespace and not unchanged:
+            return False
+    return True
 
 
 def adds_target(decision: Decision) -> bool:
@@ -70,19 +77,21 @@ def as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozens
     if whole and not frozen:
         return desired
     others = frozen | {SHARED}
-    both = ((key, target, records[key]) for key, target in desired.items() if key in records and records[key].unit in others)
-    return desired | {
-        key: replace(target, unit=SHARED, tenant=target.tenant if target.tenant == record.tenant else "")
-        for key, target, record in both
-    }
+    marked = dict(desired)
+    for key, target in desired.items():
+        if key in records and records[key].unit in others:
+            tenant = target.tenant if target.tenant == records[key].tenant else ""
+            marked[key] = replace(target, unit=SHARED, tenant=tenant)
+    return marked
 
 
 def concerns_others(desired: Mapping[Key, Desired], records: RecordIndex, units: frozenset[str] | None) -> bool:
     """Whether these units render a target of another unit, or do not render each shared target as it was applied."""
     if units is None:
         return False
-    shared = {key: (one.digest, one.policy.kept) for key, one in desired.items() if one.unit == SHARED}
-    if SHARED in units or shared != {key: (records[key].payload, records[key].policy) for key in records.of((SHARED,))}:
+    shared = {key: (target.digest, target.policy.kept) for key, target in desired.items() if target.unit == SHARED}
+    applied = {key: (records[key].payload, records[key].policy) for key in records.of((SHARED,))}
+    if SHARED in units or shared != applied:
         return True
     return any(records[key].unit not in units for key in desired if key in records and key not in shared)
 
@@ -90,4 +99,6 @@ def concerns_others(desired: Mapping[Key, Desired], records: RecordIndex, units:
 def concerns_budget(limited: LimitedPlan, records: RecordIndex, units: frozenset[str]) -> bool:
     """Whether the removals of these units may change the set of blocked removals. Only a full reconcile sees the whole set."""
     blocked = {record.unit for record in records.with_reason(Reason.PRUNE_BLOCKED)}
-    return bool(limited.records or blocked & units or (blocked and limited.plan.removals))
+    if limited.records or blocked & units:
+        return True
+    return bool(blocked and limited.plan.removals)

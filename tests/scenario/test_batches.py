@@ -32,9 +32,10 @@ def role(stage: Stage, **labels: str) -> Manifest:
 def test_a_new_namespace_is_served_during_the_fan_out(stage: Stage) -> None:
     late = stage.namespace("late")
     it = Interleaved(stage, lambda call: call.creates, lambda: it.label(late, {"copyhold.dev/tenant": stage.name("solar")}))
+    it.then(lambda call: call.creates and call.namespace != late, lambda: eventually(lambda: applied(it).count(late) == 4))
     it.start()
     parent = fleet(stage, it.manager, group(*TARGETS)).parent
-    assert applied(it)[1:5] == [late] * 4
+    assert applied(it)[:6].count(late) == 4
     assert len(applied(it)) == len(stage.items(parent)) == 20
     recorded, sizes = set(), []
     for call in it.calls:

@@ -41,10 +41,12 @@ def verdicts_too_early(meddling: Interleaved, generation: int) -> set[str]:
 
 def test_joining_namespace_is_served_at_once_without_making_the_parent_ready(stage: Stage, parent: Manifest) -> None:
     meddling = Interleaved(stage, applies(1), lambda: meddling.label(stage.name("d"), {f"{GROUP}/tenant": stage.name("solar")}))
+    joined = config_map("x", namespace=stage.name("d"))
+    meddling.then(applies(1), lambda: stage.there(joined))
     meddling.start()
     eventually(lambda: len(stage.items(parent)) == 4 and stage.condition(parent)["status"] == "True")
     meddling.manager.idle()
-    assert [call.namespace for call in meddling.calls if applies(1)(call)] == [stage.name(word) for word in "adbc"]
+    assert [call.namespace for call in meddling.calls if applies(1)(call)] == [stage.name(word) for word in "abdc"]
     assert verdicts_too_early(meddling, 1) == set()
 
 

@@ -16,7 +16,12 @@ class Interleaved:
     def __init__(self, stage: Stage, when: Callable[[Call], bool], act: Callable[[], object]) -> None:
         self.manager = stage.stopped_manager(width=1, patience=0)
         self.calls: list[Call] = []
-        self._stage, self._when, self._act = stage, when, act
+        self._stage = stage
+        self._actions = [(when, act)]
+
+    def then(self, when: Callable[[Call], bool], act: Callable[[], object]) -> None:
+        """Delay a later request too."""
+        self._actions.append((when, act))
 
     def start(self, wrap: Callable[[Any], Any] = lambda cluster: cluster) -> None:
         """Run the controller until the end of the test. `wrap` wraps its cluster."""
@@ -33,16 +38,33 @@ class Interleaved:
 
         eventually(lambda: self.manager.call(heard))
 
+    def edit(self, parent: Manifest, **spec: Any) -> None:
+        """Edit a parent, and wait until the controller has the event."""
+        self._await_event(self._stage.api.merge_patch(parent, {"spec": spec}).expect(200).body)
+
+    def delete(self, parent: Manifest) -> None:
+        """Delete a parent that has its finalizer, and wait until the controller has the event."""
+        self._await_event(self._stage.api.delete(parent).expect(200, 202).body)
+
+    def _await_event(self, parent: Manifest) -> None:
+        async def heard(controller: Controller) -> bool:
+            return controller.cache.parents[parent["metadata"]["uid"]].generation >= parent["metadata"]["generation"]
+
+        eventually(lambda: self.manager.call(heard))
+
     def statuses_before(self, last: Callable[[Call], bool]) -> list[Manifest]:
         """The status patches of parents before the last request that matches `last`."""
         earlier = self.calls[: max(at for at, call in enumerate(self.calls) if last(call))]
         return [call.body["status"] for call in earlier if call.subresource == "status" and call.resource.kind in PARENTS]
 
     def _judge(self, call: Call) -> Fault | None:
-        first = self._when(call) and not any(map(self._when, self.calls))
         self.calls.append(call)
-        return self._meddle if first else None
+        if not self._actions or not self._actions[0][0](call):
+            return None
+        _, act = self._actions.pop(0)
 
-    async def _meddle(self, _faulty: Faulty, send: Send) -> Any:
-        await asyncio.to_thread(self._act)
-        return await send()
+        async def delayed(_faulty: Faulty, send: Send) -> Any:
+            await asyncio.to_thread(act)
+            return await send()
+
+        return delayed

@@ -160,7 +160,7 @@ async def _apply(
     async def again(stale: frozenset[Key]) -> Plan:
         return (await plan_targets(ctx, state, stale, intent=intent)).plan
 
-    state.note(identity=proposal.identity, wanted=proposal.wanted)
+    state.want(proposal.wanted, proposal.identity)
     ctx.scheduler.watch(proposal)
     plan, result = throttle_repairs(ctx, state, proposal.plan)
     result.merge(await apply_plan(ctx, state, plan, ApplyHooks(write, again, None, parse_time(until) if until else None, whole)))

@@ -30,7 +30,7 @@ from manager.permits.validation.template import TemplateOf, present_spec
 from manager.reconcile.apply import finish, retry_delay, set_finalizer
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.inventory import without_inventory
-from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
+from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import annotation, manager_steps
 from policy.permits.conditions import OLD_DENIAL, PRUNED, with_ready
@@ -202,7 +202,7 @@ class _Reconcile:
     async def _save_prepared(self, made: PrepareOutcome, now: datetime) -> bool:
         # Use the time that the approval records, however long the dry run took, because verification relies on that time.
         await self._write(made.status, made.step, at=now)
-        self.state.note(sources=dict.fromkeys(made.sources, ALL_UNITS))
+        self.state.set_sources(made.sources)
         if made.problem is not None:
             pause = retry_delay(made.problem, self.state.retries.failed(WHOLE))
             self.result.requeue_after(WHOLE, PREPARE_RETRY_DELAY if pause is None else pause)

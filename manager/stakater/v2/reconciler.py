@@ -32,11 +32,12 @@ from manager.reconcile.apply import (
 )
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import give_up_without_account
+from manager.reconcile.interruption import Interruption
 from manager.reconcile.inventory import without_inventory
 from manager.reconcile.planner import Proposal
 from manager.reconcile.prune import prune, prune_all
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
+from manager.reconcile.state import WHOLE, ParentState
 from manager.stakater.library import library, unenforced
 from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
@@ -86,6 +87,7 @@ class _Reconcile:
         self.ctx = ctx
         self.state = state
         self.result = Result()
+        self.is_deleted = Interruption(ctx.scheduler, state.parent, yields_to_edits=False).is_due
         self.tracked: list[str] = list(state.parent.status.get("trackedGVKs") or ())
 
     async def keep(self) -> None:
@@ -97,7 +99,8 @@ class _Reconcile:
         except Problem as problem:
             await self._fail(failure_of(problem), [problem])
             return
-        self._store_plan(proposal)
+        self.state.accept_whole(proposal)
+        self.ctx.scheduler.watch(proposal)
         home = self.state.parent.namespace
         if home in proposal.frozen:
             await self._reconcile_frozen(proposal)
@@ -106,18 +109,6 @@ class _Reconcile:
             await self._fail(failure_of(proposal.failed[home]), [proposal.failed[home]])
         else:
             await self._apply(proposal, proposal.instances[home])
-
-    def _store_plan(self, proposal: Proposal) -> None:
-        """Replace the last plan. The records stay unchanged, because a failed rendering must not change them."""
-        self.state.note(
-            problems={self.state.parent.namespace: proposal.problems} if proposal.problems else {},
-            sources=proposal.sources,
-            units=frozenset(proposal.selection.units),
-            identity=proposal.identity,
-            wanted=frozenset(self.state.records) if proposal.frozen else proposal.wanted,
-            instances=proposal.instances,
-        )
-        self.ctx.scheduler.watch(proposal)
 
     async def _reconcile_frozen(self, proposal: Proposal) -> None:
         """Apply nothing. Release the targets that terminate with their namespace, and read the outputs again."""
@@ -136,6 +127,8 @@ class _Reconcile:
             await self._fail(not_applied(verdict.lines), verdict.refused, made)
             return
         await self._execute(plan, _is_desired)
+        if self.is_deleted():
+            return
         missing = [
             line(key, self.state.records.get(key)) for key in sorted(self.state.last_plan.wanted) if not self._is_applied(key)
         ]
@@ -182,7 +175,8 @@ class _Reconcile:
         async def again(stale: frozenset[Key]) -> Plan:
             return chosen((await plan_targets(self.ctx, self.state, stale)).plan)
 
-        self.result.merge(await apply_plan(self.ctx, self.state, chosen(plan), ApplyHooks(self._save_inventory, again)))
+        hooks = ApplyHooks(self._save_inventory, again, stopped=self.is_deleted)
+        self.result.merge(await apply_plan(self.ctx, self.state, chosen(plan), hooks))
 
     def _is_applied(self, key: Key) -> bool:
         record = self.state.records.get(key)
@@ -268,7 +262,7 @@ class _Reconcile:
         shown = resolved_parameters(made) if made is not None else ()
         parameters = parameters_of(made, self.state.parent, shown, frozen=frozen)
         back = await read_outputs(self.ctx, self.state, template, parameters)
-        self.state.note(sources={**self.state.last_plan.sources, **dict.fromkeys(back.sources, ALL_UNITS)})
+        self.state.add_sources(back.sources)
         return back
 
     def _removal_failures(self, keys: Iterable[Key]) -> Mapping[Key, str]:

@@ -45,3 +45,17 @@ def test_namespace_is_pending_until_its_objects_are_applied(stage: TemplateStage
         return {status.get("deployedNamespaces", {}).get(space, {}).get("status", V1State.PENDING) for status in statuses}
 
     assert {word for space in spaces for word in said_before(space)} == {V1State.PENDING}
+
+
+@pytest.mark.parametrize("api_version", ["v1", "v2"])
+def test_a_deleted_instance_creates_no_further_object(stage: TemplateStage, api_version: str) -> None:
+    space = stage.namespace("here")
+    text = "{{ range until 4 }}\n---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: map-{{ . }}\n{{ end }}"
+    if api_version == "v1":
+        instance = stage.instance("maps", stage.template("maps", gotemplate=text), space)
+    else:
+        instance = stage.v2_instance("maps", stage.v2_template("maps", space, text), space)
+    meddling = Interleaved(stage, lambda call: call.creates and call.writes, lambda: meddling.delete(instance))
+    meddling.start()
+    stage.gone(instance)
+    assert [call.name for call in meddling.calls if call.creates and call.writes] == ["map-0"]

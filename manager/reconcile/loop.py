@@ -1,0 +1,91 @@
+"""The loop of a reconcile: asks `next_step` what to do, and starts that step."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+from apis.record import SHARED
+from manager.reconcile.context import Scheduler
+from manager.reconcile.executor import Stopped
+from manager.reconcile.state import ParentState
+from policy.agenda.results import Failed, Interrupted, StepResult, Triggered
+from policy.agenda.state import Agenda, Extent, after
+from policy.agenda.steps import CheckBudget, PlanBatch, Report, Wait, Widen, Work, Write, next_step
+
+Perform = Callable[[Work, Stopped], Awaitable[StepResult]]
+"""Performs one step."""
+
+
+class Loop:
+    """Runs the steps of one reconcile."""
+
+    def __init__(self, scheduler: Scheduler, state: ParentState, perform: Perform, interrupted: Stopped, extent: Extent) -> None:
+        self._scheduler = scheduler
+        self._state = state
+        self._perform = perform
+        self._interrupted = interrupted
+        self._agenda = Agenda(extent)
+        self._tasks: set[asyncio.Task[StepResult]] = set()
+        self._arrivals: asyncio.Queue[asyncio.Task[StepResult] | Triggered] = asyncio.Queue()
+
+    async def run(self) -> Report:
+        """Perform all steps but the last, and return that one."""
+        result: StepResult | None = None
+        try:
+            while True:
+                self._agenda, step = next_step(self._with_interruption(), result)
+                match step:
+                    case Report():
+                        return step
+                    case Wait():
+                        result = await self._next_result()
+                    case Widen() | CheckBudget():
+                        result = await self._attempt(step)
+                    case _:
+                        self._start(step)
+                        result = None
+        finally:
+            await self._cancel_tasks()
+
+    def _with_interruption(self) -> Agenda:
+        return after(self._agenda, Interrupted()) if self._interrupted() else self._agenda
+
+    def _start(self, step: Work) -> None:
+        task = asyncio.create_task(self._attempt(step))
+        task.add_done_callback(self._arrivals.put_nowait)
+        self._tasks.add(task)
+
+    async def _attempt(self, step: Work) -> StepResult:
+        try:
+            return await self._perform(step, self._before_write)
+        except Exception as error:  # the reconciler raises it after the other steps have completed
+            return Failed(error, step.batch if isinstance(step, PlanBatch | Write) else None)
+
+    async def _next_result(self) -> StepResult:
+        # Batches without any write must not delay an urgent unit either.
+        if self._arrivals.empty() and any(batch.divided for batch in self._agenda.running):
+            self._collect_triggers()
+
+        arrival = await self._arrivals.get()
+        if isinstance(arrival, Triggered):
+            return arrival
+        self._tasks.remove(arrival)
+        return arrival.result()
+
+    def _before_write(self) -> bool:
+        self._collect_triggers()
+        return self._interrupted()
+
+    def _collect_triggers(self) -> None:
+        """Take the triggered units from the queue. The others stay there for the next reconcile."""
+        if units := self._scheduler.urgent(self._state.parent, self._may_start):
+            self._arrivals.put_nowait(Triggered(units))
+
+    def _may_start(self, unit: str) -> bool:
+        if not self._agenda.accepts_triggers or not self._agenda.is_free(unit):
+            return False
+        return self._state.in_flight.isdisjoint(self._state.records.of((unit, SHARED)))
+
+    async def _cancel_tasks(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)

@@ -1,0 +1,203 @@
+"""Performs the steps of the standard reconciler. No step starts another: `policy/agenda` decides their order."""
+
+import asyncio
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from functools import partial
+
+from apis.intent import Intent
+from apis.meta import Key
+from apis.problems import Invalid, Problem
+from apis.reasons import Reason
+from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.executor import Stopped
+from manager.reconcile.plan_context import NO_UNIT, PlanContext, PlanRequest
+from manager.reconcile.planner import Proposal, owner_of, plan_units
+from manager.reconcile.prune import prune
+from manager.reconcile.rollout import Waves
+from manager.reconcile.selection import divide
+from manager.reconcile.state import WHOLE, ParentState
+from policy.agenda.results import (
+    Batch,
+    BudgetChecked,
+    Entangled,
+    ParentBlocked,
+    Planned,
+    Pruned,
+    Selected,
+    StepResult,
+    Units,
+    Written,
+)
+from policy.agenda.state import Extent
+from policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Widen, Work, Write
+from policy.plan.batching import batch_size, concerns_budget, is_independent
+from policy.plan.decide import PRUNES, Decision
+from policy.plan.departure import departures
+from policy.plan.order import Plan, in_apply_order
+from policy.plan.prune_budget import within_budget
+from policy.plan.removal import Facts
+
+
+@dataclass(slots=True)
+class Steps:
+    """The steps of one reconcile. `result` collects their requeues."""
+
+    ctx: ReconcileContext
+    state: ParentState
+    intent: Intent
+    waves: Waves
+    save: Save
+    requested: Units
+    result: Result = field(default_factory=Result)
+    _turns: Turns = field(init=False)
+    _earlier_failures: dict[str, int] = field(init=False)  # by unit, before this reconcile
+
+    def __post_init__(self) -> None:
+        self._turns = Turns(writers=asyncio.Semaphore(self.ctx.width))
+        self._earlier_failures = dict(self.state.retries.attempts)
+
+    @property
+    def _plan_ctx(self) -> PlanContext:
+        return self.ctx.scheduler.plan_context(self.state.parent)
+
+    async def perform(self, step: Work, stopped: Stopped) -> StepResult:
+        """Perform one step. Raises the problems of saving the inventory, and of reading other parents."""
+        match step:
+            case Widen():
+                return await self._widen(step.extent)
+            case PlanBatch():
+                return await self._plan(step.batch)
+            case Write():
+                return await self._write(step, stopped)
+            case CheckBudget():
+                return self._check_budget(step.removals)
+            case Prune():
+                return await self._prune(step.rendering, stopped)
+
+    async def _widen(self, extent: Extent) -> Selected | ParentBlocked:
+        if extent is not Extent.REQUESTED:
+            self.requested = None
+            self.result = Result()
+            self.state.require_full_reconcile()
+        if extent is Extent.ALL_AT_ONCE:
+            return Selected(None)
+
+        try:
+            if extent is Extent.ALL_IN_BATCHES:
+                await self.waves.start(self.intent)
+            selected = await divide(self._plan_ctx, self.state, self.intent, self.requested)
+        except Problem as problem:
+            return ParentBlocked(problem)
+
+        if extent is Extent.ALL_IN_BATCHES:
+            await self.waves.store(self.save)
+            if selected.divided:
+                self.state.begin_batches()
+        return selected
+
+    async def _plan(self, batch: Batch) -> Planned | Entangled | ParentBlocked:
+        try:
+            proposal = await self._propose(batch.units)
+        except Problem as problem:
+            return ParentBlocked(problem, batch)
+        if proposal is None or proposal.narrow:
+            return Entangled(batch)
+        if batch.divided and not is_independent(proposal.plan, self.intent.scope.kind):
+            return Entangled(batch)
+
+        self._accept(proposal, batch.units)
+        removals = proposal.plan.removals
+        staying = set(self.state.records.of(batch.units)).difference(removal.key for removal in removals)
+        self.state.retries.keep(staying)
+        retried = [(found.unit, found.problem) for found in proposal.problems if not isinstance(found.problem, Invalid)]
+        return Planned(batch, _without_removals(proposal.plan), removals, staying, retried)
+
+    async def _propose(self, units: Units, stale: frozenset[Key] | None = None) -> Proposal | None:
+        """Plan these units, or only their `stale` targets. Returns None if a full reconcile is needed."""
+        state = self.state
+        needs_one_plan = state.shared if self.intent.instance else state.has_duplicate
+        if units is not None and needs_one_plan:
+            return None
+        request = PlanRequest(self.ctx.clock.now(), units, stale or frozenset(), only=stale)
+        proposal = await plan_units(self._plan_ctx, state.parent, self.intent, state.records, request, self.waves.reads)
+        return proposal if await self.waves.admits(proposal) else None
+
+    def _accept(self, proposal: Proposal, units: Units) -> None:
+        # Only a parent that has hints is triggered by every namespace, so its first hints may have missed a change.
+        first_hints = proposal.hints.unmatched and not self.state.last_plan.hints.unmatched
+        if first_hints and proposal.tenancy is not self._plan_ctx.tenancy:
+            self.result.requeue_after(NO_UNIT, 0.0)
+        self.result.requeue_after(WHOLE, proposal.requeue_after)
+
+        self.state.accept(proposal, units)
+        self.state.retries.reset(WHOLE)
+        self.waves.accept(proposal, units)
+        self.ctx.scheduler.watch(proposal)
+
+    async def _write(self, step: Write, stopped: Stopped) -> Written:
+        state = self.state
+        plan = step.planned.plan
+        self._expect_records(step)
+        if recheck := self._plan_ctx.recheck:
+            plan = await recheck(plan)
+        plan, throttled = throttle_repairs(self.ctx, state, self.waves.withhold(plan))
+        self.result.merge(throttled)
+
+        turns = Turns(self._turns.recording) if step.batch.urgent else self._turns
+        hooks = ApplyHooks(self.save, partial(self._plan_again, step.planned), turns=turns, stopped=stopped)
+        self.result.merge(await apply_plan(self.ctx, state, plan, hooks))
+        for unit, problem in step.planned.problems:
+            self.result.merge(retry(state, unit, [problem]))
+        return Written(step.batch, batch_size(self.intent, state.records, state.inventory.layout))
+
+    def _expect_records(self, step: Write) -> None:
+        """Estimate the size of the inventory after a fan-out, so that it is divided into TargetRecords only once."""
+        if step.batch.urgent or not step.batch.divided:
+            return
+        if new := sum(decision.item.record is None for decision in step.planned.plan.decisions):
+            units = len(step.batch.units or ())
+            expected = len(self.state.records) + new * (step.following + units) // units
+            self.state.inventory.expected = max(self.state.inventory.expected, expected)
+
+    async def _plan_again(self, planned: Planned, stale: frozenset[Key]) -> Plan:
+        proposal = await self._propose(planned.batch.units, stale)
+        if proposal is None or proposal.plan.removals:
+            self.result.requeue_after(WHOLE, 0.0)
+        return self.waves.withhold(_without_removals(proposal.plan)) if proposal else planned.plan.having(())
+
+    def _check_budget(self, removals: Collection[Decision]) -> BudgetChecked | Entangled:
+        """The records of blocked removals are saved together with those of the first new targets."""
+        state = self.state
+        limited = within_budget(self._removal_plan(removals), state.parent, state.records, state.pruned, self.ctx.clock.now())
+        if self.requested is None:
+            state.accept_budget(limited)
+        elif concerns_budget(limited, state.records, self.requested):
+            return Entangled()
+        return BudgetChecked(limited.plan.decisions)
+
+    async def _prune(self, rendering: CompleteRendering, stopped: Stopped) -> Pruned:
+        state = self.state
+        plan = self._removal_plan(rendering.removals)
+        has_left = departures(self.intent, self._plan_ctx.tenancy, self._plan_ctx.reserved)
+        selected = state.last_plan.units or ()
+        facts = Facts(state.parent, state.records, self.ctx.clock.now(), selected, has_left, self.waves.postpones)
+
+        with state.retries.counting_from(self._earlier_failures, map(unit_of, plan.decisions)):
+            self.result.merge(await prune(self.ctx, state, plan, self.save, facts=facts, stopped=stopped))
+
+        # The server may have refused a target as invalid because of a pruned object. Such a refusal is not retried otherwise.
+        pruned_units = {unit_of(removal) for removal in plan.removals if state.is_gone(removal.key)}
+        refused_units = {record.unit for record in state.records.with_reason(Reason.INVALID)}
+        for unit in pruned_units & refused_units:
+            self.result.requeue_after(unit, 0.0)
+        return Pruned()
+
+    def _removal_plan(self, removals: Collection[Decision]) -> Plan:
+        owner = owner_of(self.state.parent, self.state.last_plan.identity, self._plan_ctx.accounts)
+        return Plan(owner, in_apply_order(removals))
+
+
+def _without_removals(plan: Plan) -> Plan:
+    return plan.having(decision for decision in plan.decisions if decision.verb not in PRUNES)

@@ -1,0 +1,1 @@
+"""The order of work in one reconcile. docs/architecture.md has the diagram."""

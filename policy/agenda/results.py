@@ -1,0 +1,104 @@
+"""The results of the steps of a reconcile, and the events that arrive between them."""
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+
+from apis.meta import Key
+from apis.problems import Problem
+from policy.plan.decide import Decision
+from policy.plan.order import Plan
+
+Units = frozenset[str] | None
+"""Some units of a parent, or None for all."""
+
+
+@dataclass(frozen=True, slots=True)
+class Batch:
+    """Units that are planned and written together."""
+
+    units: Units
+    urgent: bool = False  # they were triggered during this reconcile
+    divided: bool = False  # other batches are planned separately, so they must not be able to contradict this one
+
+
+@dataclass(frozen=True, slots=True)
+class Selected:
+    """The units to reconcile. Without `divided`, they are one batch."""
+
+    units: Units
+    divided: frozenset[str] = frozenset()
+    new: frozenset[str] = frozenset()  # those without a record
+    drifted: frozenset[str] = frozenset()
+    batch_size: int = 1
+
+
+@dataclass(frozen=True, slots=True)
+class Planned:
+    """The decisions for a batch."""
+
+    batch: Batch
+    plan: Plan  # without the removals
+    removals: Sequence[Decision] = ()
+    staying: Collection[Key] = ()  # the other recorded targets of its units
+    problems: Sequence[tuple[str, Problem]] = ()  # the units that need a retry
+
+
+@dataclass(frozen=True, slots=True)
+class Written:
+    """A batch has no more writes in flight. Its records may have changed the size of the next batches."""
+
+    batch: Batch
+    batch_size: int = 1
+
+
+@dataclass(frozen=True, slots=True)
+class BudgetChecked:
+    """The removals, with a Skip in place of each one that the delete budget blocks."""
+
+    removals: Sequence[Decision]
+
+
+@dataclass(frozen=True, slots=True)
+class Pruned:
+    """No more removals are in flight."""
+
+
+@dataclass(frozen=True, slots=True)
+class Triggered:
+    """Watch events have triggered these units."""
+
+    units: frozenset[str]
+
+
+@dataclass(frozen=True, slots=True)
+class Entangled:
+    """The units affect others, so more units must be planned together."""
+
+    batch: Batch | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ParentBlocked:
+    """A problem blocks the whole parent, and belongs in its status."""
+
+    problem: Problem
+    batch: Batch | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Interrupted:
+    """A user has cordoned, deleted or edited the parent."""
+
+
+@dataclass(frozen=True, slots=True)
+class Failed:
+    """A step has raised an error, such as a failed save of the inventory."""
+
+    error: Exception
+    batch: Batch | None = None
+
+
+Stop = Entangled | ParentBlocked | Interrupted | Failed
+"""After one of these results, the running steps complete, and no batch or removal starts."""
+
+StepResult = Selected | Planned | Written | BudgetChecked | Pruned | Triggered | Stop

@@ -1,0 +1,200 @@
+"""The work that remains in a reconcile, and how each result changes it."""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from enum import Enum, auto
+
+from apis.meta import Key
+from apis.record import SHARED
+from policy.agenda.results import (
+    Batch,
+    BudgetChecked,
+    Entangled,
+    Failed,
+    Interrupted,
+    ParentBlocked,
+    Planned,
+    Pruned,
+    Selected,
+    StepResult,
+    Stop,
+    Triggered,
+    Written,
+)
+from policy.inventory import shard_order
+from policy.plan.batching import adds_target
+from policy.plan.decide import Decision
+
+_PRECEDENCE = (Entangled, ParentBlocked, Interrupted, Failed)
+"""If there are several causes to stop, a later one in this list replaces an earlier one."""
+
+
+class Extent(Enum):
+    """How many units are planned together."""
+
+    REQUESTED = auto()
+    ALL_IN_BATCHES = auto()
+    ALL_AT_ONCE = auto()
+
+
+class Phase(Enum):
+    """The phases of a reconcile, in order."""
+
+    SELECTING = auto()
+    COLLECTING = auto()  # removals are collected; new targets wait, because they would raise the delete budget
+    GROWING = auto()  # the budget is checked
+    PRUNING = auto()
+    DONE = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Backlog:
+    """The units that wait for a batch."""
+
+    urgent: frozenset[str] = frozenset()
+    current: tuple[str, ...] = ()
+    later: frozenset[str] = frozenset()  # they follow when `current` is written
+    growing: frozenset[str] = frozenset()  # they have new targets, and follow the check of the budget
+
+    def appended(self, units: Iterable[str]) -> "Backlog":
+        """With more current units. In `shard_order`, a batch writes few TargetRecords."""
+        current = dict.fromkeys((*self.current, *sorted(units, key=shard_order)))
+        return replace(self, current=tuple(current))
+
+    def without(self, units: frozenset[str]) -> "Backlog":
+        """Without units that are about to be planned."""
+        current = tuple(unit for unit in self.current if unit not in units)
+        return Backlog(self.urgent - units, current, self.later - units, self.growing - units)
+
+
+@dataclass(frozen=True, slots=True)
+class Agenda:
+    """The state of one reconcile. Widening starts again with an empty one."""
+
+    extent: Extent
+    phase: Phase = Phase.SELECTING
+    divided: frozenset[str] = frozenset()  # the selected units, if they are more than one batch
+    batch_size: int = 1
+    backlog: Backlog = field(default_factory=Backlog)
+    ready: Batch | Planned | None = None  # the batch that is planned or written next
+    running: frozenset[Batch] = frozenset()
+    removals: Mapping[Key, Decision] = field(default_factory=dict)
+    unplanned: bool = False  # an urgent unit could not be planned, and may render one of the removals
+    repeat: bool = False  # a full reconcile must follow
+    stop: Stop | None = None
+
+    @property
+    def has_urgent_batch(self) -> bool:
+        """Whether an urgent batch is running. There is at most one."""
+        return any(batch.urgent for batch in self.running)
+
+    @property
+    def accepts_triggers(self) -> bool:
+        """Whether more units may become urgent. A chain of urgent batches would delay pruning and the status for ever."""
+        is_repeated = self.stop is not None or self.unplanned
+        return not is_repeated and not self.has_urgent_batch
+
+    def is_free(self, unit: str) -> bool:
+        """Whether a unit may start an urgent batch. Otherwise an older decision could overwrite the newer one."""
+        return unit != SHARED and not any(unit in (batch.units or ()) for batch in self.running if batch.divided)
+
+
+def after(agenda: Agenda, result: StepResult) -> Agenda:
+    """The agenda with a result taken into account."""
+    match result:
+        case Selected():
+            return _after_selection(agenda, result)
+        case Planned():
+            return _after_plan(_with_removals(agenda, result), result)
+        case Written():
+            return replace(agenda, running=agenda.running - {result.batch}, batch_size=result.batch_size)
+        case BudgetChecked():
+            return _after_budget(agenda, result)
+        case Pruned():
+            return replace(agenda, phase=Phase.DONE)
+        case Triggered():
+            return _after_trigger(agenda, result.units)
+        case Interrupted():
+            return _stopped(agenda, result)
+        case _:
+            return _after_problem(agenda, result)
+
+
+def _after_selection(agenda: Agenda, selected: Selected) -> Agenda:
+    if not selected.divided:
+        return replace(agenda, phase=Phase.COLLECTING, ready=Batch(selected.units))
+
+    others = selected.divided - selected.new - selected.drifted
+    backlog = Backlog(later=others, growing=selected.new).appended(selected.drifted)
+    return replace(agenda, phase=Phase.COLLECTING, divided=selected.divided, batch_size=selected.batch_size, backlog=backlog)
+
+
+def _with_removals(agenda: Agenda, planned: Planned) -> Agenda:
+    """The removals of a batch replace the earlier removals of its units."""
+    found = {removal.key: removal for removal in planned.removals}
+    wanted_again = agenda.removals.keys() & planned.staying
+    if not found and not wanted_again:
+        return agenda
+
+    removals = dict(agenda.removals)
+    for key in wanted_again:
+        del removals[key]
+    if agenda.phase is Phase.COLLECTING:
+        return replace(agenda, removals=removals | found)
+
+    # The budget has not counted a new removal, so only the next reconcile may execute it.
+    has_changed = bool(wanted_again) or not found.keys() <= removals.keys()
+    return replace(agenda, removals=removals, repeat=agenda.repeat or has_changed)
+
+
+def _after_plan(agenda: Agenda, planned: Planned) -> Agenda:
+    running = agenda.running - {planned.batch}
+    if not _waits_for_budget(agenda, planned):
+        return replace(agenda, running=running, ready=planned)
+
+    # The batch is planned again later, so that its manifests need no memory until then.
+    growing = agenda.backlog.growing.union(planned.batch.units or ())
+    return replace(agenda, running=running, backlog=replace(agenda.backlog, growing=growing))
+
+
+def _waits_for_budget(agenda: Agenda, planned: Planned) -> bool:
+    if agenda.phase is not Phase.COLLECTING or not agenda.divided:
+        return False
+    growing = {decision.source.unit for decision in planned.plan.decisions if adds_target(decision)}
+    has_just_joined = planned.batch.urgent and agenda.divided.isdisjoint(growing)
+    return bool(growing) and not has_just_joined
+
+
+def _after_budget(agenda: Agenda, checked: BudgetChecked) -> Agenda:
+    backlog = replace(agenda.backlog, later=agenda.backlog.growing, growing=frozenset())
+    removals = {removal.key: removal for removal in checked.removals}
+    return replace(agenda, phase=Phase.GROWING, backlog=backlog, removals=removals)
+
+
+def _after_trigger(agenda: Agenda, units: frozenset[str]) -> Agenda:
+    backlog = agenda.backlog
+    if backlog.current and len(units) > agenda.batch_size:
+        return replace(agenda, backlog=backlog.appended(units))
+    return replace(agenda, backlog=replace(backlog, urgent=backlog.urgent | units))
+
+
+def _after_problem(agenda: Agenda, result: Entangled | ParentBlocked | Failed) -> Agenda:
+    batch = result.batch
+    if batch is None:
+        return _stopped(replace(agenda, phase=Phase.DONE), result)
+
+    agenda = replace(agenda, running=agenda.running - {batch})
+    if not batch.urgent or isinstance(result, Failed):
+        return _stopped(agenda, result)
+
+    # The other batches continue. The next reconcile plans all units, or reports the problem.
+    agenda = replace(agenda, unplanned=True, repeat=True)
+    if agenda.phase in (Phase.PRUNING, Phase.DONE):
+        return agenda
+    selected = agenda.divided.intersection(batch.units or ())  # they may not have had their turn yet
+    return replace(agenda, backlog=replace(agenda.backlog, later=agenda.backlog.later | selected))
+
+
+def _stopped(agenda: Agenda, cause: Stop) -> Agenda:
+    causes = (agenda.stop or cause, cause)
+    return replace(agenda, stop=max(causes, key=lambda stop: _PRECEDENCE.index(type(stop))))
