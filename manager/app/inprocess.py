@@ -13,8 +13,8 @@ from manager.controller.cache import Cache
 from manager.controller.controller import Controller, Options
 from manager.election.elector import Elector, NoElection
 from manager.kube.client import ApiCluster
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import Observer
-from manager.reconcile.executor import Outcome
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts

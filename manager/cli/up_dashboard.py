@@ -18,7 +18,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.cli.common import plain
 from manager.permits.status import phase_of, who
-from manager.reconcile.executor import Outcome
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.state import ParentState
 from policy.kube.conditions import ready_of
 from policy.plan.decide import Verb

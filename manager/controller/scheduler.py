@@ -11,8 +11,8 @@ from manager.controller.inventories import Inventories
 from manager.controller.triggers import Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import Observer
-from manager.reconcile.executor import Outcome
 from manager.reconcile.plan_context import Dependencies, InstanceSource, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source

@@ -24,7 +24,8 @@ from manager.install.uninstall import POLL_INTERVAL, Tell, UninstallFailure, eve
 from manager.kube.client import ApiCluster
 from manager.permits.controller.revoke import empty
 from manager.permits.signing.keys import Keyring
-from manager.reconcile.executor import ExecuteOptions, execute_one
+from manager.reconcile.actions.outcome import ExecuteOptions
+from manager.reconcile.executor import execute_one
 from manager.reconcile.inventory import Inventory, without_inventory
 from policy.permits import manager_steps, reasons
 from policy.permits.actors import actor_of

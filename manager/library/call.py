@@ -25,9 +25,9 @@ from manager.library.objects import GivenOwner
 from manager.library.protection import find_protection, is_installed
 from manager.library.references import resolvable
 from manager.library.scheduler import SingleCall
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.apply import Save, set_finalizer
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Result
-from manager.reconcile.executor import Outcome
 from manager.reconcile.hooks import Hooks
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest

@@ -9,7 +9,7 @@ from apis.problems import Problem
 from apis.record import Record
 from manager.inspect.plan_report import PlannedTarget
 from manager.library.call import Report
-from manager.reconcile.executor import Outcome
+from manager.reconcile.actions.outcome import Outcome
 from policy.plan.decide import Verb
 
 Action = Literal["Create", "Adopt", "Apply", "Remove", "Release", "Orphan", "Conflict", "Fail"]

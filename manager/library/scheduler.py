@@ -8,7 +8,7 @@ from apis.intent import Group
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem
-from manager.reconcile.executor import Outcome
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.plan_context import Dependencies, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source

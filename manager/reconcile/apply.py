@@ -17,8 +17,9 @@ from apis.record import Record
 from apis.stakater.marks import STRICT
 from manager.common.pacing import paced
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
+from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, Stopped, never
 from manager.reconcile.context import ReconcileContext, Result, Wait
-from manager.reconcile.executor import Between, ExecuteOptions, Outcome, Stopped, execute, never
+from manager.reconcile.executor import execute
 from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest

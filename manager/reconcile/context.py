@@ -10,7 +10,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.executor import MAX_CONCURRENT_WRITES, Outcome
+from manager.reconcile.actions.outcome import MAX_CONCURRENT_WRITES, Outcome
 from manager.reconcile.plan_context import Dependencies, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source

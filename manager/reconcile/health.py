@@ -10,9 +10,9 @@ from apis.problems import Forbidden, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.pacing import gathered
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.denials import Denials
-from manager.reconcile.executor import Outcome
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.ssa import actor_for

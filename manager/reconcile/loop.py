@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 from apis.record import SHARED
+from manager.reconcile.actions.outcome import Stopped
 from manager.reconcile.context import Scheduler
-from manager.reconcile.executor import Stopped
 from manager.reconcile.state import ParentState
 from policy.agenda.results import Failed, Interrupted, StepResult, Triggered
 from policy.agenda.state import Agenda, Extent, after

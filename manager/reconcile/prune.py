@@ -6,9 +6,9 @@ from dataclasses import replace
 from apis.kind import Parent
 from apis.meta import Key, older
 from apis.reasons import Reason
+from manager.reconcile.actions.outcome import Stopped, never
 from manager.reconcile.apply import ApplyHooks, Save, apply_plan, read_parent, unit_of
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.executor import Stopped, never
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanRequest

@@ -9,9 +9,9 @@ from apis.intent import Intent
 from apis.meta import Key
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from manager.reconcile.actions.outcome import Stopped
 from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.executor import Stopped
 from manager.reconcile.plan_context import NO_UNIT, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.prune import prune

@@ -28,8 +28,9 @@ from manager.kube.interfaces import Cluster, Resource
 from manager.kube.permissions import is_allowed
 from manager.permits.controller.context import PermitObserver
 from manager.permits.controller.revoke import empty
+from manager.reconcile.actions.outcome import ExecuteOptions
 from manager.reconcile.context import ReconcileContext
-from manager.reconcile.executor import ExecuteOptions, execute_one
+from manager.reconcile.executor import execute_one
 from manager.reconcile.plan_context import PlanContext
 from policy.account import resolve_account
 from policy.kube.velero import is_restored_by_velero

@@ -15,9 +15,10 @@ from apis.problems import Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.actions.outcome import ExecuteOptions
 from manager.reconcile.apply import Save, settle_outcome
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.executor import ExecuteOptions, execute_one
+from manager.reconcile.executor import execute_one
 from manager.reconcile.live import read_metadata, resource_of
 from manager.reconcile.prune import prune_all
 from manager.reconcile.ssa import actor_for, proof_for

@@ -13,8 +13,8 @@ from apis.problems import Problem
 from manager.permits.controller.reconciler import requested_change
 from manager.permits.controller.revoke import revoke
 from manager.permits.signing.keys import Keyring
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import Observer, ReconcileContext
-from manager.reconcile.executor import Outcome
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.state import ParentState
 from policy.permits import annotation

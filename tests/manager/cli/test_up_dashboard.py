@@ -14,7 +14,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.cli.up_dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.executor import Outcome
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.state import ParentState
 from policy.plan.decide import Decision, Item, Verb

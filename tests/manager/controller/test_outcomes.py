@@ -10,7 +10,7 @@ from apis.record import Record
 from manager.app.wiring import WiredController
 from manager.controller.controller import Controller, Options
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.executor import Outcome
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas

@@ -55,7 +55,12 @@ def test_a_deleted_instance_creates_no_further_object(stage: TemplateStage, api_
         instance = stage.instance("maps", stage.template("maps", gotemplate=text), space)
     else:
         instance = stage.v2_instance("maps", stage.v2_template("maps", space, text), space)
-    meddling = Interleaved(stage, lambda call: call.creates and call.writes, lambda: meddling.delete(instance))
+
+    def forget_dry_runs() -> None:
+        meddling.calls.clear()
+
+    meddling = Interleaved(stage, lambda call: call.writes and call.resource.plural == "targetrecords", forget_dry_runs)
+    meddling.then(lambda call: call.creates, lambda: meddling.delete(instance))
     meddling.start()
     stage.gone(instance)
-    assert [call.name for call in meddling.calls if call.creates and call.writes] == ["map-0"]
+    assert [call.name for call in meddling.calls if call.creates] == ["map-0"]

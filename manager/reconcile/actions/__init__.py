@@ -1,0 +1,1 @@
+"""The requests for each verb. `executor.py` calls them."""

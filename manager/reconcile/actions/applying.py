@@ -1,0 +1,140 @@
+"""The actions for a desired target."""
+
+import asyncio
+from collections.abc import Awaitable
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime
+
+import orjson
+
+from apis.meta import Manifest
+from apis.problems import Blocked, Conflict, Stale, Unavailable
+from apis.reasons import Reason
+from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
+from manager.reconcile.ssa import (
+    actor_for,
+    end_claims,
+    read,
+    reclaim,
+    resource_for,
+    write,
+)
+from policy.plan.decide import Decision, Owner
+from policy.plan.records import applied_record, joined_record, settle
+from policy.plan.write_options import marks_update
+from policy.ssa.ownership import Live, field_manager, observe, summarize
+from policy.ssa.payload import marks_only
+from policy.ssa.predecessor import without_predecessor
+
+
+def apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:
+    """Create, adopt or update the target."""
+    return _write(options, owner, decision) if options.until is None else _write_until(options.until, options, owner, decision)
+
+
+async def _write_until(until: datetime, options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Cancel a permit's write when the permit ends, so that a slow admission webhook cannot delay the revocation."""
+    if (seconds := (until - options.now()).total_seconds()) <= 0:
+        raise Blocked(Reason.WAITING, f"{decision.key}: the permit has ended, so it is not applied")
+    try:
+        async with asyncio.timeout(seconds):
+            return await _write(options, owner, decision)
+    except TimeoutError as error:
+        raise Unavailable(f"{decision.key}: the permit ended before the API server responded", maybe_done=True) from error
+
+
+async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    desired = decision.item.desired
+    live = decision.item.live
+    assert desired is not None  # noqa: S101 - only desired targets are applied
+    if decision.remark:
+        return await _update_metadata(options, owner, decision)
+    try:
+        decision, applied = await write(options.cluster, owner, decision)
+    except Conflict as problem:
+        if live is not None and decision.joins:
+            return await _join(options, owner, decision, problem)
+        if live is not None:
+            raise
+        # A conflict on create means that the object exists. Plan again, to decide first whether it may be adopted.
+        raise Stale(f"{decision.key} already exists") from problem
+    if applied.created and not options.holds():
+        return await _undo(options, owner, decision, observe(applied.object))
+    after = await _remove_previous_metadata(options, owner, decision, applied.object)
+    return Outcome(decision, applied_record(decision, owner, after, options.now()), live=after, wrote=True)
+
+
+async def _remove_previous_metadata(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
+    """Remove the metadata of the previous tool, or of a Capsule predecessor.
+
+    This follows the apply. If the apply is refused, the previous tool keeps the object, and the object is never unprotected.
+    """
+    patched = await end_claims(options.cluster, owner, decision, applied) if decision.ends_claims else None
+    if patched and patched.item.live:
+        return patched.item.live
+
+    predecessor = owner.predecessor
+    key = decision.key
+    if predecessor is None or not predecessor.has_applied(key, decision.item.live):
+        return summarize(applied)
+    if operations := without_predecessor(applied, predecessor.prefix, owner.manager if decision.remark else ""):
+        resource = resource_for(decision)
+        applied = await options.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor_for(owner))
+    return observe(applied)
+
+
+async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
+    """Apply only Copyhold's labels, because a related parent (`Kind.kin`) owns the fields with other values.
+
+    The object then outlives that parent.
+    """
+    desired = decision.item.desired
+    live = decision.item.live
+    assert desired is not None  # noqa: S101 - see apply
+    assert live is not None  # noqa: S101 - only an existing object is joined
+    body = marks_only(desired, owner.parent, owner.account, created=decision.created, uid=live.uid, title=owner.title)
+    ref = desired.ref
+    actor = actor_for(owner)
+    applied = await options.cluster.apply(
+        resource_for(decision), ref.namespace, ref.name, orjson.dumps(body), manager=field_manager(owner.manager), actor=actor
+    )
+    after = observe(applied.object)
+    return Outcome(decision, joined_record(decision, owner, problem, after), problem, live=after, wrote=True)
+
+
+async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
+    """Delete an object whose create finished after the Lease expired, unless the object has changed since."""
+    problem = Unavailable("the controller's Lease expired while the target was created", maybe_done=True)
+    resource = resource_for(decision)
+    ref = decision.key
+    with suppress(Stale):  # the pending record lets the next replica find the object
+        await options.cluster.delete(
+            resource, ref.namespace, ref.name, uid=live.uid, resource_version=live.version, actor=actor_for(owner), late=True
+        )
+    return failure_outcome(owner, decision, problem)
+
+
+async def skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Leave the content of the target unchanged."""
+    if decision.remark:
+        return await _update_metadata(options, owner, decision)
+    return Outcome(decision, settle(decision, owner))
+
+
+async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Update Copyhold's labels and annotations on a target whose condition is false. The other owned fields stay unchanged."""
+    decision = await reclaim(options.cluster, owner, decision) or decision
+    body = marks_update(decision, owner, await read(options.cluster, owner, decision))
+    key = decision.key
+    manager = field_manager(owner.manager)
+    actor = actor_for(owner)
+    applied = await options.cluster.apply(
+        resource_for(decision), key.namespace, key.name, orjson.dumps(body), manager=manager, force=True, actor=actor
+    )
+    after = await _remove_previous_metadata(options, owner, decision, applied.object)
+    record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
+    mine = after.held_by(owner.manager)
+    if record is not None and mine is not None:
+        record = replace(record, fields=mine.fields, account=owner.account, created=decision.created)
+    return Outcome(decision, record, live=after, wrote=True)

@@ -1,0 +1,70 @@
+"""The inputs and the result of an action."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from apis.problems import Conflict, Gone, Problem, Stale
+from apis.record import Record
+from apis.values import value_class
+from manager.kube.interfaces import Cluster
+from manager.reconcile.denials import Denials
+from policy.plan.decide import Decision, Owner
+from policy.plan.records import settle
+from policy.ssa.ownership import Live
+
+MAX_CONCURRENT_WRITES = 24
+"""Concurrent requests for targets. More do not make a kube-apiserver faster."""
+
+
+@value_class
+class Outcome:
+    """The result of one decision. If `record` is None, the record is dropped. `live` is the object in the response, if any."""
+
+    decision: Decision
+    record: Record | None
+    problem: Problem | None = None
+    live: Live | None = None
+    wrote: bool = False
+
+    @property
+    def stale(self) -> bool:
+        """Whether the target changed concurrently, and must be read and planned again."""
+        return isinstance(self.problem, Stale) and not isinstance(self.problem, Conflict)
+
+
+Between = Callable[[], Awaitable[None]]
+"""Awaited before each write. Only programs for release 0.1.0 pass it."""
+
+Stopped = Callable[[], bool]
+"""Called before each write. Once it is true, the writes in flight complete, and no other starts."""
+
+
+def never() -> bool:
+    """The `Stopped` of work that must complete, such as a revocation."""
+    return False
+
+
+@dataclass(frozen=True, slots=True)
+class ExecuteOptions:
+    """The executor's inputs besides the plan."""
+
+    cluster: Cluster
+    now: Callable[[], datetime]
+    exists: Callable[[str], bool] = lambda _uid: True  # whether a parent exists
+    holds: Callable[[], bool] = lambda: True  # whether this replica still has the Lease
+    between: Between | None = None
+    until: datetime | None = None  # nothing is applied from this time on
+    whole: bool = False  # after a failure, skip the later ranks (for a permit: the permissions)
+    width: int = MAX_CONCURRENT_WRITES
+    denials: Denials = field(default_factory=Denials)
+    writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
+    stopped: Stopped = never
+
+
+def failure_outcome(owner: Owner, decision: Decision, problem: Problem) -> Outcome:
+    """The outcome of a failed write. An unwanted target that no longer exists counts as pruned."""
+    if isinstance(problem, Gone) and decision.item.desired is None:
+        return Outcome(decision, None)
+    return Outcome(decision, settle(decision, owner, problem), problem)

@@ -1,0 +1,131 @@
+"""The actions that prune a target: delete, release and orphan."""
+
+from dataclasses import replace
+
+import orjson
+
+from apis.meta import Key
+from apis.problems import Blocked, Invalid, Stale
+from apis.reasons import Reason
+from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from manager.reconcile.live import read_metadata
+from manager.reconcile.ssa import (
+    actor_for,
+    check_unchanged,
+    let_loose,
+    patch,
+    proof_for,
+    read,
+    reclaim,
+    resource_for,
+    try_read,
+)
+from policy.plan.decide import Decision, Owner, Verb, after_delete
+from policy.plan.left_behind import release_command
+from policy.plan.leftovers import UNKNOWN_FIELDS
+from policy.plan.records import settle
+from policy.plan.write_options import has_merged, member
+from policy.ssa.added_fields import removal_patch
+from policy.ssa.entries import pinned
+from policy.ssa.merge_lists import leave
+from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, without_owner
+from policy.ssa.payload import identity_only
+
+
+async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Delete the target, if it still has the version on which that was decided."""
+    live = decision.item.live
+    key = decision.key
+    assert live is not None  # noqa: S101 - only existing objects are removed
+    gone = not live.terminating and await options.cluster.delete(
+        resource_for(decision),
+        key.namespace,
+        key.name,
+        uid=live.uid,
+        resource_version=live.version,
+        actor=actor_for(owner),
+        proof=proof_for(owner),
+    )
+    if not gone and owner.finalizer:
+        gone = await let_loose(options.cluster, owner, decision)
+    if decision.reason == Reason.CLEANED_UP:
+        return Outcome(decision, settle(decision, owner), wrote=True)
+    if gone:
+        return Outcome(decision, None, wrote=True)
+    waiting = after_delete(decision.item, owner)
+    return Outcome(decision, settle(waiting, owner), live=replace(live, terminating=True), wrote=True)
+
+
+async def _remove_added_fields(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Release a permit's restored target in one patch, so that it keeps the permit's labels as long as it has the fields."""
+    found = await read(options.cluster, owner, decision)
+    check_unchanged(decision, found)
+    unresolved = Blocked(Reason.UNRESOLVED, f"{UNKNOWN_FIELDS} with: {release_command(decision.key)}")
+    operations = removal_patch(found, owner.parent)
+    if operations is None:
+        raise unresolved
+
+    try:
+        await patch(options.cluster, owner, decision, operations)
+    except Invalid:
+        raise unresolved from None  # the server's message may quote the content
+    return Outcome(decision, None, wrote=True)
+
+
+async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Release the parent's fields, and keep the object."""
+    if decision.reason == Reason.RESTORED:
+        return await _remove_added_fields(options, owner, decision)
+    decision = await reclaim(options.cluster, owner, decision) or decision
+    if found := await try_read(options.cluster, owner, decision, required=has_merged(decision)):
+        check_unchanged(decision, found)
+        decision = await patch(options.cluster, owner, decision, pinned(found, leave(found, member(decision, owner)))) or decision
+
+    live = decision.item.live
+    record = decision.item.record
+    assert live is not None  # noqa: S101 - only existing objects are released
+    assert record is not None  # noqa: S101 - and only recorded ones
+    body = identity_only(record.ref, live.uid, live.version)
+    try:
+        applied = await options.cluster.apply(
+            resource_for(decision),
+            record.ref.namespace,
+            record.ref.name,
+            orjson.dumps(body),
+            manager=field_manager(owner.manager),
+            actor=actor_for(owner),
+            proof=proof_for(owner),
+        )
+    except Invalid:
+        if decision.item.successor:  # the other permit has not applied the content, so there is no access to continue
+            return await remove(options, owner, decision)
+        # The object would be invalid without the released fields. Keep them, and remove only Copyhold's labels.
+        return await orphan(options, owner, decision)
+    return Outcome(decision, None, live=observe(applied.object), wrote=True)
+
+
+async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """Remove only Copyhold's labels and annotations."""
+    key = decision.key
+    resource = resource_for(decision)
+    found = await read_metadata(options.cluster, resource, key, actor_for(owner))
+    if found is None:
+        return Outcome(decision, None)
+    if decision.item.live is not None:
+        _check_as_planned(key, decision.item.live, observe(found), owner)
+
+    operations = orphan_patch(found, owner.manager, exists=options.exists)
+    if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
+        operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
+    if len(operations) > 1:
+        found = await options.cluster.json_patch(
+            resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)
+        )
+    return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1)
+
+
+def _check_as_planned(key: Key, planned: Live, found: Live, owner: Owner) -> None:
+    if found.uid != planned.uid:
+        raise Stale(f"{key} was replaced while it was being orphaned")
+    if owner.traits.finalizes_targets and found.retention != planned.retention:
+        raise Stale(f"the deletion policy of {key} changed after it was planned")
