@@ -2,17 +2,18 @@
 
 from apis.kind import Parent
 from manager.reconcile.context import Scheduler
+from manager.reconcile.state import ParentState
 from policy.agenda.interruption import interrupts
 
 
 class Interruption:
     """Compares the parent of one reconcile with its later versions. An interruption lasts until the reconcile ends."""
 
-    def __init__(self, scheduler: Scheduler, parent: Parent, *, yields_to_edits: bool) -> None:
+    def __init__(self, scheduler: Scheduler, state: ParentState) -> None:
         self._scheduler = scheduler
-        self._started = parent
-        self._yields_to_edits = yields_to_edits
-        self._compared: Parent | None = parent
+        self._started = state.parent
+        self._was_interrupted = state.was_interrupted
+        self._compared: Parent | None = state.parent
         self._is_due = False
 
     def is_due(self) -> bool:
@@ -24,6 +25,6 @@ class Interruption:
         return self._is_due
 
     def see(self, latest: Parent | None) -> None:
-        """Compare another version of the parent. A call of the library is never interrupted, because none may follow it."""
-        if self._started.traits.in_controller and interrupts(self._started, latest, yields_to_edits=self._yields_to_edits):
+        """Compare another version of the parent."""
+        if interrupts(self._started, latest, was_interrupted=self._was_interrupted):
             self._is_due = True

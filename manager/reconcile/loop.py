@@ -77,13 +77,13 @@ class Loop:
 
     def _collect_triggers(self) -> None:
         """Take the triggered units from the queue. The others stay there for the next reconcile."""
+        if not self._agenda.accepts_triggers:
+            return
         if units := self._scheduler.urgent(self._state.parent, self._may_start):
             self._arrivals.put_nowait(Triggered(units))
 
     def _may_start(self, unit: str) -> bool:
-        if not self._agenda.accepts_triggers or not self._agenda.is_free(unit):
-            return False
-        return self._state.in_flight.isdisjoint(self._state.records.of((unit, SHARED)))
+        return self._agenda.is_free(unit) and self._state.in_flight.isdisjoint(self._state.records.of((unit, SHARED)))
 
     async def _cancel_tasks(self) -> None:
         for task in self._tasks:

@@ -22,6 +22,7 @@ from manager.reconcile.selection import requested_units
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.steps import Steps
 from policy.account import account
+from policy.agenda.interruption import is_deleted
 from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
 from policy.plan.confirmations import confirmed_records
@@ -67,8 +68,7 @@ async def reconcile(
 
 
 async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, units: Units) -> Result:
-    # If every edit interrupted the reconcile, frequent edits would keep it from the last units.
-    interruption = Interruption(ctx.scheduler, state.parent, yields_to_edits=not state.was_interrupted)
+    interruption = Interruption(ctx.scheduler, state)
 
     async def save() -> None:
         await save_status(ctx, state, hooks, working=True)
@@ -93,7 +93,7 @@ async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, wa
         case ParentBlocked(cause):
             return await _report_blocked(ctx, state, hooks, cause, interruption)
         case _:
-            return _give_way(state)
+            return await _give_way(ctx, state, hooks)
 
 
 async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, result: Result) -> Result:
@@ -109,9 +109,12 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
     return result
 
 
-def _give_way(state: ParentState) -> Result:
-    """End an interrupted reconcile. The next one saves the records, with a status for the changed parent."""
+async def _give_way(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Result:
+    """End an interrupted reconcile. The status records that no spec is applied completely."""
     state.note_interrupted()
+    versions = (ctx.scheduler.latest(state.parent), state.inventory.after(state.parent))
+    if not any(map(is_deleted, versions)):
+        await save_status(ctx, state, hooks, working=True)
     state.use_saved_parent()
     return Result({WHOLE: 0.0})
 
@@ -148,7 +151,7 @@ async def _report_blocked(
     result = retry(state, WHOLE, [problem])
     result.merge(await prune(ctx, state, proposal.plan, save, stopped=interruption.is_due))
     if interruption.is_due():
-        return _give_way(state)
+        return await _give_way(ctx, state, hooks)
 
     state.note_completed()
     await save()

@@ -76,3 +76,15 @@ def test_an_edit_stops_the_pruning(stage: Stage, edit: Manifest) -> None:
     stage.becomes(parent, lambda live: live["status"]["observedGeneration"] == 3)
     it.manager.idle()
     assert sum(call.verb == "delete" for call in it.calls) == 1
+
+
+def test_a_cordoned_parent_is_not_ready_with_the_targets_of_a_reverted_edit(stage: Stage) -> None:
+    def revert() -> None:
+        it.edit(parent, resources=[group(*TARGETS)], cordoned=True)
+
+    it = Interleaved(stage, lambda call: call.verb == "apply" and call.body.get("data") == {"a": "2"}, revert)
+    it.start()
+    parent = fleet(stage, it.manager, group(*TARGETS)).parent
+    stage.edit(parent, resources=[group(*(target | {"data": {"a": "2"}} for target in TARGETS))])
+    stage.becomes(parent, lambda live: live["status"]["observedGeneration"] == 3)
+    assert stage.condition(parent)["status"] != "True"

@@ -87,7 +87,7 @@ class _Reconcile:
         self.ctx = ctx
         self.state = state
         self.result = Result()
-        self.is_deleted = Interruption(ctx.scheduler, state.parent, yields_to_edits=False).is_due
+        self.is_deleted = Interruption(ctx.scheduler, state).is_due
         self.tracked: list[str] = list(state.parent.status.get("trackedGVKs") or ())
 
     async def keep(self) -> None:

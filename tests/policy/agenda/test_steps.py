@@ -8,6 +8,7 @@ import pytest
 from apis.kind import Parent
 from apis.problems import Unavailable
 from apis.record import SHARED
+from apis.stakater.templateinstance import KIND as INSTANCE
 from policy.agenda.interruption import interrupts
 from policy.agenda.results import (
     Batch,
@@ -290,5 +291,13 @@ def version(generation, *, cordoned=False, **metadata):
     ],
 )
 def test_only_a_cordon_or_a_deletion_interrupts_two_reconciles_in_a_row(latest, first, second):
-    assert interrupts(version(2), latest, yields_to_edits=True) == first
-    assert interrupts(version(2), latest, yields_to_edits=False) == second
+    assert interrupts(version(2), latest, was_interrupted=False) == first
+    assert interrupts(version(2), latest, was_interrupted=True) == second
+
+
+def test_an_instance_stops_only_for_its_deletion_and_a_library_call_never():
+    instance = replace(version(2), kind=INSTANCE)
+    assert not interrupts(instance, version(3), was_interrupted=False)
+    assert interrupts(instance, None, was_interrupted=False)
+    owner = replace(version(2), kind=replace(parent().kind, library=True))
+    assert not interrupts(owner, None, was_interrupted=False)
