@@ -17,6 +17,8 @@ from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 import click
 
 from apis.problems import Problem
+from manager.common.frontends import MANAGER as MANAGER
+from manager.common.frontends import plain as plain
 
 if TYPE_CHECKING:
     from asyncio import TimerHandle
@@ -30,8 +32,6 @@ T = TypeVar("T")
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
-MANAGER = "copyhold-cli"
-"""The field manager of the commands' patches."""
 PATIENCE = 120.0
 """Seconds in which a command retries a request that the server has asked it to repeat."""
 PROGRESS_DELAY = 1.0
@@ -211,11 +211,6 @@ def put(lines: Iterable[tuple[str, str]]) -> None:
     console = Console(highlight=False, soft_wrap=True)
     for text, style in lines:
         console.print(Text(plain(text), style=style))
-
-
-def plain(text: str) -> str:
-    """Return the text as one line without control characters, because names and messages come from manifests."""
-    return "".join(letter if letter.isprintable() else "\N{REPLACEMENT CHARACTER}" for letter in text.replace("\n", " "))
 
 
 def at_terminal() -> bool:

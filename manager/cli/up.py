@@ -95,8 +95,8 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
 @asynccontextmanager
 async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> AsyncIterator[Callable[[], str]]:
     """Serve the console for the administrator and the example's users. Yields a function for the line with its address."""
-    from manager.cli.console.server import serving
-    from manager.cli.console.viewer import Viewer
+    from manager.web.server import serving
+    from manager.web.viewer import Viewer
 
     endpoints = {"": where}
     for user, groups in example_users(settings.load, loaded.setup).items():

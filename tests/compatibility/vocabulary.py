@@ -11,9 +11,9 @@ import re
 
 from apis.kind import EVERY
 from apis.meta import Ref
-from manager.cli.console.server import ROUTES
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.metrics import Metrics, Share
+from manager.web.server import ROUTES
 from tests.compatibility.recordings import ROOT
 from tests.compatibility.surface import flags
 

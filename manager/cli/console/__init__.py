@@ -1,1 +1,1 @@
-"""The web console: pages for permits and resources, served on loopback with the credentials of the user."""
+"""The command that serves the web console. The console itself is `manager.web`."""

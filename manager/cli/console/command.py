@@ -118,9 +118,9 @@ async def _serve_local(options: dict[str, Any]) -> None:
     import asyncio
 
     from manager.cli.common import say, say_warning
-    from manager.cli.console.server import serving
-    from manager.cli.console.viewer import Viewer
     from manager.kube.config import load
+    from manager.web.server import serving
+    from manager.web.viewer import Viewer
 
     endpoint = await load(options["kubeconfig"], options["context"], allow_as=True, warn=say_warning)
     viewer = Viewer(endpoint, options["namespaces"], options["keys_namespace"])
@@ -138,11 +138,11 @@ async def _serve_shared(options: dict[str, Any]) -> None:
     import structlog
 
     from apis.problems import Unavailable
-    from manager.cli.console.oidc import OidcClient
-    from manager.cli.console.server import listen, serving_shared
-    from manager.cli.console.sessions import Sessions
-    from manager.cli.console.sign_in import CALLBACK, SignIn
     from manager.kube.config import load_server
+    from manager.web.oidc import OidcClient
+    from manager.web.server import listen, serving_shared
+    from manager.web.sessions import Sessions
+    from manager.web.sign_in import CALLBACK, SignIn
 
     client = OidcClient(
         issuer=options["oidc_issuer"],

@@ -3,7 +3,7 @@
 The content comes from users, so `manager.cli.common.plain` neutralizes terminal control characters when a line is printed.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from datetime import datetime
 from typing import Any, NamedTuple
 
@@ -11,11 +11,11 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
 from manager.common.yaml_writer import compact_yaml
+from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 from policy.permits.schedule import time_limit
-from policy.permits.terms import AUTOMATIC_START_DELAY
 
 
 class StyledLine(NamedTuple):
@@ -187,21 +187,3 @@ def _approvals(permit: Manifest) -> Iterator[StyledLine]:
     review = status.get("review") or {}
     if review.get("verdict") == "Denied":
         yield StyledLine(f"  denied by {who(review.get('reviewer'))}: {review.get('message') or 'no message'}", "red")
-
-
-def automatic_and_start(rules: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """Explain `autoIf` and `maxStartDelay`, each as a label and a text."""
-    if rules.get("autoIf"):
-        yield "automatic", f"approved at once if this is true, and otherwise reviewed: {rules['autoIf']}"
-    if rules.get("maxStartDelay") or rules.get("auto"):
-        yield "start", f"at most {rules.get('maxStartDelay') or AUTOMATIC_START_DELAY} after the request"
-    elif rules.get("autoIf"):
-        yield "start", f"at most {AUTOMATIC_START_DELAY} after the request, for an automatic approval"
-
-
-def approvers(rules: Mapping[str, Any]) -> str:
-    """Describe the approvers in these rules."""
-    named: Sequence[Manifest] = rules.get("approvers") or ()
-    if not named:
-        return "any reviewer"
-    return ", ".join(f"{each.get('kind', '')} {each.get('name', '')}" for each in named)

@@ -10,11 +10,13 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Gone, Problem
 from manager.cli.common import confirm, plain, say
-from manager.cli.permit import client, grants
-from manager.cli.permit.options import DONE, FAILED, USAGE, Session, program
+from manager.cli.permit import grants
+from manager.cli.permit.options import DONE, FAILED, USAGE, program
 from manager.cli.permit.table import table
-from manager.cli.permit.transition import request_transition
-from manager.cli.permit.wait import watch_until
+from manager.permit_client import client
+from manager.permit_client.session import Session
+from manager.permit_client.transition import request_transition
+from manager.permit_client.watch import watch_until
 from manager.permits.status import obstacle, phase_of, place_of, status_of
 from policy.permits.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
 from policy.permits.schedule import ENDED, holds

@@ -17,11 +17,12 @@ import click
 
 from apis.problems import Gone
 from manager.cli.common import NAMESPACE, connect, context_option, failing_plainly, kubeconfig_option, say, say_warning
+from manager.common.frontends import report_retry
+from manager.permit_client.session import HOME, PROGRAM, Session
 from policy.kube.timestamps import format_time, parse_time
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
-    from manager.kube.client import ApiCluster
 
 P = ParamSpec("P")
 
@@ -35,9 +36,6 @@ Exit codes:
   2  wrong usage, or not confirmed
   3  the permit, template or file does not exist
   4  with --wait: the permit was denied or has expired"""
-
-HOME = "default"
-"""The namespace if neither an option nor the context names one, as in kubectl."""
 
 
 class Named(click.Command):
@@ -71,20 +69,7 @@ class Access:
             self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True, warn=warn
         )
         async with server as cluster:
-            yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now)
-
-
-@dataclass(frozen=True, slots=True)
-class Session:
-    """A connection to a server, the selected namespace, and the server's clock."""
-
-    cluster: ApiCluster
-    namespace: str
-    now: Callable[[], datetime]
-
-    def paused(self) -> None:
-        """Drop idle connections after waiting for the user. They may have been closed, and a write is not retried."""
-        self.cluster.client.forget_idle()
+            yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now, program(), report_retry)
 
 
 def permit_command(command: Callable[Concatenate[Access, P], int]) -> Callable[..., None]:
@@ -166,8 +151,8 @@ output_option = click.option(
 def program() -> str:
     """The command that the user ran: `copyhold permit` or `kubectl permit`."""
     context = click.get_current_context(silent=True)
-    if context is None or context.parent is None or not isinstance(context.command, Named):  # the console is calling
-        return "copyhold permit"
+    if context is None or context.parent is None or not isinstance(context.command, Named):
+        return PROGRAM
     return context.parent.command_path
 
 

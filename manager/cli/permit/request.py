@@ -11,7 +11,6 @@ from manager.cli.permit.options import (
     DONE,
     Access,
     Named,
-    Session,
     duration_option,
     length,
     permit_command,
@@ -21,6 +20,7 @@ from manager.cli.permit.options import (
     wait_option,
     warn_once,
 )
+from manager.permit_client.session import Session
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
@@ -79,13 +79,13 @@ def request(
       copyhold permit request pod-reader -n shop --duration 30m --reason "debug checkout" --wait
       copyhold permit request pod-reader -n shop --params params.yaml --dry-run
     """
-    from manager.cli.permit import catalog, prompts
+    from manager.cli.permit import find_template, prompts
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
 
     async def work() -> int:
         async with access.connect() as connection:
-            kind, schema = await catalog.find(connection, template, cluster_wide=cluster_wide)
+            kind, schema = await find_template.find(connection, template, cluster_wide=cluster_wide)
             params = prompts.collect(schema, assignments, file, interactive=at_terminal())
             connection.paused()
             reference = {"kind": kind, "name": template}
@@ -124,7 +124,7 @@ def extend(
     Example:
       copyhold permit extend pod-reader-x7k2p -n shop --duration 1h
     """
-    from manager.cli.permit import client
+    from manager.permit_client import client
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
 
@@ -143,9 +143,9 @@ def _check_usage(*, dry_run: bool, output: str | None, wait: bool) -> None:
 
 async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_run: bool, output: str | None, wait: bool) -> int:
     """Create a permit with the fields of `spec` that are not None, and return the exit code."""
-    from manager.cli.permit import client
-    from manager.cli.permit.overlap import warnings_about
     from manager.cli.permit.wait import wait_for_decision
+    from manager.permit_client import client
+    from manager.permit_client.overlap import warnings_about
     from manager.permits.status import place_of
 
     manifest = client.new_permit(connection.namespace, name, spec)

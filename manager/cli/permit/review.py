@@ -65,9 +65,9 @@ def approve(
       copyhold permit approve pod-reader-x7k2p -n shop -m "agreed in the incident call"
     """
     from apis.copyhold.permitstatus import Phase
-    from manager.cli.permit import client
-    from manager.cli.permit.transition import request_transition
     from manager.cli.permit.wait import wait_for_decision
+    from manager.permit_client import client
+    from manager.permit_client.transition import request_transition
     from manager.permits.status import approval_objection, count_approvals, digest_of, phase_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
@@ -175,9 +175,9 @@ def retry(access: Access, name: str, message: str | None, wait: bool) -> int:
 
 def _transition(access: Access, name: str, phase: str, message: str | None, *, wait: bool = False) -> int:
     from apis.copyhold.permitstatus import Phase
-    from manager.cli.permit.overlap import warnings_about
-    from manager.cli.permit.transition import request_transition
     from manager.cli.permit.wait import wait_for_decision
+    from manager.permit_client.overlap import warnings_about
+    from manager.permit_client.transition import request_transition
     from manager.permits.status import phase_of, place_of, was_withdrawn
 
     async def work() -> int:

@@ -11,13 +11,13 @@ from manager.cli.permit.options import (
     DONE,
     Access,
     Named,
-    Session,
     everywhere_option,
     keys_namespace_option,
     output_option,
     permit_command,
     print_document,
 )
+from manager.permit_client.session import Session
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
@@ -53,8 +53,8 @@ def list_(
       copyhold permit list -n shop --mine
       copyhold permit list -A --to-review
     """
-    from manager.cli.permit import client
     from manager.cli.permit.table import table
+    from manager.permit_client import client
     from manager.permits.status import is_requester, obstacle, phase_of, place_of
     from policy.permits.actors import actor_of
 
@@ -88,7 +88,7 @@ def list_(
 
 async def _list_readable(connection: Session) -> tuple[list[Manifest], str]:
     """Return the permits that the user may list. If only some namespaces are readable, also warn and return their names."""
-    from manager.cli.permit import client
+    from manager.permit_client import client
 
     found = await client.readable_permits(connection)
     if not found.only:
@@ -116,7 +116,7 @@ def show(access: Access, name: str, keys_namespace: str) -> int:
     Example:
       copyhold permit show pod-reader-x7k2p -n shop
     """
-    from manager.cli.permit import client
+    from manager.permit_client import client
 
     async def work() -> int:
         async with access.connect() as connection:

@@ -19,8 +19,8 @@ def templates(access: Access, output: str) -> int:
     Example:
       copyhold permit templates -n shop
     """
-    from manager.cli.permit import catalog
     from manager.cli.permit.describe_template import describe_templates
+    from manager.permit_client import catalog
 
     async def work() -> int:
         async with access.connect() as connection:

@@ -7,10 +7,11 @@ from apis.meta import Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.cli.permit.describe import StyledLine
-from manager.cli.permit.export import Line, keys_in, keys_place, permit_in, read_public_keys
 from manager.kube.interfaces import ClusterReader
-from manager.permits.signing.verify import Finding, FindingPart, check, key_ids
-from manager.permits.status import place_of, status_of, who
+from manager.permit_client.export import Line, permit_in
+from manager.permit_client.trail import check_entries, cluster_keys, describe_transition, transitions_of
+from manager.permits.signing.verify import Finding, key_ids
+from manager.permits.status import place_of, status_of
 from policy.plan.failures import counted
 
 
@@ -37,21 +38,6 @@ async def trail(reader: ClusterReader, permit: Manifest, keys_namespace: str) ->
     return verdict(permit, public).lines
 
 
-async def cluster_keys(reader: ClusterReader, keys_namespace: str) -> Mapping[str, bytes]:
-    """The cluster's public keys by ID. Raises a Problem if they cannot be read."""
-    return keys_in([await read_public_keys(reader, keys_namespace)], keys_place(keys_namespace))
-
-
-def check_entries(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> tuple[list[Finding], dict[int, str]]:
-    """The verification errors, and `ok`, `BROKEN` or `-` for each entry of the audit trail. Pure."""
-    # An error in the audit trail comes first, because the other checks depend on the trail.
-    findings = sorted(check(permit, public, known=known), key=lambda each: each.part != FindingPart.TRAIL)
-    broken = next((each.index for each in findings if each.part == FindingPart.TRAIL), None)
-    count = len(_transitions(permit))
-    words = {index: "ok" if broken is None or index < broken else "BROKEN" if index == broken else "-" for index in range(count)}
-    return findings, words
-
-
 def verdict(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> TrailReport:
     """Verify a permit. `known` is the hash of a transition that must be in its audit trail. Pure."""
     findings, words = check_entries(permit, public, known=known)
@@ -71,7 +57,7 @@ def verdict_of_lines(lines: Sequence[Line], public: Mapping[str, bytes], *, know
             failed.append(str(problem))
             shown.append(StyledLine(f"BROKEN  {problem}", _STYLES["BROKEN"]))
         else:
-            hashes.update(each["hash"] for each in _transitions(permit))
+            hashes.update(each["hash"] for each in transitions_of(permit))
             shown.append(
                 StyledLine(f"ok      line {line.number}: {place_of(permit)}: {_describe_verified(permit)}", _STYLES["ok"])
             )
@@ -93,27 +79,13 @@ def _verified_permit(line: Line, public: Mapping[str, bytes]) -> Manifest:
     return permit
 
 
-def _transitions(permit: Manifest) -> Sequence[Manifest]:
-    found = status_of(permit).get("transitions")
-    return found if isinstance(found, list) else ()
-
-
 _STYLES: Mapping[str, str] = {"ok": "green", "BROKEN": "bold red"}
 
 
 def _entry_lines(permit: Manifest, words: Mapping[int, str], other: str) -> Iterator[StyledLine]:
-    for index, one in enumerate(_transitions(permit)):
+    for index, one in enumerate(transitions_of(permit)):
         word = words.get(index, other)
         yield StyledLine(f"  {index:<3} {word:<7} {describe_transition(one)}", _STYLES.get(word, "dim"))
-
-
-def describe_transition(transition: object) -> str:
-    """Format a transition as one line. It may be any value, because it can come from an archive file."""
-    if not isinstance(transition, dict):
-        return "no transition"
-    message = f": {transition['message']}" if transition.get("message") else ""
-    by = who(transition["actor"] if isinstance(transition.get("actor"), dict) else None)
-    return f"{transition.get('timestamp', '')} {transition.get('type', '')} by {by}: {transition.get('reason', '')}{message}"
 
 
 def _summary(permit: Manifest, findings: Sequence[Finding]) -> Iterator[StyledLine]:
@@ -124,6 +96,6 @@ def _summary(permit: Manifest, findings: Sequence[Finding]) -> Iterator[StyledLi
 
 
 def _describe_verified(permit: Manifest) -> str:
-    last = (_transitions(permit) or [{}])[-1]
+    last = (transitions_of(permit) or [{}])[-1]
     keys = ", ".join(sorted(key_ids(permit))) or "none"
-    return f"{counted(len(_transitions(permit)), 'transition')}, the last is {last.get('hash', '-')}; keys {keys}"
+    return f"{counted(len(transitions_of(permit)), 'transition')}, the last is {last.get('hash', '-')}; keys {keys}"

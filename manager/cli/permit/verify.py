@@ -43,9 +43,10 @@ def verify(access: Access, permit: str, keys: str | None, known: str, keys_names
       copyhold permit verify pod-reader-x7k2p -n shop
       copyhold permit verify archive.jsonl --keys keys.yaml
     """
-    from manager.cli.permit import client
-    from manager.cli.permit import export as exports
-    from manager.cli.permit.trail import cluster_keys, verdict, verdict_of_lines
+    from manager.cli.permit.trail import verdict, verdict_of_lines
+    from manager.permit_client import client
+    from manager.permit_client import export as exports
+    from manager.permit_client.trail import cluster_keys
 
     async def work() -> int:
         archive = exports.read_archive(permit) if exports.is_file(permit) else None
@@ -91,8 +92,8 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
       copyhold permit export -A --since 30d > archive.jsonl
     """
     from apis.copyhold.duration import extended_seconds
-    from manager.cli.permit import client
-    from manager.cli.permit.export import read_public_keys
+    from manager.permit_client import client
+    from manager.permit_client.export import read_public_keys
     from manager.permits.export import bundle
     from manager.permits.status import is_recent
 

@@ -1,6 +1,6 @@
 """Waits for the outcome of a permit. It shows a live view on a terminal, and otherwise prints one line per change."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from datetime import datetime
 
 import click
@@ -10,13 +10,13 @@ from rich.text import Text
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from apis.problems import Gone
 from manager.cli.common import plain
-from manager.cli.permit import client
-from manager.cli.permit.describe import StyledLine, approvers, facts
-from manager.cli.permit.options import DONE, FAILED, OVER, Session
-from manager.cli.permit.trail import describe_transition
-from manager.cli.watching import first_version
+from manager.cli.permit.describe import StyledLine, facts
+from manager.cli.permit.options import DONE, FAILED, OVER
+from manager.permit_client.session import Session
+from manager.permit_client.terms import approvers
+from manager.permit_client.trail import describe_transition
+from manager.permit_client.watch import watch_until
 from manager.permits.status import count_approvals, obstacle, phase_of, place_of, status_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}
@@ -49,25 +49,6 @@ async def wait_for_decision(connection: Session, permit: Manifest) -> int:
 def _is_decided(permit: Manifest) -> bool:
     """A follow-up permit may start hours after its approval, and the permit that it extends grants access until then."""
     return phase_of(permit) in ENDS or (phase_of(permit) == Phase.APPROVED and bool(permit["spec"].get("extends")))
-
-
-async def watch_until(
-    connection: Session, permit: Manifest, done: Callable[[Manifest], bool], seen: Callable[[Manifest], None] = lambda _: None
-) -> Manifest:
-    """The first version of the permit for which `done` is true. Raises Gone if it is deleted before, and Forbidden."""
-
-    def check(version: Manifest) -> bool:
-        if not phase_of(version):  # a permit that was deleted while the watch was down has no status
-            return False
-        seen(version)
-        return done(version)
-
-    found = await first_version(connection.cluster, await client.resource(connection), permit, check)
-    if found is None:
-        why = "it was deleted before its outcome could be read"
-        remedy = f"see `kubectl events --for resourcepermit/{permit['metadata']['name']}`"
-        raise Gone(f"ResourcePermit {place_of(permit)} no longer exists: {why}: {remedy}")
-    return found
 
 
 # Output.

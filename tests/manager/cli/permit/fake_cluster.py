@@ -17,9 +17,11 @@ from apis.copyhold.resourcepermit import LIST_TEMPLATES, TRANSITION
 from apis.meta import Manifest
 from apis.problems import Forbidden, Problem, Stale
 from manager.cli.commands import main
-from manager.cli.permit.options import Access, Session
+from manager.cli.permit.options import Access, program
+from manager.common.frontends import report_retry
 from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Event, Listing, Resource
+from manager.permit_client.session import Session
 from manager.permits.signing import ed25519
 from policy.permits.conditions import enter_phase
 from policy.permits.errors import Refused
@@ -181,7 +183,7 @@ class FakeCluster:
     async def connect(self, access: Access) -> AsyncIterator[Session]:
         """Replaces `Access.connect`."""
         self.user, self.groups = access.user or self.user, access.groups
-        yield Session(self, access.namespace or PLACE, lambda: NOW)  # type: ignore[arg-type]
+        yield Session(self, access.namespace or PLACE, lambda: NOW, program(), report_retry)  # type: ignore[arg-type]
 
     async def user_info(self) -> Manifest:
         return {"username": self.user}

@@ -7,8 +7,9 @@ from click.testing import CliRunner
 
 from apis.meta import Manifest
 from apis.problems import Forbidden
-from manager.cli.permit import options, overlap
+from manager.cli.permit import options
 from manager.cli.permit.main import permit as plugin
+from manager.permit_client import overlap
 from tests.manager.cli.permit.fake_cluster import NOW, PLACE, FakeCluster, Open, active, call, permit, requested, template
 from tests.manager.cli.permit.test_self_service import named
 

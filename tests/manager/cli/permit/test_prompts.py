@@ -7,16 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.cli.permit.prompts import (
-    InvalidValue,
-    SchemaProperty,
-    format_value,
-    missing,
-    names,
-    parameters,
-    parse_assignments,
-    parse_value,
-)
+from manager.cli.permit.prompts import missing, names, parse_assignments
+from manager.permit_client.parameters import InvalidValue, SchemaProperty, format_value, parameters, parse_value
 
 SCHEMA = {
     "type": "object",

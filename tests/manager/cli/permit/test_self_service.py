@@ -12,8 +12,9 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Problem, Unavailable
 from apis.reasons import Reason
-from manager.cli.permit import request, transition
+from manager.cli.permit import request
 from manager.kube.interfaces import Event
+from manager.permit_client import transition
 from policy.permits.conditions import with_ready
 from policy.permits.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (

@@ -14,12 +14,12 @@ from cryptography.fernet import Fernet, InvalidToken
 from yarl import URL
 
 from apis.problems import Forbidden, Problem
-from manager.cli.console.guard import check_origin, is_foreign
-from manager.cli.console.oidc import Attempt, OidcClient, Provider
-from manager.cli.console.page import Site
-from manager.cli.console.rendering import html
-from manager.cli.console.sessions import Sessions, UserSession
-from manager.cli.console.viewer import Viewer
+from manager.web.guard import check_origin, is_foreign
+from manager.web.oidc import Attempt, OidcClient, Provider
+from manager.web.page import Site
+from manager.web.rendering import html
+from manager.web.sessions import Sessions, UserSession
+from manager.web.viewer import Viewer
 from policy.sign_in import local_path
 
 SESSION_COOKIE = "__Host-copyhold-session"

@@ -8,9 +8,9 @@ from ssl import CERT_REQUIRED
 
 from apis.problems import Forbidden, Invalid
 from apis.reasons import Reason
-from manager.cli.console.oidc import Token
-from manager.cli.console.viewer import Viewer
 from manager.transport.endpoint import Endpoint
+from manager.web.oidc import Token
+from manager.web.viewer import Viewer
 from policy.permits.actors import actor_of
 from policy.sign_in import displaced
 

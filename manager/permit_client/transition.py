@@ -10,10 +10,10 @@ from apis.copyhold.resourcepermit import TRANSITION
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Unavailable
 from apis.reasons import Reason
-from manager.cli.permit import client
-from manager.cli.permit.options import Session, program
-from manager.cli.permit.trail import describe_transition
-from manager.cli.permit.wait import watch_until
+from manager.permit_client import client
+from manager.permit_client.session import Session
+from manager.permit_client.trail import describe_transition
+from manager.permit_client.watch import watch_until
 from manager.permits.status import phase_of, place_of, status_of
 from policy.permits.actors import same
 from policy.permits.reasons import TransitionReason
@@ -47,7 +47,7 @@ async def _wait_until_recorded(connection: Session, annotated: Manifest, phase: 
         return phase_of(permit) == phase if phase == Phase.EXPIRED else len(_transitions(permit)) > count
 
     stored = f"{title}: the request for {phase} is stored, but"
-    remedy = f"check with `{program()} show {annotated['metadata']['name']} -n {connection.namespace}`"
+    remedy = f"check with `{connection.program} show {annotated['metadata']['name']} -n {connection.namespace}`"
     try:
         async with asyncio.timeout(TIMEOUT):
             permit = await watch_until(connection, annotated, answered)

@@ -10,7 +10,7 @@ from apis.copyhold.duration import validate_extended
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.cli.permit.prompts import InvalidValue, SchemaProperty, open_ended, parameters, parse_value
+from manager.permit_client.parameters import InvalidValue, SchemaProperty, open_ended, parameters, parse_value
 from policy.kube.timestamps import format_time, parse_time
 
 OTHERS = "params"

@@ -5,9 +5,9 @@ import asyncio
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Problem
-from manager.cli.permit import client
-from manager.cli.permit.options import Session
-from manager.cli.permit.wait import watch_until
+from manager.permit_client import client
+from manager.permit_client.session import Session
+from manager.permit_client.watch import watch_until
 from manager.permits.status import obstacle, phase_of
 from policy.permits.overlap import overlap_warnings
 from policy.permits.schedule import GIVING

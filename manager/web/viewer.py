@@ -12,16 +12,17 @@ from typing import Any, TypeVar, cast
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Problem, Unavailable
-from manager.cli.console.interning import interned
-from manager.cli.permit.client import MAX_NAMESPACES, PERMIT
-from manager.cli.permit.options import HOME, Session
+from manager.common.frontends import report_retry
 from manager.kube.client import PAGE, ApiCluster
 from manager.kube.clock import ServerTime
 from manager.kube.interfaces import Event, Listing, Resource
 from manager.kube.resources import NAMESPACES
 from manager.kube.watch import Replace, WatchState, follow
+from manager.permit_client.client import MAX_NAMESPACES, PERMIT
+from manager.permit_client.session import HOME, Session
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
+from manager.web.interning import interned
 from policy.permits.actors import actor_of
 from policy.plan.failures import some
 
@@ -103,7 +104,7 @@ class Viewer:
 
     def session(self, namespace: str) -> Session:
         """The connection in the form that the permit commands use."""
-        return Session(self.cluster, namespace, self.now)
+        return Session(self.cluster, namespace, self.now, on_retry=report_retry)
 
     async def check_connection(self) -> None:
         """Raise a Problem if the API server does not respond or refuses the credentials. An idle watch would not reveal that."""

@@ -12,10 +12,10 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
-from manager.cli.common import MANAGER
-from manager.cli.permit.options import Session
+from manager.common.frontends import MANAGER
 from manager.kube.interfaces import Resource
 from manager.kube.resources import NAMESPACES
+from manager.permit_client.session import Session
 from manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
 
 PERMIT = resourcepermit.KIND

@@ -10,16 +10,10 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
-from manager.cli.console.fields import duration_of
-from manager.cli.console.interning import derived
-from manager.cli.console.page import Page
-from manager.cli.console.preview import preview, without_secret_values
-from manager.cli.console.request_form import create
-from manager.cli.console.viewer import Viewer
-from manager.cli.permit import client
-from manager.cli.permit.overlap import warnings_about
-from manager.cli.permit.trail import check_entries, cluster_keys
-from manager.cli.permit.transition import request_transition
+from manager.permit_client import client
+from manager.permit_client.overlap import warnings_about
+from manager.permit_client.trail import check_entries, cluster_keys
+from manager.permit_client.transition import request_transition
 from manager.permits.status import (
     approval_objection,
     digest_of,
@@ -29,6 +23,12 @@ from manager.permits.status import (
     status_of,
     was_withdrawn,
 )
+from manager.web.fields import duration_of
+from manager.web.interning import derived
+from manager.web.page import Page
+from manager.web.preview import preview, without_secret_values
+from manager.web.request_form import create
+from manager.web.viewer import Viewer
 from policy.kube.conditions import ready_of
 from policy.permits.access import access_of
 from policy.permits.extension import ended_early

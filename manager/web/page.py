@@ -11,8 +11,8 @@ from yarl import URL
 
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
-from manager.cli.console.rendering import html
-from manager.cli.console.viewer import Viewer
+from manager.web.rendering import html
+from manager.web.viewer import Viewer
 
 T = TypeVar("T")
 

@@ -11,12 +11,12 @@ from apis.meta import PAUSE_ROLLOUT
 from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
-from manager.cli.console import request_form, review, server
-from manager.cli.console.page import Page
-from manager.cli.console.preview import diff_lines
-from manager.cli.console.rendering import breakable, visible
-from manager.cli.console.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
+from manager.web import request_form, review, server
+from manager.web.page import Page
+from manager.web.preview import diff_lines
+from manager.web.rendering import breakable, visible
+from manager.web.viewer import Found
 from policy.inventory import StoredInventory, plan_write
 from policy.permits.conditions import with_ready
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, active, requested

@@ -7,11 +7,11 @@ from aiohttp import web
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
-from manager.cli.console.interning import derived
-from manager.cli.console.page import Page
-from manager.cli.console.review import is_too_long, never_starts, refusal
-from manager.cli.permit import client
+from manager.permit_client import client
 from manager.permits.status import awaits_review, grants_access, is_requester, phase_of
+from manager.web.interning import derived
+from manager.web.page import Page
+from manager.web.review import is_too_long, never_starts, refusal
 from policy.permits.access import access_of
 from policy.plan.failures import counted
 

@@ -7,12 +7,12 @@ from aiohttp import web
 from apis.meta import Manifest
 from apis.problems import Forbidden, Gone, Invalid, Problem
 from apis.reasons import Reason
-from manager.cli.console.fields import duration_of, fields_of, read_params, start_of
-from manager.cli.console.page import Page
-from manager.cli.console.viewer import Viewer
-from manager.cli.permit import catalog, client
-from manager.cli.permit.describe_template import terms
+from manager.permit_client import catalog, client
+from manager.permit_client.terms import terms
 from manager.permits.status import place_of
+from manager.web.fields import duration_of, fields_of, read_params, start_of
+from manager.web.page import Page
+from manager.web.viewer import Viewer
 
 CATALOG_SECONDS = 5.0
 

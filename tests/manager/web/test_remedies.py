@@ -4,10 +4,10 @@ import ast
 import re
 from pathlib import Path
 
-from manager.cli.console.remedies import for_browser
+from manager.web.remedies import for_browser
 
-ROOT = Path(__file__).parents[4]
-SOURCES = ("policy/permits/*.py", "manager/permits/[cvw]*/*.py", "manager/permits/s*/*.py", "manager/cli/permit/transition.py")
+ROOT = Path(__file__).parents[3]
+SOURCES = ("policy/permits/*.py", "manager/permits/[cvw]*/*.py", "manager/permits/s*/*.py", "manager/permit_client/transition.py")
 COMMAND = re.compile(r" --[a-z]|`copyhold permit")
 NOT_FOR_THE_USER = (
     "could not check whether another permit",  # a warning of the webhook, which the console does not show

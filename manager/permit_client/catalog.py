@@ -4,16 +4,14 @@ A user who is bound in one namespace cannot read global templates. The admission
 response to the dry run of a create (`LIST_TEMPLATES`).
 """
 
-from collections.abc import Callable, Mapping
-from typing import Any
+from collections.abc import Callable
 
 from apis.copyhold.resourcepermit import LIST_TEMPLATES, TemplateKind
 from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone
+from apis.problems import Blocked, Forbidden
 from apis.reasons import Reason
-from manager.cli.common import say
-from manager.cli.permit import client
-from manager.cli.permit.options import Session, program
+from manager.permit_client import client
+from manager.permit_client.session import Session
 
 
 async def offered(connection: Session) -> list[Manifest]:
@@ -56,38 +54,3 @@ async def _list_readable(connection: Session, note: Callable[[str], None]) -> li
     if len(refusals) == len(client.TEMPLATES):
         raise refusals[0]
     return offers(found, connection.namespace)
-
-
-async def _why_not_offered(connection: Session, kind: str, name: str) -> str:
-    """The server's refusal in parentheses. It has the Ready message of a template that the user may not read."""
-    probe = client.new_permit(connection.namespace, None, {"template": {"kind": kind, "name": name}})
-    try:
-        await client.create(connection, probe, dry_run=True)
-    except Blocked as refusal:
-        return f" ({refusal})"
-    return ""
-
-
-async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[str, Mapping[str, Any] | None]:
-    """The kind and the `paramSchema` of a template, preferring a local one. The schema is None if it is unknown. Raises Gone."""
-    why = ""
-    for is_global in (True,) if cluster_wide else (False, True):
-        kind = client.TEMPLATES[is_global].kind
-        try:
-            found = [await client.template(connection, name, cluster_wide=is_global)]
-        except Gone:
-            continue
-        except Forbidden as forbidden:
-            try:
-                found = [each for each in await offered(connection) if (each["kind"], each["metadata"]["name"]) == (kind, name)]
-            except Blocked as problem:
-                if is_global != cluster_wide:
-                    why = f"template {connection.namespace}/{name} does not exist, and global templates cannot be listed"
-                    raise Gone(f"{why} ({problem}): correct the name or the namespace, or add --global") from None
-                say(f"copyhold: {forbidden}; the parameters are sent as they are")
-                return kind, None
-            why = "" if found else await _why_not_offered(connection, kind, name)
-        if found:
-            return kind, (found[0].get("spec") or {}).get("paramSchema") or {}
-    what = f"{'global ' if cluster_wide else ''}template {name} does not exist or is not offered in {connection.namespace}"
-    raise Gone(f"{what}{why}: `{program()} templates -n {connection.namespace}` lists what you can request")

@@ -11,9 +11,9 @@ from apis.intent import Family, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.problems import Blocked, Forbidden, Gone
 from apis.record import Record
-from manager.cli.console.page import Page
-from manager.cli.console.viewer import Viewer
 from manager.reconcile.inventory import Inventory
+from manager.web.page import Page
+from manager.web.viewer import Viewer
 from policy.inventory import records_of
 from policy.overview.grid import Row, columns_of, matching, rows_of
 from policy.overview.states import State, parent_standing, unit_standings

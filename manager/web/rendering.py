@@ -12,11 +12,11 @@ from jinja2.runtime import Context
 from markupsafe import Markup
 
 from apis.problems import Problem
-from manager.cli.console.remedies import for_browser
-from manager.cli.permit.describe import approvers, automatic_and_start
-from manager.cli.permit.prompts import format_value
 from manager.common.yaml_writer import to_yaml
+from manager.permit_client.parameters import format_value
+from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, obstacle, phase_end, span, who
+from manager.web.remedies import for_browser
 from policy.kube.timestamps import format_time
 from policy.permits.access import namespaces_of
 from policy.permits.schedule import time_limit

@@ -15,13 +15,13 @@ from aiohttp.typedefs import Handler, Middleware
 
 from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
-from manager.cli.console import permit_list, request_form, resources, review
-from manager.cli.console.guard import HOST, Guard, add_headers
-from manager.cli.console.page import Page, Site, http_status
-from manager.cli.console.sign_in import SignIn
-from manager.cli.console.viewer import Viewer
 from manager.transport.listener import all_addresses
 from manager.transport.proxy import authority
+from manager.web import permit_list, request_form, resources, review
+from manager.web.guard import HOST, Guard, add_headers
+from manager.web.page import Page, Site, http_status
+from manager.web.sign_in import SignIn
+from manager.web.viewer import Viewer
 
 View = Callable[[Page], Awaitable[web.Response]]
 

@@ -8,11 +8,11 @@ from typing import Any, NamedTuple
 
 from apis.meta import Manifest, Ref
 from apis.problems import Problem
-from manager.cli.console.viewer import Viewer
 from manager.common.yaml_writer import to_yaml
 from manager.permits.snapshot.compare import key_of
 from manager.permits.snapshot.layout import targets_of
 from manager.permits.status import phase_of, status_of
+from manager.web.viewer import Viewer
 from policy.permits.schedule import UNDECIDED
 from policy.ssa.fields import at, steps
 from policy.ssa.masking import is_secret, mask_targets

@@ -1,0 +1,33 @@
+"""A user's connection to the API server. `--help` imports this module, so it loads no models."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import datetime
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from apis.problems import Problem
+    from manager.kube.client import ApiCluster
+
+
+PROGRAM = "copyhold permit"
+
+HOME = "default"
+"""The namespace if neither an option nor the context names one, as in kubectl."""
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    """A connection to a server, the selected namespace, and the server's clock."""
+
+    cluster: ApiCluster
+    namespace: str
+    now: Callable[[], datetime]
+    program: str = PROGRAM  # the command that messages suggest
+    on_retry: Callable[[Problem], None] = lambda _problem: None  # called when a watch is interrupted
+
+    def paused(self) -> None:
+        """Drop idle connections after waiting for the user. They may have been closed, and a write is not retried."""
+        self.cluster.client.forget_idle()
