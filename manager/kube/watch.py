@@ -19,7 +19,6 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, 
 from contextlib import aclosing, suppress
 from dataclasses import dataclass
 from enum import StrEnum
-from functools import partial
 from typing import Any, NoReturn
 
 from apis.meta import Manifest, older
@@ -29,7 +28,8 @@ from manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
 from manager.transport.connections import Interrupted
 from policy.kube.history import continues, mark_of, marks_of, place_of, rewound
 
-FIRST, LAST = 0.5, 10.0
+FIRST = 0.5
+LAST = 10.0
 """The first and the longest delay after a failure, in seconds. It doubles each time, and jitter removes up to half."""
 
 FORBIDDEN = 30.0
@@ -77,7 +77,8 @@ class Outage:
         elif state is WatchState.GONE:
             self.began = self.accepted = None
         else:
-            self.began, self.accepted = now - self.seconds(now), None
+            self.began = now - self.seconds(now)
+            self.accepted = None
 
     def seconds(self, now: float) -> float:
         """The time since the first failure, or 0 if the watch works."""
@@ -149,83 +150,174 @@ async def follow(
     resourceVersion from before a restore. That function receives False when a watch ends, and True after the comparison.
     `clock` returns seconds, and `jitter` a number from 0 to 1. Problems are passed to `on_state`, and are not raised.
     """
-    view = _View(resource, handler, on_list, on_rewound)
-    told = _StateReporter(on_state)
-    pauses = _Pauses(again or asyncio.Event(), sleep, jitter, optional, FORBIDDEN if on_confirmed is None else LAST)
-    confirm = on_confirmed or (lambda _confirmed: None)
-    since = None if start is None else view.replace(start)
-    failures = resumes = 0
-    missed = ""  # a resourceVersion after which a list has shown a change that no watch has delivered
+    longest_pause = FORBIDDEN if on_confirmed is None else LAST
+    follower = _Follower(
+        query=_Query(cluster, namespace, labels, fields, metadata),
+        view=_View(resource, handler, on_list, on_rewound),
+        reporter=_StateReporter(on_state),
+        pauses=_Pauses(again or asyncio.Event(), sleep, jitter, optional, longest_pause),
+        clock=clock,
+        paged=paged,
+        atomic=atomic,
+        any_version=any_version,
+        on_error=on_error,
+        on_confirmed=on_confirmed,
+    )
+    if start is not None:
+        follower.since = follower.view.replace(start)
+
     while True:
-        attempt, resource = _Attempt(told, clock), view.resource
-        watch = partial(cluster.watch, resource, namespace, labels=labels, fields=fields)
+        await follower.run_attempt()
+
+
+@dataclass(slots=True, kw_only=True)
+class _Follower:
+    """The steps of `follow`, and the state that it keeps between attempts."""
+
+    query: "_Query"
+    view: "_View"
+    reporter: "_StateReporter"
+    pauses: "_Pauses"
+    clock: Callable[[], float]
+    paged: bool
+    atomic: bool
+    any_version: bool
+    on_error: Callable[[Exception], None] | None
+    on_confirmed: Callable[[bool], None] | None
+
+    since: str | None = None  # the resourceVersion at which the next watch starts; None if a list is needed
+    missed: str = ""  # a resourceVersion after which a list has shown a change that no watch has delivered
+    failures: int = 0  # consecutive failures, for the back-off
+    resumes: int = 0  # see `RESUMES`
+
+    async def run_attempt(self) -> None:
+        """List if necessary, watch until the watch ends, and pause if it has failed."""
+        attempt = _Attempt(self.reporter, self.clock)
         try:
-            if on_confirmed is not None and view.version:
-                since, newer = await view.compare(_metadata_pages(cluster, resource, namespace, labels, fields))
-                missed = view.version if newer else missed
-            if since is None:
-                resumes = 0
-            if since is None and paged and not (atomic and view.known) and isinstance(cluster, Pager):
-                since = await view.turn(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=metadata))
-            if since is None:
-                # A variable for the list would keep it in memory for as long as the watch runs.
-                since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
-            if told.last is None:  # after a failure, only an accepted watch request counts
-                told.state(WatchState.SYNCED, None)
-            if missed:
-                await _expect_event(watch(since=missed, metadata=True, accepted=lambda: None), resource)
-                missed = ""
-            confirm(True)
-            began = rested = clock()
-            events = watch(since=since, metadata=metadata, accepted=attempt.accept)
-            try:
-                async for event in events:
-                    told.state(WatchState.SYNCED, None)
-                    failures, resumes = 0, resumes if event.type == "BOOKMARK" else 0
-                    since = view.event(event) or since
-                    if clock() - rested > BURST:
-                        await asyncio.sleep(0)
-                        rested = clock()
-            finally:
-                confirm(False)
-                if attempt.established:
-                    failures = 0
-                if isinstance(events, AsyncGenerator):
-                    await events.aclose()  # close its connection now, without waiting for the garbage collector
-            failures = failures + 1 if clock() - (attempt.accepted or began) < SHORT else 0
-            if failures > 1:
-                told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: the server ends every watch at once"))
-            if failures:
-                await pauses.back_off(failures)
-            resumes = 0
+            await self._catch_up()
+            seconds = await self._watch(attempt)
+            await self._after_end(seconds)
         except Expired:
-            # It is normal for a resourceVersion to expire, so the first retry has no delay.
-            since = None
-            if failures:
-                await pauses.back_off(failures)
-            failures += 1
+            await self._after_expiry()
         except Problem as problem:
-            if isinstance(problem, Interrupted) and attempt.established:
-                continue
-            failures += 1
-            told.state(_state(problem), problem)
-            throttled = isinstance(problem, Unavailable) and problem.retry_after is not None and attempt.accepted is None
-            resumes += not throttled  # a list would add to the load
-            if isinstance(problem, Gone) or resumes >= RESUMES:
-                since = None
-            if isinstance(problem, Gone):
-                confirm(True)  # a kind that is not served has no objects to compare
-                missed = ""
-                view.resource = await _served_version(cluster, resource) if any_version else resource
-            if view.resource.version == resource.version:
-                await pauses.after(problem, failures)
+            await self._after_problem(problem, attempt)
         except Exception as error:
-            if on_error is None:
+            if self.on_error is None:
                 raise
-            on_error(error)
-            since, failures = None, failures + 1
-            told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: internal error ({type(error).__name__})"))
-            await pauses.back_off(failures)
+            self.on_error(error)
+            await self._after_internal_error(error)
+
+    async def _catch_up(self) -> None:
+        """Bring the known objects to a resourceVersion from which a watch can start."""
+        view = self.view
+        if self.on_confirmed is not None and view.version:
+            self.since, has_newer = await view.compare(self.query.metadata_pages(view.resource))
+            if has_newer:
+                self.missed = view.version
+
+        if self.since is None:
+            self.resumes = 0
+            self.since = await self._list()
+        if self.reporter.last is None:  # after a failure, only an accepted watch request counts
+            self.reporter.state(WatchState.SYNCED, None)
+
+        if self.missed:
+            events = self.query.watch(view.resource, self.missed, metadata=True, accepted=lambda: None)
+            await _expect_event(events, view.resource)
+            self.missed = ""
+        self._confirm(True)
+
+    async def _list(self) -> str:
+        """Deliver a list, and return its resourceVersion."""
+        query = self.query
+        view = self.view
+        in_pages = self.paged and not (self.atomic and view.known)
+        if in_pages and isinstance(query.cluster, Pager):
+            return await view.turn(query.pages(query.cluster, view.resource, metadata=query.metadata))
+        return view.replace(await query.list(view.resource, metadata=query.metadata))
+
+    async def _watch(self, attempt: "_Attempt") -> float:
+        """Run one watch request until it ends, and return its duration in seconds."""
+        assert self.since is not None  # noqa: S101 - `_catch_up` has set it
+        began = self.clock()
+        events = self.query.watch(self.view.resource, self.since, metadata=self.query.metadata, accepted=attempt.accept)
+        try:
+            await self._deliver(events, began)
+        finally:
+            self._confirm(False)
+            if attempt.established:
+                self.failures = 0
+            if isinstance(events, AsyncGenerator):
+                await events.aclose()  # close its connection now, without waiting for the garbage collector
+        return self.clock() - (attempt.accepted or began)
+
+    async def _deliver(self, events: AsyncIterator[Event], began: float) -> None:
+        clock = self.clock
+        rested = began
+        async for event in events:
+            self.reporter.state(WatchState.SYNCED, None)
+            self.failures = 0
+            if event.type != "BOOKMARK":
+                self.resumes = 0
+            self.since = self.view.event(event) or self.since
+
+            if clock() - rested > BURST:
+                await asyncio.sleep(0)
+                rested = clock()
+
+    async def _after_end(self, seconds: float) -> None:
+        self.failures = self.failures + 1 if seconds < SHORT else 0
+        if self.failures > 1:
+            self._report_unavailable("the server ends every watch at once")
+        if self.failures:
+            await self.pauses.back_off(self.failures)
+        self.resumes = 0
+
+    async def _after_expiry(self) -> None:
+        """It is normal for a resourceVersion to expire, so the first retry has no delay."""
+        self.since = None
+        if self.failures:
+            await self.pauses.back_off(self.failures)
+        self.failures += 1
+
+    async def _after_problem(self, problem: Problem, attempt: "_Attempt") -> None:
+        if isinstance(problem, Interrupted) and attempt.established:
+            return
+        self.failures += 1
+        self.reporter.state(_state(problem), problem)
+
+        throttled = isinstance(problem, Unavailable) and problem.retry_after is not None and attempt.accepted is None
+        if not throttled:  # a list would add to the load of a server that throttles
+            self.resumes += 1
+        if self.resumes >= RESUMES:
+            self.since = None
+
+        failed_version = self.view.resource.version
+        if isinstance(problem, Gone):
+            await self._after_kind_gone()
+        if self.view.resource.version == failed_version:
+            await self.pauses.after(problem, self.failures)
+
+    async def _after_kind_gone(self) -> None:
+        self.since = None
+        self._confirm(True)  # a kind that is not served has no objects to compare
+        self.missed = ""
+        if self.any_version:
+            self.view.resource = await _served_version(self.query.cluster, self.view.resource)
+
+    async def _after_internal_error(self, error: Exception) -> None:
+        self.since = None
+        self.failures += 1
+        self._report_unavailable(f"internal error ({type(error).__name__})")
+        await self.pauses.back_off(self.failures)
+
+    def _report_unavailable(self, cause: str) -> None:
+        problem = Unavailable(f"watch {self.view.resource.plural}: {cause}")
+        self.reporter.state(WatchState.UNAVAILABLE, problem)
+
+    def _confirm(self, confirmed: bool) -> None:
+        if self.on_confirmed is not None:
+            self.on_confirmed(confirmed)
 
 
 async def _served_version(cluster: Cluster, resource: Resource) -> Resource:
@@ -235,15 +327,34 @@ async def _served_version(cluster: Cluster, resource: Resource) -> Resource:
     return resource
 
 
-async def _metadata_pages(
-    cluster: Cluster, resource: Resource, namespace: str, labels: str, fields: str
-) -> AsyncGenerator[Listing, None]:
-    if not isinstance(cluster, Pager):
-        yield await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=True)
-        return
-    async with aclosing(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=True)) as pages:
-        async for page in pages:
-            yield page
+@dataclass(frozen=True, slots=True)
+class _Query:
+    """The requests for one selection of objects."""
+
+    cluster: Cluster
+    namespace: str
+    labels: str
+    fields: str
+    metadata: bool  # whether the handler needs only the metadata
+
+    async def list(self, resource: Resource, *, metadata: bool) -> Listing:
+        return await self.cluster.list(resource, self.namespace, labels=self.labels, fields=self.fields, metadata=metadata)
+
+    def pages(self, pager: Pager, resource: Resource, *, metadata: bool) -> AsyncGenerator[Listing, None]:
+        return pager.pages(resource, self.namespace, labels=self.labels, fields=self.fields, metadata=metadata)
+
+    def watch(self, resource: Resource, since: str, *, metadata: bool, accepted: Callable[[], None]) -> AsyncIterator[Event]:
+        return self.cluster.watch(
+            resource, self.namespace, labels=self.labels, fields=self.fields, since=since, metadata=metadata, accepted=accepted
+        )
+
+    async def metadata_pages(self, resource: Resource) -> AsyncGenerator[Listing, None]:
+        if not isinstance(self.cluster, Pager):
+            yield await self.list(resource, metadata=True)
+            return
+        async with aclosing(self.pages(self.cluster, resource, metadata=True)) as pages:
+            async for page in pages:
+                yield page
 
 
 async def _expect_event(events: AsyncIterator[Event], resource: Resource) -> None:
@@ -287,13 +398,13 @@ class _StateReporter:
 class _Attempt:
     """One watch request."""
 
-    told: _StateReporter
+    reporter: _StateReporter
     clock: Callable[[], float]
     accepted: float | None = None
 
     def accept(self) -> None:
         self.accepted = self.clock()
-        self.told.state(WatchState.SYNCED, None)
+        self.reporter.state(WatchState.SYNCED, None)
 
     @property
     def established(self) -> bool:
@@ -317,12 +428,17 @@ class _View:
 
     async def compare(self, pages: AsyncGenerator[Listing, None]) -> tuple[str | None, bool]:
         """The resourceVersion of a list if it equals the known objects, and whether it has a newer object."""
-        known, count, version, differing = self.known or {}, 0, "", list[str]()
+        known = self.known or {}
+        count = 0
+        version = ""
+        differing = list[str]()
         async with aclosing(pages):
             async for page in pages:
                 self._check(page)
-                count, version = count + len(page.items), page.resource_version
+                count += len(page.items)
+                version = page.resource_version
                 differing += (mark_of(item) for item in page.items if known.get(place_of(item)) != mark_of(item))
+
         if differing or count != len(known):
             return None, any(older(self.version, mark.partition(" ")[2]) for mark in differing)
         self.version = version
@@ -333,14 +449,17 @@ class _View:
         self._check(listing)
         self.on_list(listing)
         before = self.known
-        self.known, self.version = marks_of(listing.items), listing.resource_version
+        self.known = marks_of(listing.items)
+        self.version = listing.resource_version
         if before is None:
             self.handler(Replace(listing))
             return listing.resource_version
+
         for place, mark in before.items():
             now = self.known.get(place)
             if now is None or not continues(mark, now):  # the object may have been recreated or restored
                 self.handler(Event("DELETED", self._tombstone(place, mark)))
+
         for item in listing.items:
             was = before.get(place_of(item))
             if was is None or not continues(was, mark_of(item)):
@@ -352,19 +471,22 @@ class _View:
     async def turn(self, pages: AsyncGenerator[Listing, None]) -> str:
         """Deliver the differences of a list page by page, and return its resourceVersion. Deletions come last."""
         self.known = known = self.known or {}
-        missing, version = dict(known), ""
+        missing = dict(known)
+        version = ""
         async with aclosing(pages):
             async for page in pages:
                 self._check(page)
                 version = page.resource_version
                 async for item in paced(page.items):
-                    was, mark = missing.pop(place_of(item), None), mark_of(item)
+                    was = missing.pop(place_of(item), None)
+                    mark = mark_of(item)
                     if was is not None and not continues(was, mark):
                         self._deliver(Event("DELETED", self._tombstone(place_of(item), was)))
                         was = None
                     if was != mark:
                         self._deliver(Event("MODIFIED" if was else "ADDED", item))
                 del page  # its memory is needed for the next one
+
         async for place, mark in paced(missing.items()):
             self._deliver(Event("DELETED", self._tombstone(place, mark)))
         self.version = version
