@@ -17,9 +17,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import islice
 from math import inf
 from time import monotonic
 
@@ -28,34 +26,31 @@ import structlog
 from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
-from apis.meta import MANAGED, Key, older, split_api_version
+from apis.meta import MANAGED
 from apis.problems import Gone, Problem
 from manager.common.progress import ended
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, cached_namespace, relevant_fields, resource_of
+from manager.controller.informer import ChangeHandler, Informer, StateHandler
+from manager.controller.policy_repair import PolicyRepair
 from manager.controller.source_watches import SourceWatches
+from manager.controller.target_watch import TargetWatch
 from manager.controller.triggers import Triggers
+from manager.controller.wait_watches import WaitWatches
 from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, SERVICE_ACCOUNTS
-from manager.kube.watch import Outage, Replace, WatchState, follow, places_of
+from manager.kube.watch import WatchState, follow
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
 from policy.kube.history import in_etcd
-from policy.kube.jobs import JOB
 from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
 
 SYNC_TIMEOUT = 10.0
 """Seconds that a reconcile waits for progress of the first list of a kind before it continues without the list."""
-
-DISTRUST_DELAY = 30.0
-"""Seconds for which the watch of a kind of target may be down before reconciles read these targets from the API server."""
-
-REPAIR_DELAY = 5.0
-"""Seconds after which a failed repair of the admission policies is retried."""
 
 BATCH_DELAY = 0.005
 """Seconds for which changes of namespaces and Tenants are collected into one batch."""
@@ -72,23 +67,6 @@ BINDINGS = Resource(
     "validatingadmissionpolicybindings",
     namespaced=False,
 )
-
-
-@dataclass(slots=True)
-class Informer:
-    """One running watch. `synced` is set after the first list, or when that list is refused and the watch is not `core`."""
-
-    task: "asyncio.Task[None]"
-    again: asyncio.Event
-    synced: asyncio.Event = field(default_factory=asyncio.Event)
-    refused: bool = False
-    down: bool = False
-    core: bool = False  # the controller cannot work without it
-    outage: Outage = field(default_factory=Outage)
-    problem: Problem | None = None  # the last failure
-    distrust: asyncio.TimerHandle | None = None
-    changed: float = -inf  # when it last delivered an object
-    plural: str = ""
 
 
 class Informers:
@@ -113,13 +91,13 @@ class Informers:
         self._index = index
         self._triggers = triggers
         self._sources = SourceWatches(triggers, self._follow, self._end, sources_bound)
-        self._waits_bound = waits_bound
-        self._keep_policies = keep_policies
+        self._waits = WaitWatches(triggers.queue, self._follow, self._end, waits_bound)
+        self._policies = PolicyRepair(keep_policies)
         self._interrupted = interrupted
         self._streams: dict[Hashable, Informer] = {}
         self._unconfirmed: set[str] = set()
         self.on_rewound: Callable[[str], None] = lambda _plural: None  # called if a list shows that etcd was restored
-        self._waits: dict[str, set[Wait]] = {}
+
         self._namespaces: set[str] = set()
         self._tenants: set[str] = set()
         self._tenancy_before = cache.tenancy
@@ -127,10 +105,10 @@ class Informers:
         self._rediscovery_timer: asyncio.TimerHandle | None = None
         self._generations: dict[str, int] = {}  # the generation of each CRD
         self._edits: dict[str, asyncio.TimerHandle] = {}
-        self._repair_task: asyncio.Task[None] | None = None
-        self._needs_repair = self._started = False
+        self._started = False
         self._capsule = cache.tenant_source is TenantSource.CAPSULE
-        self._tenants_unlisted, self._tenants_unserved = why_unknown(None), ""
+        self._tenants_unlisted = why_unknown(None)
+        self._tenants_unserved = ""
 
     async def start(self) -> None:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
@@ -144,14 +122,18 @@ class Informers:
             self._follow("namespaces", NAMESPACES, self._namespace, metadata=True, core=True, atomic=True),
         ]
         crds = self._follow("crds", CRDS, self._crd, metadata=True)
-        if self._keep_policies is not None:
+        if self._policies.enabled:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
                 self._follow(name, resource, self.repair_policies, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
         if self._capsule:
             await self._capsule_tenants(crds)
+
         await asyncio.gather(*(stream.synced.wait() for stream in streams))
         # The caller queues every object now, so the first lists need not trigger anything.
-        self._namespaces, self._tenants, self._tenancy_before, self._started = set(), set(), self._cache.tenancy, True
+        self._namespaces = set()
+        self._tenants = set()
+        self._tenancy_before = self._cache.tenancy
+        self._started = True
 
     async def stop(self) -> None:
         """End all watches."""
@@ -159,7 +141,10 @@ class Informers:
         for timer in (self._settling, self._rediscovery_timer, *self._edits.values(), *distrusts):
             if timer is not None:
                 timer.cancel()
-        tasks = [stream.task for stream in self._streams.values()] + ([self._repair_task] if self._repair_task else [])
+
+        tasks = [stream.task for stream in self._streams.values()]
+        if self._policies.task is not None:
+            tasks.append(self._policies.task)
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -183,7 +168,7 @@ class Informers:
         """The number of failing watches, by resource and cause."""
         now = monotonic()
         failing = (stream for stream in tuple(self._streams.values()) if stream.outage.seconds(now))
-        return Counter((one.plural, WatchState.FORBIDDEN if one.refused else WatchState.UNAVAILABLE) for one in failing)
+        return Counter((stream.plural, WatchState.FORBIDDEN if stream.refused else WatchState.UNAVAILABLE) for stream in failing)
 
     def ended(self) -> list[str]:
         """One line for each watch whose task has ended."""
@@ -240,53 +225,28 @@ class Informers:
             return known
 
         again = asyncio.Event()
-
-        def on_error(error: Exception) -> None:
-            log.error("watch failed with an internal error", resource=resource.plural, exc_info=error)
-
-        def take(change: Replace | Event) -> None:
-            stream.changed = monotonic()
-            for event in [change] if isinstance(change, Event) else [Event("ADDED", item) for item in change.listing.items]:
-                try:
-                    handler(event)
-                except Exception as error:  # one object must not block the events of the others
-                    on_error(error)
+        changes = ChangeHandler(resource, handler)
+        states = StateHandler(self._interrupted, seen, lost, failed, optional)
 
         def on_state(state: WatchState, problem: Problem | None) -> None:
-            if problem is not None and not (optional and state is WatchState.GONE):
-                log.warning("watch interrupted", resource=resource.plural, reason=str(problem.reason), message=str(problem))
-                self._interrupted(resource.plural, str(state))
-            stream = self._streams.get(name)
-            if stream is None:
-                return
-            stream.refused = state in (WatchState.FORBIDDEN, WatchState.GONE)
-            stream.down = state in (WatchState.UNAVAILABLE, WatchState.FORBIDDEN)
-            stream.problem = problem or stream.problem
-            stream.outage.note(state, monotonic())
-            if state is WatchState.SYNCED and seen is not None:
-                seen()
-            if state in (WatchState.FORBIDDEN, WatchState.GONE) and lost is not None:
-                lost()
-            if stream.distrust is not None:
-                stream.distrust.cancel()
-            if state is WatchState.UNAVAILABLE and lost is not None:
-                stream.distrust = asyncio.get_running_loop().call_later(DISTRUST_DELAY - stream.outage.seconds(monotonic()), lost)
-            if state is WatchState.UNAVAILABLE:
-                failed()
-            elif not (core and state is WatchState.FORBIDDEN):  # an empty cache would prune targets
-                stream.synced.set()
+            states.report(resource, state, problem)
+            if name in self._streams:
+                states.update(self._streams[name], state, problem)
 
         def on_rewound() -> None:
             if core or resource == CAPSULE_TENANTS or in_etcd(resource.group):
                 self.on_rewound(resource.plural)
 
         def on_confirmed(confirmed: bool) -> None:
-            (self._unconfirmed.discard if confirmed else self._unconfirmed.add)(str(name))
+            if confirmed:
+                self._unconfirmed.discard(str(name))
+            else:
+                self._unconfirmed.add(str(name))
 
         coroutine = follow(
             self._cluster,
             resource,
-            take,
+            changes.take,
             on_state,
             namespace=namespace,
             labels=labels,
@@ -297,13 +257,14 @@ class Informers:
             optional=optional,
             paged=True,
             atomic=atomic,
-            on_error=on_error,
+            on_error=changes.on_error,
             any_version=metadata and not optional,  # the metadata is the same in every version
             on_rewound=on_rewound,
             on_confirmed=on_confirmed if core else None,
         )
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
         stream = Informer(task, again, core=core, plural=resource.plural)
+        changes.stream = stream
         self._streams[name] = stream
         return stream
 
@@ -340,7 +301,9 @@ class Informers:
                 stream.synced.set()
 
         self._note_unknown()
-        handler, seen, lost = self._handlers.handler(TENANT), partial(note, listed=True), partial(note, listed=False)
+        handler = self._handlers.handler(TENANT)
+        seen = partial(note, listed=True)
+        lost = partial(note, listed=False)
         stream = self._follow(CAPSULE_TENANTS, CAPSULE_TENANTS, handler, seen=seen, lost=lost, failed=failed, atomic=True)
         with suppress(TimeoutError):  # the parents report that the tenants are unknown
             async with asyncio.timeout(SYNC_TIMEOUT):
@@ -360,7 +323,9 @@ class Informers:
             self._cache.namespaces.pop(name, None)
         else:
             self._cache.namespaces[name] = cached_namespace(event.object)
-        if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
+
+        changed = event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object)
+        if changed:
             self._namespaces.add(name)
             self._schedule_flush()
             if name in self._triggers.reserved and terminating(event.object):
@@ -373,19 +338,26 @@ class Informers:
     def _flush(self) -> None:
         """Process a batch of namespace and Tenant changes."""
         self._settling = None
-        namespaces, self._namespaces = self._namespaces, set()
-        tenants, self._tenants = self._tenants, set()
-        before, self._tenancy_before = self._tenancy_before, self._cache.tenancy
+        namespaces = self._namespaces
+        self._namespaces = set()
+        tenants = self._tenants
+        self._tenants = set()
+        before = self._tenancy_before
+        self._tenancy_before = self._cache.tenancy
+
         self._triggers.places(namespaces, tenants, before)
 
     # Targets.
 
     async def targets(self, resources: Iterable[Resource]) -> None:
         """Watch these kinds of targets, and wait until each is listed."""
-        streams, started = self.begin(resources), monotonic()
+        streams = self.begin(resources)
+        started = monotonic()
         for stream in streams:
             while not stream.synced.is_set():
-                if (seconds := max(started, stream.changed) + SYNC_TIMEOUT - monotonic()) <= 0:
+                deadline = max(started, stream.changed) + SYNC_TIMEOUT
+                seconds = deadline - monotonic()
+                if seconds <= 0:
                     log.warning("targets not seen in time", kinds=sorted({resource.plural for resource in resources}))
                     return
                 with suppress(TimeoutError):  # the next round checks whether more pages have arrived
@@ -397,59 +369,17 @@ class Informers:
         return [self._target(resource) for resource in resources]
 
     def _target(self, resource: Resource) -> Informer:
-        group, kind, reported = resource.group, resource.kind, False
-
-        def handle(event: Event) -> None:
-            nonlocal resource
-            if (api_version := event.object["apiVersion"]) != resource.api_version:
-                resource = replace(resource, version=split_api_version(api_version)[1])
-            metadata = event.object["metadata"]
-            key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
-            self._triggers.target_changed(resource, key, event)
-            if (group, kind) == JOB and (event.type == "DELETED" or "deletionTimestamp" in metadata):
-                self._index.note_ending(event.object)
-            if event.type == "DELETED":
-                before = self._index.remove(key, metadata["uid"])
-                self._triggers.target(key, before, None)
-            elif not self._index.has(key, metadata):
-                before, after = self._index.put(group, kind, event.object)
-                if before != after:
-                    self._triggers.target(key, before, after)
-
-        def seen() -> None:
-            nonlocal reported
-            self._index.mark_synced(group, kind)
-            self._triggers.kind_seen(group, kind)
-            if reported:  # the parents remove the condition WatchForbidden
-                self._triggers.kind_unseen(group, kind)
-            reported = False
-
-        def lost() -> None:
-            nonlocal reported
-            reported = reported or self.refused(resource)
-            self._index.mark_synced(group, kind, synced=False)
-            self._triggers.kind_unseen(group, kind)
-
+        watch = TargetWatch(resource, self._index, self._triggers, self.refused)
         return self._follow(
-            ("target", group, kind),
+            ("target", resource.group, resource.kind),
             resource,
-            handle,
+            watch.handle,
             labels=f"{MANAGED}=true",
             metadata=True,
-            seen=seen,
-            lost=lost,
-            listed=partial(self._listed, group, kind),
+            seen=watch.seen,
+            lost=watch.lost,
+            listed=watch.listed,
         )
-
-    def _listed(self, group: str, kind: str, listing: Listing) -> None:
-        """Remove the index entries that this list lacks: those objects were deleted while no watch was running."""
-        self._index.mark_listed(group, kind, listing.resource_version)
-        there = places_of(listing)
-        for key in [key for key in self._index.keys(group, kind) if f"{key.namespace}/{key.name}" not in there]:
-            live = self._index.live(key)
-            if live is not None and older(live.version, listing.resource_version):
-                self._index.remove(key, live.uid)
-                self._triggers.target(key, live, None)
 
     # Sources.
 
@@ -469,38 +399,7 @@ class Informers:
 
     def wait_for(self, uid: str, waits: set[Wait], *, keep: bool) -> None:
         """Set the unmanaged objects that a parent waits for. With `keep`, the waits of other units remain."""
-        before = self._waits.pop(uid, set())
-        units = {wait.unit for wait in waits}
-        now = waits | ({wait for wait in before if wait.unit not in units} if keep else set())
-        if now:
-            self._waits[uid] = now
-        for wait in before - now:
-            self._end(("wait", uid, wait))
-        room = self._waits_bound - sum(isinstance(name, tuple) and name[0] == "wait" for name in self._streams)
-        for wait in islice((wait for wait in now if ("wait", uid, wait) not in self._streams), max(room, 0)):
-            self._wait(uid, wait)
-
-    def _wait(self, uid: str, wait: Wait) -> None:
-        ready = False
-
-        def handle(_event: Event) -> None:
-            if ready:
-                self._triggers.queue.add(uid, (wait.unit,))
-
-        def seen() -> None:
-            nonlocal ready
-            ready = True
-            self._triggers.queue.add(uid, (wait.unit,))
-
-        self._follow(
-            ("wait", uid, wait),
-            wait.resource,
-            handle,
-            namespace=wait.namespace,
-            fields=f"metadata.name={wait.name}",
-            metadata=True,
-            seen=seen,
-        )
+        self._waits.put(uid, waits, keep=keep)
 
     def forget(self, uid: str) -> None:
         """Stop the watches of a parent that was deleted, or that moved to another replica."""
@@ -517,11 +416,13 @@ class Informers:
             removed = event.type == "DELETED" or terminating(event.object)
             self._tenants_unserved = why_unknown(Gone(CAPSULE_CRD, what="kind")) if removed else ""
             self._note_unknown()
+
         self._cluster.doubt()
         for stream in self._streams.values():
             if stream.refused or not stream.synced.is_set():
                 stream.again.set()
         self._triggers.kinds_changed()
+
         # If discovery was read a moment ago, these reconciles still see the old kinds.
         if self._rediscovery_timer is not None:
             self._rediscovery_timer.cancel()
@@ -530,7 +431,8 @@ class Informers:
 
     def _note_edit(self, event: Event) -> None:
         """Report an edited CRD once the cached discovery has expired. The watch may use another version than a parent does."""
-        name, generation = event.object["metadata"]["name"], event.object["metadata"].get("generation", 0)
+        name = event.object["metadata"]["name"]
+        generation = event.object["metadata"].get("generation", 0)
 
         def report() -> None:
             del self._edits[name]
@@ -546,17 +448,4 @@ class Informers:
 
     def repair_policies(self, _event: Event | None = None) -> None:
         """Compare the admission policies with the wanted ones in the background, if this replica is responsible for them."""
-        self._needs_repair = True
-        if self._repair_task is None or self._repair_task.done():
-            self._repair_task = asyncio.create_task(self._repair_until_current(), name="keep policies")
-
-    async def _repair_until_current(self) -> None:
-        """Repair the admission policies, and repeat if they changed in the meantime."""
-        while self._needs_repair and self._keep_policies is not None:
-            self._needs_repair = False
-            try:
-                await self._keep_policies()
-            except Problem as problem:
-                log.warning("admission policies not updated", reason=str(problem.reason), message=str(problem))
-                self._needs_repair = True
-                await asyncio.sleep(REPAIR_DELAY)
+        self._policies.request()

@@ -9,10 +9,11 @@ from structlog.testing import capture_logs
 
 from apis.meta import Key, Manifest
 from apis.problems import Gone, Unavailable
-from manager.controller import informers
+from manager.controller import informer
 from manager.controller.cache import Cache
 from manager.controller.informers import Informers
 from manager.controller.queue import Queue
+from manager.controller.target_watch import TargetWatch
 from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import NAMESPACES
@@ -32,12 +33,12 @@ def test_target_missing_from_a_list_counts_as_deleted_unless_written_later() -> 
             woken.append(key)
 
     triggers = Noting(Cache(), index, Queue(), {}, frozenset())
-    watches = Informers(cast(Cluster, None), Cache(), index, triggers, 1, 1, None)
+    watch = TargetWatch(CONFIG_MAP, index, triggers, lambda _resource: False)
     old, new, there = (Key("", "ConfigMap", "a", name) for name in ("old", "new", "there"))
     for key, version in ((old, "5"), (new, "12"), (there, "5")):
         index.note(key, live(uid=key.name, version=version))
     item: Manifest = {"metadata": {"namespace": "a", "name": "there", "uid": "there", "resourceVersion": "5"}}
-    watches._listed("", "ConfigMap", Listing([item], "10"))
+    watch.listed(Listing([item], "10"))
     assert woken == [old]
     assert index.live(old) is None
     assert index.live(new) is not None
@@ -74,7 +75,7 @@ async def started(cluster: Failing, cache: Cache, index: TargetIndex) -> Informe
 
 
 async def test_only_core_watches_count_as_stalled(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(informers, "DISTRUST_DELAY", 0.0)
+    monkeypatch.setattr(informer, "DISTRUST_DELAY", 0.0)
     down, index = Unavailable("503"), TargetIndex()
     cluster = Failing([], namespaces=down, configmaps=down, tenants=Gone("404", what="kind"))
     watches = await started(cluster, Cache(), index)
