@@ -41,12 +41,15 @@ class Cache:
 
     def changed(self) -> None:
         """Recompute the tenancy. This is needed only after `tenants` or `namespaces` was replaced as a whole."""
-        self.tenants, self.namespaces, self._tenancy = dict(self.tenants), dict(self.namespaces), TenancyIndex(self.tenant_source)
+        self.tenants = dict(self.tenants)
+        self.namespaces = dict(self.namespaces)
+        self._tenancy = TenancyIndex(self.tenant_source)
 
     @property
     def tenancy(self) -> Tenancy:
         """The current assignment of namespaces to Tenants."""
-        self.tenants, self.namespaces = tenants, namespaces = tracked(self.tenants), tracked(self.namespaces)
+        self.tenants = tenants = tracked(self.tenants)
+        self.namespaces = namespaces = tracked(self.namespaces)
         for name in tenants.drain():
             self._tenancy.put_tenant(name, tenants.get(name), _selector(tenants.get(name), self.tenant_source))
         for name in namespaces.drain():
@@ -64,6 +67,7 @@ class Cache:
         scope = intent.scope if intent else Scope(ScopeKind.NONE)
         self._by_reference.put(uid, _references(parent, intent) if parent else ())
         self._by_home.put(uid, [scope.home] if scope.home else ())
+
         for index, selector, selects in (
             (self._by_tenant_selector, scope.tenants, scope.kind in WITH_TENANTS),
             (self._by_namespace_selector, scope.namespaces, scope.kind == ScopeKind.ALL_NAMESPACES),
@@ -77,12 +81,14 @@ class Cache:
     def selecting(self, namespaces: Iterable[str], tenants: Iterable[str], world: Tenancy) -> set[str]:
         """The UIDs of the parents whose scope may select one of these namespaces or Tenants."""
         self._update_indexes()
-        found, owners = set[str](), set(tenants)
+        found = set[str]()
+        owners = set(tenants)
         for name in namespaces:
             found |= self._by_home.get(name)
             if name in world.namespaces:
                 found |= self._by_namespace_selector.find(label_terms(labels_of(world.namespaces[name])))
                 owners.add(world.owner.get(name, ""))
+
         for name in world.tenants.keys() & owners:
             found |= self._by_tenant_selector.find(label_terms(labels_of(world.tenants[name])))
             found |= self._by_home.find(world.members(name))
@@ -155,12 +161,17 @@ class Cache:
         graph: dict[str, tuple[str, ...]] = {}
         ready: dict[str, bool] = {}
         own = self.outline(parent)
-        waiting, key = [parent.name, *(own.depends_on if own else ())], parent.ref.key
+        waiting = [parent.name, *(own.depends_on if own else ())]
+        key = parent.ref.key
+
         while waiting:
             name = waiting.pop()
-            for other in () if name in graph else self._parents_referring_to(key._replace(name=name)):
+            if name in graph:
+                continue
+            for other in self._parents_referring_to(key._replace(name=name)):
                 intent = self.outline(other)
-                graph[name], ready[name] = intent.depends_on if intent else (), is_ready(other)
+                graph[name] = intent.depends_on if intent else ()
+                ready[name] = is_ready(other)
                 waiting += graph[name]
         return graph, ready
 
@@ -187,8 +198,8 @@ def _cached_intent(
 
 
 def _outline(intent: Intent) -> Intent:
-    filtered = (one for one in intent.groups if one.namespace_selector or one.namespace_names)
-    groups = (Group("", namespace_selector=one.namespace_selector, namespace_names=one.namespace_names) for one in filtered)
+    filtered = (group for group in intent.groups if group.namespace_selector or group.namespace_names)
+    groups = (Group("", namespace_selector=group.namespace_selector, namespace_names=group.namespace_names) for group in filtered)
     return replace(intent, groups=tuple(groups))
 
 

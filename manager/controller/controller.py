@@ -126,8 +126,13 @@ class Controller:
         now: Callable[[], datetime],
         keep_policies: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
-        self.cluster, self.options, self.cache, self.elector, self.observer = cluster, options, cache, elector, observer
+        self.cluster = cluster
+        self.options = options
+        self.cache = cache
+        self.elector = elector
+        self.observer = observer
         self.extensions = extensions
+
         self.index = TargetIndex()
         self.queue: Queue[str] = Queue(self._line)
         self.states: Tracked[str, ParentState] = Tracked()
@@ -144,6 +149,7 @@ class Controller:
         self.ctx = ReconcileContext(
             cluster, Clock(now), self.scheduler, observer, options.width, options.patience, options.account_grace
         )
+
         self._tasks: list[asyncio.Task[None]] = []
         self._replaced: set[asyncio.Task[Any] | None] = set()  # workers that end after their current reconcile
         self._progress = Progress()
@@ -154,7 +160,10 @@ class Controller:
         """Wait until the cache is filled, then start the workers and the background tasks."""
         await self.informers.start()
         self.triggers.resync()
-        lines = [*self.options.families, *[TENANTS] * TENANT_WORKERS] * self.options.workers + [URGENT] * URGENT_WORKERS
+
+        lines = [*self.options.families] + [TENANTS] * TENANT_WORKERS
+        lines *= self.options.workers
+        lines += [URGENT] * URGENT_WORKERS
         work = [*map(self._work, lines), self.queue.review(), *(task() for task in self.extensions.tasks)]
         self._tasks.extend(map(asyncio.create_task, work))
 
@@ -225,6 +234,7 @@ class Controller:
                 self._pack_state(uid)
                 self.queue.done(uid)
             await asyncio.sleep(0)  # a reconcile that sends no request has not let other tasks run
+
         self._replaced.remove(worker)
         self._tasks = [task for task in self._tasks if task is not worker]
 
@@ -245,7 +255,8 @@ class Controller:
         self._tasks.append(asyncio.create_task(self._work(line)))
 
     async def _stand_by(self, uid: str) -> None:
-        parent, standby = self.cache.parents.get(uid), self.extensions.standby
+        parent = self.cache.parents.get(uid)
+        standby = self.extensions.standby
         if standby is None:
             return
         elsewhere = parent is not None and self._serves(parent) and not self._leads(parent)
@@ -258,9 +269,11 @@ class Controller:
             await self._reconcile(uid, work)
         except Problem as problem:
             self._retry_later(uid, problem)
-            parent, state = self.cache.parents.get(uid), self.states.get(uid)
+            parent = self.cache.parents.get(uid)
+            state = self.states.get(uid)
             if isinstance(problem, Stale) or parent is None or not self._leads(parent):
                 return
+
             self._halts[uid] += 1
             if not isinstance(problem, Unavailable) or self._halts[uid] > SILENT_ATTEMPTS:
                 await report_halt(self.ctx, state.parent if state is not None else parent, state, problem)
@@ -270,7 +283,8 @@ class Controller:
     def _retry_later(self, uid: str, problem: Problem) -> None:
         """Retry the whole parent after a back-off, because its inventory could not be loaded or saved."""
         state = self.states.get(uid)
-        delay = retry_delay(problem, max(state.retries.failed(WHOLE) if state is not None else 0, self._halts[uid]))
+        failures = state.retries.failed(WHOLE) if state is not None else 0
+        delay = retry_delay(problem, max(failures, self._halts[uid]))
         if isinstance(problem, Stale) and not isinstance(problem, Gone):  # a deleted parent may still need its state
             self._drop(uid)
         self.queue.later(uid, None, delay if delay is not None else FAILURE_DELAY)
@@ -280,23 +294,30 @@ class Controller:
         return str(self.cache.parents.get(uid, uid))
 
     async def _reconcile(self, uid: str, work: Work) -> None:
-        parent, known = self.cache.parents.get(uid), self.states.get(uid)
+        parent = self.cache.parents.get(uid)
+        known = self.states.get(uid)
         if known is not None and known.unguarded is not None:
-            await prune_unguarded(self.ctx, known, known.unguarded, self.extensions.pruners.get(known.parent.kind, prune_all))
+            prune = self.extensions.pruners.get(known.parent.kind, prune_all)
+            await prune_unguarded(self.ctx, known, known.unguarded, prune)
             self._drop(uid)
             return
+
         reconciler = self.extensions.reconcilers.get(parent.kind) if parent is not None and self._leads(parent) else None
         if parent is None or reconciler is None:
             self._drop(uid)
             return
-        started, parent = monotonic(), unpacked(parent)
+
+        started = monotonic()
+        parent = unpacked(parent)
         outdated = known is not None and older(parent.resource_version, known.parent.resource_version)
         if lacks_finalizer(parent) and not outdated:  # first of all, because the inventory may be unreadable
             parent = await patch_finalizer(self.cluster, parent, present=True)
+
         state = await self._state(parent, reconciler)
         if known is None and self._can_wait(state, work):
             self.queue.add(uid)
             return
+
         result = await reconciler.reconcile(self.ctx, state, None if work.whole else frozenset(work.units))
         # Report first: dropping a finished parent also removes its metrics.
         self.observer.passed(state, "finished" if result.finished else "done", monotonic() - started)
@@ -308,7 +329,10 @@ class Controller:
     def _can_wait(self, state: ParentState, work: Work) -> bool:
         """Whether a newly loaded parent looks unchanged. If so, it is requeued, so that drifted parents are repaired first."""
         parent = state.parent
-        if len(self.queue) <= self.options.workers or work.units or parent.traits.temporary or not is_ready(parent):
+        has_backlog = len(self.queue) > self.options.workers
+        if not has_backlog or work.units:
+            return False
+        if parent.traits.temporary or not is_ready(parent):
             return False
         return len(state.records) <= INLINE and not any(self.index.differing(state.records, parent.manager))
 
@@ -323,18 +347,27 @@ class Controller:
         """The state of a parent. The first call loads the inventory, and waits for the watches on its targets."""
         state = self.states.get(parent.uid)
         if state is None or _has_new_transition(state.parent, parent):
-            inventory = await Inventory.load(self.cluster, parent)
-            kinds = {(key.group, key.kind): record for key, record in inventory.records.items() if record.resource}
-            self.informers.begin(map(resource_of, kinds.values()))  # the API server lists them while the records are indexed
-            records = RecordIndex()
-            async for key, record in paced(inventory.records.items()):
-                records[key] = record
-            if not records and parent.kind.finalizer in parent.finalizers and await reconciler.inventory_lost(parent):
-                records.update(await recover(self.cluster, parent))
-            state = ParentState(parent, inventory, records, pruned_of(parent), ready_of(parent))
-            await self.informers.targets(kinds_of(state))
+            state = await self._load_state(parent, reconciler)
             self.states[parent.uid] = state
-        state.use(unpacked(state.parent) if older(parent.resource_version, state.parent.resource_version) else parent)
+
+        cache_lags = older(parent.resource_version, state.parent.resource_version)
+        state.use(unpacked(state.parent) if cache_lags else parent)
+        return state
+
+    async def _load_state(self, parent: Parent, reconciler: Reconciler) -> ParentState:
+        inventory = await Inventory.load(self.cluster, parent)
+        kinds = {(key.group, key.kind): record for key, record in inventory.records.items() if record.resource}
+        self.informers.begin(map(resource_of, kinds.values()))  # the API server lists them while the records are indexed
+
+        records = RecordIndex()
+        async for key, record in paced(inventory.records.items()):
+            records[key] = record
+        may_be_lost = not records and parent.kind.finalizer in parent.finalizers
+        if may_be_lost and await reconciler.inventory_lost(parent):
+            records.update(await recover(self.cluster, parent))
+
+        state = ParentState(parent, inventory, records, pruned_of(parent), ready_of(parent))
+        await self.informers.targets(kinds_of(state))
         return state
 
     def _requeue(self, state: ParentState, result: Result, started: float, *, whole: bool) -> None:
@@ -343,6 +376,7 @@ class Controller:
             self.queue.later(uid, None if unit == WHOLE else unit, seconds)
         self.informers.sources(uid, state.last_plan.sources, started)
         self.informers.wait_for(uid, result.waits, keep=not whole)
+
         intent = self.cache.outline(state.parent)
         if whole and intent is not None and intent.resync > 0:
             self.queue.later(uid, None, intent.resync * (1 + random.random() / 10))  # noqa: S311 - jitter

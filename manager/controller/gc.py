@@ -55,7 +55,8 @@ async def list_parent_uids(cluster: Cluster) -> frozenset[str]:
             if problem.reason == Reason.KIND_UNKNOWN and kind.family is not Family.NATIVE:
                 continue  # an API group without CRDs has no objects
             raise
-        found |= {item["metadata"]["uid"] for item in (await cluster.list(resource, metadata=True)).items}
+        listing = await cluster.list(resource, metadata=True)
+        found |= {item["metadata"]["uid"] for item in listing.items}
     return frozenset(found)
 
 
@@ -80,11 +81,14 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
             return done
         if not all(exists(permit.uid) for permit in permit_marks(key, found["metadata"])):
             return done  # without its labels, the target of a deleted permit would never be revoked
+
         dead = next((holder for holder in applied_by(found) if not may_exist(holder, exists)), None)
         if dead is None:
             return done
+
         parent = dead.rpartition("/")[2]
-        account = account_of((found["metadata"].get("annotations") or {}).get(f"{ACCOUNT_PREFIX}{parent}", ""))
+        annotations = found["metadata"].get("annotations") or {}
+        account = account_of(annotations.get(f"{ACCOUNT_PREFIX}{parent}", ""))
         actor = Actor(account, parent) if account is not None else None
         operations = orphan_patch(found, dead, exists=exists)
         await cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)

@@ -17,7 +17,9 @@ class Inventories:
     """The records of parents, each read once. `states` are those of the parents that this replica reconciles."""
 
     def __init__(self, reader: ClusterReader, cache: Cache, states: Mapping[str, ParentState] | None = None) -> None:
-        self._reader, self._cache, self._states = reader, cache, states or {}
+        self._reader = reader
+        self._cache = cache
+        self._states = states or {}
         self._read: dict[tuple[str, str], Mapping[Key, Record]] = {}
         self._reading = asyncio.Lock()
 

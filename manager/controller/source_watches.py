@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from itertools import product
 from math import inf
 from time import monotonic
 from typing import Protocol
@@ -38,7 +39,10 @@ class SourceWatches:
     """Runs at most `limit` watches. Further sources are read again only at the resync."""
 
     def __init__(self, triggers: Triggers, follow: Callable[..., Stream], end: Callable[[Hashable], None], limit: int) -> None:
-        self._triggers, self._follow, self._end, self._limit = triggers, follow, end, limit
+        self._triggers = triggers
+        self._follow = follow
+        self._end = end
+        self._limit = limit
         self._watches: dict[Source, _Watch] = {}  # by query
         self._assigned: dict[Source, Source] = {}
 
@@ -47,18 +51,23 @@ class SourceWatches:
         for source, units in sources.items():
             if source in self._assigned and self._watches[self._assigned[source]].changed >= since:
                 self._triggers.missed(uid, source, units)
+
         for unread in self._triggers.read_by(uid, sources.items()):
             self._leave(unread)
+
         for source, query in self._choose(sources).items():
             if query is None:
                 log.warning("too many sources to watch: this one is read at the resync", source=str(source))
             elif query != self._assigned.get(source):
-                self._leave(source)
-                watch = self._watches.get(query) or self._start(query)
-                watch.sources.add(source)
-                self._assigned[source] = query
-                if watch.changed >= since:
-                    self._triggers.source_seen(source)
+                self._assign(source, query, since)
+
+    def _assign(self, source: Source, query: Source, since: float) -> None:
+        self._leave(source)
+        watch = self._watches.get(query) or self._start(query)
+        watch.sources.add(source)
+        self._assigned[source] = query
+        if watch.changed >= since:
+            self._triggers.source_seen(source)
 
     def unwatched(self, sources: Iterable[Source]) -> list[Source]:
         """The sources whose watch is refused, or that are beyond the limit."""
@@ -67,17 +76,21 @@ class SourceWatches:
     def _choose(self, sources: Iterable[Source]) -> dict[Source, Source | None]:
         """The query to watch for each source. If the shared watch is refused, a source gets its own watch, up to the limit."""
         chosen = {source: self._assigned.get(source) for source in sources}
-        if unserved := [one for one, query in chosen.items() if query is None or (query != one and self._is_refused(query))]:
-            queries = set(self._watches)
-            alike = Counter(map(_cluster_wide, queries))
-            for source in unserved:
-                shared = _cluster_wide(source)
-                query = shared if alike[shared] >= OWN_WATCHES and not self._is_refused(shared) else source
-                if query not in queries and len(queries) < self._limit:
-                    queries.add(query)
-                    alike[shared] += 1
-                if query in queries:
-                    chosen[source] = query
+        unserved = [source for source, query in chosen.items() if query is None or (query != source and self._is_refused(query))]
+        if not unserved:
+            return chosen
+
+        queries = set(self._watches)
+        alike = Counter(map(_cluster_wide, queries))
+        for source in unserved:
+            shared = _cluster_wide(source)
+            shares = alike[shared] >= OWN_WATCHES and not self._is_refused(shared)
+            query = shared if shares else source
+            if query not in queries and len(queries) < self._limit:
+                queries.add(query)
+                alike[shared] += 1
+            if query in queries:
+                chosen[source] = query
         return chosen
 
     def _is_refused(self, query: Source) -> bool:
@@ -93,14 +106,18 @@ class SourceWatches:
     def _start(self, query: Source) -> _Watch:
         def handle(event: Event) -> None:
             if watch.listed:
-                watch.changed, namespace = monotonic(), namespace_of(event.object)
+                watch.changed = monotonic()
+                namespace = namespace_of(event.object)
                 names = ("", event.object["metadata"]["name"])
-                matching = {Source(query.resource, space, name, query.selector) for space in ("", namespace) for name in names}
+                places = product(("", namespace), names)
+                matching = {Source(query.resource, space, name, query.selector) for space, name in places}
                 for source in matching & watch.sources:
                     self._triggers.source(source, namespace)
 
         def seen() -> None:
-            watch.listed, watch.reported, watch.changed = True, False, monotonic()
+            watch.listed = True
+            watch.reported = False
+            watch.changed = monotonic()
             for source in watch.sources:
                 self._triggers.source_seen(source)
 

@@ -38,7 +38,10 @@ class StatusLoop(ABC, Generic[K]):
     observer = Observer()  # receives the Events
 
     def __init__(self, cluster: Cluster, cache: Cache, elector: Elector, now: Callable[[], datetime]) -> None:
-        self._cluster, self._cache, self._elector, self._now = cluster, cache, elector, now
+        self._cluster = cluster
+        self._cache = cache
+        self._elector = elector
+        self._now = now
         self._queue: Queue[K] = Queue()
 
     @abstractmethod
@@ -96,10 +99,13 @@ class StatusLoop(ABC, Generic[K]):
             self._forget(key)
             self._queue.forget(key)
             return
+
         uid = manifest["metadata"]["uid"]
         if not self._elector.holds(uid):
             return
-        started, failed = monotonic(), True
+
+        started = monotonic()
+        failed = True
         try:
             with self._elector.writing(uid):
                 await self._settle(key, manifest)
@@ -122,7 +128,9 @@ class StatusLoop(ABC, Generic[K]):
         try:
             await self._patch_status(kind, manifest, status)
         except (Invalid, Blocked) as problem:
-            owner, reason, stored = Parent(kind, manifest), Reason.STATUS_NOT_WRITTEN, manifest.get("status") or {}
+            owner = Parent(kind, manifest)
+            reason = Reason.STATUS_NOT_WRITTEN
+            stored = manifest.get("status") or {}
             self.observer.event(owner, "Warning", reason, unsaved(problem))
             conditions = not_ready(stored, reason, unsaved(problem), generation=owner.generation, now=format_time(self._now()))
             await self._patch_status(kind, manifest, stored | conditions)

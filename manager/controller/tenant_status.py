@@ -1,5 +1,7 @@
 """Reports in the status of each Tenant which namespaces it owns."""
 
+from collections.abc import Sequence
+
 from apis.copyhold.tenant import KIND
 from apis.copyhold.tenant import namespaces as selector_of
 from apis.meta import Manifest
@@ -14,7 +16,8 @@ from policy.tenancy import Tenancy
 class TenantStatusLoop(StatusLoop[str]):
     """Keeps the status of Tenants up to date. The key is the Tenant's name."""
 
-    noun, failure = "tenant", "tenant status not written"
+    noun = "tenant"
+    failure = "tenant status not written"
 
     def _get(self, key: str) -> Manifest | None:
         return self._cache.tenants.get(key)
@@ -27,20 +30,24 @@ def tenant_status(tenant: Manifest, tenancy: Tenancy, now: str) -> Manifest:
     """The status of a Tenant: its namespaces, and whether an older Tenant owns some of those that it selects."""
     name = tenant["metadata"]["name"]
     members = list(tenancy.members(name))
-    claimed = tenancy.claimed.get(name, ())
-    ready, reason, message = "True", Reason.SUCCEEDED, f"{len(members)} namespaces"
+    ready, reason, message = _readiness(tenant, members, tenancy.claimed.get(name, ()))
+
+    conditions = (tenant.get("status") or {}).get("conditions") or ()
+    before = next((stored for stored in conditions if stored["type"] == "Ready"), None)
+    generation = tenant["metadata"].get("generation", 0)
+    after = condition(before, "Ready", ready, reason, message, generation=generation, now=now)
+    return {"observedGeneration": generation, "conditions": [after], "namespaces": members, "size": len(members)}
+
+
+def _readiness(tenant: Manifest, members: Sequence[str], claimed: Sequence[str]) -> tuple[str, Reason, str]:
+    """The status, reason and message of the Ready condition."""
     try:
         selector_of(tenant)
     except Invalid as problem:
-        ready, reason, message = "False", problem.reason, str(problem)
-    if ready == "True" and claimed:
+        return "False", problem.reason, str(problem)
+
+    if claimed:
         names = ", ".join(claimed[:20]) + (" ..." if len(claimed) > 20 else "")
-        reason, message = (
-            Reason.NAMESPACE_CLAIMED,
-            f"an older Tenant already has {names}: change the labels of the namespace, or the selector of a Tenant",
-        )
-        ready = "False"
-    before = next((each for each in (tenant.get("status") or {}).get("conditions") or () if each["type"] == "Ready"), None)
-    generation = tenant["metadata"].get("generation", 0)
-    told = condition(before, "Ready", ready, reason, message, generation=generation, now=now)
-    return {"observedGeneration": generation, "conditions": [told], "namespaces": members, "size": len(members)}
+        message = f"an older Tenant already has {names}: change the labels of the namespace, or the selector of a Tenant"
+        return "False", Reason.NAMESPACE_CLAIMED, message
+    return "True", Reason.SUCCEEDED, f"{len(members)} namespaces"

@@ -76,12 +76,14 @@ class Triggers:
         if visible_change(before, after):
             self.queue.add(after.uid)
             self._queue_awaiting(after)
+
         if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
             # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
             # that change.
             new = before is None or before.status.get("heirs") != heirs
             for uid in [*heirs, after.uid] if new else heirs:
                 self.queue.add(uid)
+
         if before is None or is_ready(before) != is_ready(after):
             self._queue_dependents(after)
         if before is None or before.generation != after.generation:
@@ -125,13 +127,20 @@ class Triggers:
     def places(self, namespaces: set[str], tenants: set[str], before: Tenancy) -> None:
         """Handle changes of these namespaces and Tenants. `before` is the previous tenancy."""
         now = self.cache.tenancy
-        members = {name for world in (before, now) for tenant in tenants for name in world.members(tenant)}
+        members: set[str] = set()
+        for tenant in tenants:
+            members.update(before.members(tenant), now.members(tenant))
         changed = namespaces | {name for name in members if before.owner.get(name) != now.owner.get(name)}
-        owners = {world.owner[name] for world in (before, now) for name in world.owner.keys() & changed}
-        for name in tenants | owners | {name for name, _ in before.claimed.items() ^ now.claimed.items()}:
+
+        owners: set[str] = set()
+        for world in (before, now):
+            owners.update(world.owner[name] for name in world.owner.keys() & changed)
+        claimants = {name for name, _ in before.claimed.items() ^ now.claimed.items()}
+        for name in tenants | owners | claimants:
             self.tenant_changed(name)
         if changed:
             self.spaces_changed()
+
         change = _Change(changed, tenants, changed | members, before, now)
         for uid in sorted(self._candidates(change)):
             self.queue.add(uid, self._units(uid, change))
@@ -154,42 +163,56 @@ class Triggers:
 
     def _units(self, uid: str, change: "_Change") -> set[str] | None:
         """The units of a parent that a change affects, or None for all."""
-        intent, state = self.cache.outline(self.cache.parents[uid]), self.states.get(uid)
+        intent = self.cache.outline(self.cache.parents[uid])
+        state = self.states.get(uid)
         last = state.last_plan if state is not None else LastPlan()
         if intent is None:
             return _units_in(state, change.namespaces)
+        scope = intent.scope
+        if change.affects_whole(scope):
+            return None
+
         # A running reconcile may have selected the previous units, which its state does not show yet.
-        scope, worlds = intent.scope, (change.now, change.before) if uid in self.queue.running else (change.now,)
-        if change.before.unknown != change.now.unknown and scope.kind != ScopeKind.NONE:
+        running = uid in self.queue.running
+        worlds = (change.now, change.before) if running else (change.now,)
+        tenants = change.tenants_seen_by(scope, last, worlds)
+        units_known = state is not None and (last.covered or running)
+        if tenants and (scope.home or not units_known):
             return None
-        if scope.home in change.namespaces or (change.before.unclear != change.now.unclear and scope.kind in WITH_TENANTS):
-            return None  # while any Tenant is invalid, nothing is pruned in any unit
-        tenants = change.tenants.intersection(last.tenants or ()) if change.tenants else set()
-        tenants.update(name for world in worlds for name in change.tenants if _sees_tenant(scope, world, name))
-        if tenants and (scope.home or state is None or not (last.covered or uid in self.queue.running)):
-            return None
-        if uid in self.queue.running and not all(map(change.only_status, change.before.tenants.keys() & tenants)):
+        if running and not all(map(change.only_status, change.before.tenants.keys() & tenants)):
             return None  # that reconcile would prune unit by unit, but the delete budget must see all removals together
+
         namespaces = change.touched if tenants else change.namespaces
         units = _units_in(state, namespaces)
-        units.update(name for world in worlds for name in namespaces if covers(intent, world, name, reserved=self.reserved))
+        for world in worlds:
+            units.update(name for name in namespaces if covers(intent, world, name, reserved=self.reserved))
+
         if tenants and scope.kind in WITH_TENANTS:
-            return units | tenants if scope.kind == ScopeKind.TENANT else units or {NO_UNIT}  # for status.selectedTenants
-        return {NO_UNIT} if not units and state is not None and self._changes_hints(intent, state, change) else units
+            if scope.kind == ScopeKind.TENANT:
+                return units | tenants
+            return units or {NO_UNIT}  # for status.selectedTenants
+        only_hints = not units and state is not None and self._changes_hints(intent, state, change)
+        return {NO_UNIT} if only_hints else units
 
     def _changes_hints(self, intent: Intent, state: ParentState, change: "_Change") -> bool:
         """Whether the status may have to change, although the changed namespaces and Tenants are not units of the parent."""
         if state.last_plan.hints.unmatched and not intent.scope.home:
             return True
         by_namespace = intent.family is Family.NATIVE and intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
+        if not by_namespace:
+            return False
         reserved = (name for name in change.namespaces if is_reserved(name, self.reserved))
-        return by_namespace and any(in_scope(intent, world, name) for name in reserved for world in (change.before, change.now))
+        return any(in_scope(intent, change.before, name) or in_scope(intent, change.now, name) for name in reserved)
 
     # Targets.
 
     def target(self, key: Key, before: Live | None, after: Live | None) -> None:
         """Handle a created, changed or deleted target. `after` is None if it was deleted."""
-        holders = {hold.parent for live in (before, after) if live is not None for hold in live.holdings}
+        holdings = before.holdings if before is not None else ()
+        if after is not None:
+            holdings += after.holdings
+        holders = {hold.parent for hold in holdings}
+
         for uid in holders:
             state = self.states.get(uid)
             if state is None:
@@ -205,21 +228,27 @@ class Triggers:
         record = state.records.get(key)
         if record is None or not record.uid:
             return
+
         if changed and live is not None and self.young(state.parent.uid):
             # A late write of the previous replica would have the same fields with other values: force an apply.
             state.put(key, replace(record, payload=""))
             self.queue.add(state.parent.uid, (record.unit,))
             return
+
         mine = live.held_by(state.parent.manager) if live is not None else None
         as_recorded = live is not None and mine is not None and live.uid == record.uid and mine.fields == record.fields
         unchecked = live is not None and key in state.health and state.health[key].version != live.version
-        if not as_recorded or unchecked or (live is not None and live.terminating) or record.reason in ANY_CHANGE_MATTERS:
+        terminating = live is not None and live.terminating
+        differs = not as_recorded or unchecked or terminating
+        if differs or record.reason in ANY_CHANGE_MATTERS:
             self.queue.add(state.parent.uid, (record.unit,))
 
     def kind_seen(self, group: str, kind: str) -> None:
         """A kind was listed: compare all its targets, which may have changed while no watch was running."""
         for state in self.states.values():
-            for key in self.index.differing(state.records, state.parent.manager) if _has_kind(state, group, kind) else ():
+            if not _has_kind(state, group, kind):
+                continue
+            for key in self.index.differing(state.records, state.parent.manager):
                 if (key.group, key.kind) == (group, kind) and key not in state.in_flight:
                     self.compare(state, key, self.index.live(key))
 
@@ -233,14 +262,14 @@ class Triggers:
     def kinds_changed(self) -> None:
         """CRDs changed: queue the parents that wait for a kind."""
         for uid, state in self.states.items():
-            unserved = any(each.unserved for each in state.last_plan.instances.values())
-            if unserved or any(each.problem.reason == Reason.KIND_UNKNOWN for each in state.last_plan.all_problems()):
+            unserved = any(instance.unserved for instance in state.last_plan.instances.values())
+            if unserved or any(failure.problem.reason == Reason.KIND_UNKNOWN for failure in state.last_plan.all_problems()):
                 self.queue.add(uid)
 
     def kind_edited(self, crd: str) -> None:
         """The spec of a CRD changed: queue the parents with such targets or sources, whose version may no longer be served."""
         for uid, state in self.states.items():
-            if any(f"{each.resource}.{each.group}" == crd for each in state.records.counts):
+            if any(f"{tally.resource}.{tally.group}" == crd for tally in state.records.counts):
                 self.queue.add(uid)
         for source in self.sources:
             if f"{source.resource.plural}.{source.resource.group}" == crd:
@@ -250,7 +279,9 @@ class Triggers:
 
     def source(self, source: Source, namespace: str) -> None:
         """Handle a change of a source in this namespace ("" for cluster scope)."""
-        for uid in sorted(self._readers[source].find(("", namespace))) if source in self._readers else ():
+        if source not in self._readers:
+            return
+        for uid in sorted(self._readers[source].find(("", namespace))):
             self.queue.follow(uid, None if "" in self.sources[source][uid] else namespace)
 
     def source_seen(self, source: Source) -> None:
@@ -268,10 +299,12 @@ class Triggers:
         wanted = dict(sources)
         dropped = set(self._by_source.terms(uid)) - wanted.keys()
         self._by_source.put(uid, wanted)
+
         for source, units in wanted.items():
             if self.sources.setdefault(source, {}).get(uid) is not units:
                 self.sources[source][uid] = units
                 self._readers.setdefault(source, Index()).put(uid, units)
+
         for source in dropped:
             self._readers[source].put(uid, ())
             del self.sources[source][uid]
@@ -290,9 +323,28 @@ class _Change:
     before: Tenancy
     now: Tenancy
 
+    def affects_whole(self, scope: Scope) -> bool:
+        """Whether a parent with this scope must reconcile all its units."""
+        if self.before.unknown != self.now.unknown and scope.kind != ScopeKind.NONE:
+            return True
+        if scope.home in self.namespaces:
+            return True
+        # While any Tenant is invalid, nothing is pruned in any unit.
+        return self.before.unclear != self.now.unclear and scope.kind in WITH_TENANTS
+
+    def tenants_seen_by(self, scope: Scope, last: LastPlan, worlds: Iterable[Tenancy]) -> set[str]:
+        """The changed Tenants that a parent had in its last plan, or that its templates may receive."""
+        if not self.tenants:
+            return set()
+        tenants = self.tenants.intersection(last.tenants or ())
+        for world in worlds:
+            tenants.update(name for name in self.tenants if _sees_tenant(scope, world, name))
+        return tenants
+
     def only_status(self, tenant: str) -> bool:
         """Whether only the status of a Capsule Tenant has changed. Capsule writes it for each new namespace."""
-        before, now = self.before.tenants[tenant], self.now.tenants.get(tenant)
+        before = self.before.tenants[tenant]
+        now = self.now.tenants.get(tenant)
         if now is None or self.now.source is not TenantSource.CAPSULE:
             return False
         return bool(before["metadata"] | {"resourceVersion": ""} == now["metadata"] | {"resourceVersion": ""})
@@ -300,13 +352,17 @@ class _Change:
 
 def _places(state: ParentState) -> Iterable[str]:
     """The names of the namespaces and Tenants in a parent's records and last plan."""
-    last, records = state.last_plan, state.records
+    last = state.last_plan
+    records = state.records
     anywhere = (ANYWHERE,) if last.hints.unmatched and not state.parent.kind.namespaced else ()
     return chain(records.units, records.elsewhere, last.units or (), last.tenants or (), anywhere)
 
 
 def _units_in(state: ParentState | None, namespaces: set[str]) -> set[str]:
-    return state.records.units_in(namespaces) | (namespaces & (state.last_plan.units or frozenset())) if state else set()
+    if not state:
+        return set()
+    planned = namespaces & (state.last_plan.units or frozenset())
+    return state.records.units_in(namespaces) | planned
 
 
 def _sees_tenant(scope: Scope, world: Tenancy, name: str) -> bool:

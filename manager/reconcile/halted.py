@@ -19,24 +19,32 @@ log = structlog.get_logger("copyhold")
 async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState | None, problem: Problem) -> None:
     """Emit a Warning Event, and set Ready=False if the API server accepts that. `state` is None if loading failed."""
     refused = state is not None and state.inventory.failure is problem
-    reason, message = (Reason.STATUS_NOT_WRITTEN, unsaved(problem)) if refused else (problem.reason, str(problem))
+    reason = Reason.STATUS_NOT_WRITTEN if refused else problem.reason
+    message = unsaved(problem) if refused else str(problem)
     ctx.observer.event(parent, "Warning", reason, message)
+
     if parent.traits.signed_status and reason not in (Reason.STATUS_NOT_WRITTEN, Reason.UNRESOLVED):
         return  # the Ready condition of a permit belongs to its phase
     # An empty status is the only sign of a lost inventory, so it must stay empty until the recovered records are saved.
     new = state is not None and not any(record.uid for record in state.records.values())
     if not parent.status and not new:
         return
+
     # Template Operator's kinds observe a generation only when it is rendered.
     observes = parent.traits.native_status and (new or "observedGeneration" in parent.status)
     try:
         inventory = state.inventory if state is not None else await Inventory.unread(ctx.cluster, parent)
-        conditions = not_ready(inventory.status, reason, message, generation=parent.generation, now=format_time(ctx.clock.now()))
-        conditions |= {} if is_of_first_release(parent) else summary_field(parent, message)
-        await inventory.amend(conditions | ({"observedGeneration": parent.generation} if observes else {}))
+        now = format_time(ctx.clock.now())
+        fields = not_ready(inventory.status, reason, message, generation=parent.generation, now=now)
+        if not is_of_first_release(parent):
+            fields |= summary_field(parent, message)
+        if observes:
+            fields["observedGeneration"] = parent.generation
+        await inventory.amend(fields)
     except Problem as failure:
         log.warning("Ready condition not written", parent=str(parent), reason=str(failure.reason), message=str(failure))
         return
+
     if state is not None:
         state.use(inventory.after(state.parent))
         state.note_ready("False", message)

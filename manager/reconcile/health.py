@@ -27,7 +27,7 @@ POLL_PERIOD = 30.0
 
 def poll_delay(ctx: ReconcileContext, state: ParentState) -> float | None:
     """The seconds until the next reconcile, if no watch will report that a target has become healthy."""
-    kinds = {one.resource for one in state.records.counts if one.reason in (Reason.PROGRESSING, Reason.UNHEALTHY)}
+    kinds = {tally.resource for tally in state.records.counts if tally.reason in (Reason.PROGRESSING, Reason.UNHEALTHY)}
     return POLL_PERIOD if state.health and kinds.intersection(ctx.scheduler.unwatched(state)) else None
 
 
@@ -35,7 +35,9 @@ class HealthChecks:
     """The checks that follow one execution of a plan, or that precede a wave."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState, owner: Owner) -> None:
-        self._ctx, self._state, self._owner = ctx, state, owner
+        self._ctx = ctx
+        self._state = state
+        self._owner = owner
         self._due: dict[Key, tuple[Record, Checked]] = {}
         self._denials = Denials()
 
@@ -45,15 +47,23 @@ class HealthChecks:
 
     def add(self, outcome: Outcome) -> None:
         """Set the known health on the record of a target. If it is outdated, the target is Progressing until `run` reads it."""
-        state, key, desired, record = self._state, outcome.decision.key, outcome.decision.item.desired, outcome.record
+        state = self._state
+        key = outcome.decision.key
+        desired = outcome.decision.item.desired
+        record = outcome.record
+
         known = state.health.pop(key, None)
         if desired is None or record is None or not needs_check(desired, record):
             return
         if outcome.decision.item.live is None and not outcome.wrote:
             return  # it is deleted, and its condition does not let it be created again
+
         expression = desired.policy.ready_expr
-        if known is None or outcome.wrote or known.expression != expression or not self._is_current(key, known):
-            applied = outcome.live.version if outcome.wrote and outcome.live else known.applied if known else ""
+        reusable = known is not None and not outcome.wrote and known.expression == expression and self._is_current(key, known)
+        if known is None or not reusable:
+            applied = known.applied if known else ""
+            if outcome.wrote and outcome.live:
+                applied = outcome.live.version
             known = Checked("", expression, UNCHECKED, desired.write_options.secret, applied)
             self._due[key] = record, known
         self._put(record, known)
@@ -64,8 +74,11 @@ class HealthChecks:
         After one transient failure of such a read, the target keeps its health. Its wave would otherwise need another interval.
         """
         for key in keys:
-            known, record = self._state.health.get(key), self._state.records[key]
-            if known is not None and record.ok and not (trust_watch and self._is_current(key, known)):
+            known = self._state.health.get(key)
+            record = self._state.records[key]
+            if known is None or not record.ok:
+                continue
+            if not (trust_watch and self._is_current(key, known)):
                 self._due[key] = record, known
 
     def _is_current(self, key: Key, known: Checked) -> bool:
@@ -82,7 +95,7 @@ class HealthChecks:
         """Read and check the targets that are due. Returns the problems that need a retry, with their units."""
         failures: list[tuple[str, Problem]] = []
         # A nested reconcile may have checked or pruned a target in the meantime.
-        due = (one for key, one in self._due.items() if self._state.health.get(key) is one[1])
+        due = ((record, known) for key, (record, known) in self._due.items() if self._state.health.get(key) is known)
         while part := list(islice(due, self._ctx.width)):
             bodies = await gathered(self._read(record) for record, _ in part)
             results = await self._evaluate(part, bodies)
@@ -92,18 +105,14 @@ class HealthChecks:
                     body = ready
                 if isinstance(body, Problem):
                     failures.append((record.unit, body))
-                    if isinstance(body, Unavailable) and known.version:
-                        self._put(record, replace(known, version=""))
-                        continue
-                    version, health = "", Health(body.reason, f"{body} (policy.wait reads the target)")
+                    self._put(record, _after_failure(known, body))
                 else:
-                    version, health = body["metadata"]["resourceVersion"] if body else "", judge(record.key, body, ready)
-                outdated = isinstance(body, dict) and predates_apply(record.key, body, known.applied)
-                self._put(record, replace(known, version=version, health=health, outdated=outdated))
+                    self._put(record, _after_read(record.key, known, body, ready))
         return failures
 
     async def _read(self, record: Record) -> Manifest | Problem | None:
-        cluster, key = self._ctx.cluster, record.key
+        cluster = self._ctx.cluster
+        key = record.key
         try:
             return await cluster.get(resource_of(record), key.namespace, key.name, actor=actor_for(self._owner))
         except Forbidden as problem:
@@ -114,8 +123,27 @@ class HealthChecks:
     async def _evaluate(
         self, targets: list[tuple[Record, Checked]], bodies: list[Manifest | Problem | None]
     ) -> Mapping[Key, bool | Problem]:
-        pairs = zip(targets, bodies, strict=True)
-        asked = {one.key: (known.expression, body) for (one, known), body in pairs if known.expression and isinstance(body, dict)}
+        asked = {}
+        for (record, known), body in zip(targets, bodies, strict=True):
+            if known.expression and isinstance(body, dict):
+                asked[record.key] = known.expression, body
         if not asked:
             return {}
-        return dict(zip(asked, await self._plan_ctx.renderer.readiness(list(asked.values()), self._ctx.clock.now()), strict=True))
+
+        results = await self._plan_ctx.renderer.readiness(list(asked.values()), self._ctx.clock.now())
+        return dict(zip(asked, results, strict=True))
+
+
+def _after_failure(known: Checked, problem: Problem) -> Checked:
+    """The result of a check that failed. A target keeps its health through one transient failure."""
+    if isinstance(problem, Unavailable) and known.version:
+        return replace(known, version="")
+    health = Health(problem.reason, f"{problem} (policy.wait reads the target)")
+    return replace(known, version="", health=health, outdated=False)
+
+
+def _after_read(key: Key, known: Checked, body: Manifest | None, ready: bool | Problem | None) -> Checked:
+    version = body["metadata"]["resourceVersion"] if body else ""
+    health = judge(key, body, ready)
+    outdated = isinstance(body, dict) and predates_apply(key, body, known.applied)
+    return replace(known, version=version, health=health, outdated=outdated)

@@ -97,8 +97,11 @@ class TargetIndex:
         """Remove the entry of a deleted or unmanaged object. With `uid`, remove it only if the UID matches."""
         space = self._objects.get((key.group, key.kind), {}).get(key.namespace)
         before = self.live(key)
-        if space is None or before is None or (uid and before.uid != uid):
+        if space is None or before is None:
             return None
+        if uid and before.uid != uid:
+            return None
+
         del space[key.name]
         if not space:
             del self._objects[key.group, key.kind][key.namespace]
@@ -143,7 +146,9 @@ class TargetIndex:
 
     def _unpack(self, line: str) -> Live:
         uid, version, flags, *rest = line.split(" ")
-        controller, finalizers, holds = "", [], []
+        controller = ""
+        finalizers = []
+        holds = []
         for part in rest:
             if part[0] == "=":
                 controller = part[1:]
@@ -155,7 +160,8 @@ class TargetIndex:
 
     def _holding(self, text: str) -> Holding:
         rest = text.lstrip(digits)
-        manager, (fields, _, keys) = self._names[int(text[: -len(rest)])], rest[3:].rpartition(":")
+        manager = self._names[int(text[: -len(rest)])]
+        (fields, _, keys) = rest[3:].rpartition(":")
         return Holding(manager, _WORDS[rest[0]], fields, _PROTECTIONS.get(rest[1], ""), rest[2] == "L", int(keys))
 
     def _number(self, name: str) -> int:

@@ -150,10 +150,13 @@ class Inventory:
         await self._write_status(self.status | fields)
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
-        saved, self._saved = self._saved, None  # after a failure, the next save compares all records
+        saved = self._saved
+        self._saved = None  # after a failure, the next save compares all records
         index = records if isinstance(records, RecordIndex) else None
         keys: Collection[Key] = index.drain() if index is not None else ()
-        uid, plan = self._parent.uid, None
+
+        uid = self._parent.uid
+        plan = None
         room = self._limit - stored_size(self._parent.object | {"status": status})
         if index is not None and index is saved and not self.any_count:
             plan = plan_update(uid, self._stored, index, keys, inline=self._inline, room=room, expected=self.expected)
@@ -161,24 +164,28 @@ class Inventory:
         if plan is not None:
             updates = {key: records[key] for key in keys if key in records}
         else:
-            updates, keys = dict(records), self.records.keys()
+            updates = dict(records)
+            keys = self.records.keys()
             plan = await self._plan_all(updates, room)
+
         for shard in plan.puts:
             await self._put(shard, plan)
         try:
-            told = await self._write_status(_without_nulls(status | plan.status))
+            status_written = await self._write_status(_without_nulls(status | plan.status))
         except Invalid:
             if not plan.status.get("processedItems"):
                 raise
             self._limit = 0  # this server's limit may be lower than the default: keep all items out of the status
             return await self._write(records, status)
+
         for key in set(keys).difference(updates):
             self.records.pop(key, None)
         self.records.update(updates)
-        self._stored, self._saved = plan.stored, index
+        self._stored = plan.stored
+        self._saved = index
         if plan.drops:
             await self.drop_unused()
-        return bool(plan.puts or told or plan.drops)
+        return bool(plan.puts or status_written or plan.drops)
 
     async def _plan_all(self, records: dict[Key, Record], room: int) -> WritePlan:
         """Plan a write of all records. Many shards are encoded in a thread, because that would block the event loop."""
@@ -204,6 +211,7 @@ class Inventory:
         if not index.layout.shards:
             self.records = records_of(self._parent.status.get("processedItems") or [])
             return
+
         parts: dict[str, StoredShard] = {}
         for name in index.names:
             live = await self._cluster.get(await self._target_records(), "", name)
@@ -309,12 +317,11 @@ class Inventory:
     async def _send(self, patch: Manifest, wanted: Manifest) -> Manifest:
         """Patch the status. A merge patch would drop the nulls in the targets of a permit, so a JSON patch sends those."""
         where = self._resource, self._parent.namespace, self._parent.name
-        if self._parent.traits.signed_status and any(
-            _has_null(group) for group in (patch.get("request") or {}).get("resources") or ()
-        ):
+        if self._parent.traits.signed_status and _has_null_in_targets(patch):
             test = {"op": "test", "path": "/metadata/resourceVersion", "value": self._version}
             operations: list[Manifest] = [test, {"op": "add", "path": "/status", "value": wanted}]
             return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._proof)
+
         body = {"metadata": {"resourceVersion": self._version}, "status": patch}
         return await self._cluster.merge_patch(*where, body, subresource="status", proof=self._proof)
 
@@ -323,11 +330,13 @@ class Inventory:
         live = await _read_parent(self._cluster, self._resource, self._parent)
         if live.status != self._parent.status and live.status not in self._unconfirmed:
             raise Stale(f"the status of {self._parent} was changed by another client")
-        self._parent, self._sent = live, None
+        self._parent = live
+        self._sent = None
 
     def _accept(self, answer: Manifest, wanted: Manifest) -> None:
         # The API server may prune or default fields, so later versions are compared with its response.
-        self._parent, self._unconfirmed = Parent(self._parent.kind, {"status": wanted} | answer), []
+        self._parent = Parent(self._parent.kind, {"status": wanted} | answer)
+        self._unconfirmed = []
         self._sent = None if self._parent.status == wanted else wanted
 
 
@@ -349,9 +358,17 @@ def merge_patch(before: Manifest, after: Manifest) -> Manifest:
     return patch
 
 
+def _has_null_in_targets(status: Manifest) -> bool:
+    groups = (status.get("request") or {}).get("resources") or ()
+    return any(map(_has_null, groups))
+
+
 def _has_null(value: Any) -> bool:
-    inner = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
-    return value is None or any(map(_has_null, inner))
+    if isinstance(value, dict):
+        return any(map(_has_null, value.values()))
+    if isinstance(value, list):
+        return any(map(_has_null, value))
+    return value is None
 
 
 def _without_nulls(value: Manifest) -> Manifest:
@@ -398,6 +415,7 @@ async def sweep(cluster: Cluster, living: Collection[str]) -> int:
     """
     record = await cluster.resource(API_VERSION, KIND)
     listing = await cluster.list(record, labels=RECORD_OF, metadata=True)
+
     dropped = 0
     unsure: Exception | None = None
     for item in listing.items:
@@ -407,6 +425,7 @@ async def sweep(cluster: Cluster, living: Collection[str]) -> int:
             dropped += await _sweep_one(cluster, record, item["metadata"]["name"])
         except (Blocked, Stale) as problem:
             unsure = problem
+
     if unsure is not None:
         raise unsure
     return dropped
@@ -424,12 +443,14 @@ async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
     parent = live["parent"]
     if is_of_library(parent):
         return False
+
     kind = find(parent["group"], parent["kind"])
     if kind is None:
         raise Blocked(
             Reason.KIND_UNKNOWN,
             f"TargetRecord {name} belongs to a {parent['kind']}.{parent['group']}, which Copyhold does not know",
         )
+
     if await _exists(cluster, kind, parent):
         return False
     await _drop(cluster, record, live["metadata"])

@@ -47,19 +47,22 @@ class LiveReader:
         """Whether the live state is known without a request, and that state."""
         if not resource.plural:
             return True, None
+
         # For a kind without a watch, the index contains only the last response, which may be outdated.
         shown = not fresh and self.index.synced(key.group, key.kind) and self._knows_namespace(key)
         known = self.index.live(key) if shown else None
         if known is not None:
             # The index omits the origins, by which a parent recognises an object that it does not own yet.
             return any(hold.parent == self.actor.parent for hold in known.holdings), known
+
+        assumed_absent = not fresh and self.optimistic and record is None
         # A namespace is never assumed to be absent: it may just have been deleted, and a create would restore it.
-        return not fresh and self.optimistic and record is None and (key.group, key.kind) != ("", "Namespace"), None
+        return assumed_absent and (key.group, key.kind) != ("", "Namespace"), None
 
     async def live(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> Live | None:
         """The metadata of the live target, or None if it is absent. Raises the problems of reading."""
-        told, known = self.cached(resource, key, record, fresh=fresh)
-        if told:
+        is_cached, known = self.cached(resource, key, record, fresh=fresh)
+        if is_cached:
             return known
         found = None if await self._namespace_is_deleted(key) else await self._metadata(resource, key)
         return None if found is None else observe(found)
@@ -118,7 +121,8 @@ class LiveReader:
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
         """Whether an existing related parent created this object. Both its label and its record must confirm that."""
         for hold in held:
-            if hold.house in self.kin and hold.mark == "created" and await self.created_by(hold.parent, desired.key):
+            labelled = hold.house in self.kin and hold.mark == "created"
+            if labelled and await self.created_by(hold.parent, desired.key):
                 return True
         return False
 

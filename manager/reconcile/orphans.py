@@ -22,25 +22,42 @@ async def match_orphans(
     """The changed records, and a message for each one that cannot be matched. Nothing is rendered after a match."""
     if parent.traits.in_controller and orphan_groups(parent) in ("", parent.status.get("orphanGroups")):
         return {}, {}
-    removable = [key for key, one in records.items() if one.policy.deletion is Deletion.REMOVE and (one.uid or one.pending)]
+
+    removable = [key for key, record in records.items() if _is_removable(record)]
     try:
         intent = parent.intent()
     except Invalid as problem:
         return {}, dict.fromkeys(removable, UNREADABLE.format(cause=problem))
+
     orphaning = [group for group in intent.groups if group.policy.deletion is Deletion.ORPHAN]
     others = [group for group in intent.groups if group.policy.deletion is Deletion.REMOVE]
-    in_orphaning, in_others = list(map(Mentions, orphaning)), list(map(Mentions, others))
-    keys = {key async for key in paced(removable) if any(mentions(key) for mentions in in_orphaning)}
+    in_orphaning = list(map(Mentions, orphaning))
+    in_others = list(map(Mentions, others))
+
+    keys = {key async for key in paced(removable) if _is_mentioned(key, in_orphaning)}
     kept = await sample(plan_ctx, parent, intent, orphaning, keys, now)
     removed = await sample(plan_ctx, parent, intent, others, keys - kept.desired.keys(), now)
-    matched, unmatched, has_left = list(kept.desired), {}, departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+
+    matched = list(kept.desired)
+    unmatched = {}
+    has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     async for key in paced(keys.difference(kept.desired, removed.desired)):
         left = has_left(records[key])
-        other = max((mentions(key) if left or key in removed.unknown else Mention.NONE for mentions in in_others), default=None)
-        deletion = guess(max(mentions(key) for mentions in in_orphaning), other, failed=key in kept.unknown, left=left)
+        may_be_removed = left or key in removed.unknown
+        other = max((mentions(key) if may_be_removed else Mention.NONE for mentions in in_others), default=None)
+        orphan = max(mentions(key) for mentions in in_orphaning)
+        deletion = guess(orphan, other, failed=key in kept.unknown, left=left)
         if deletion is None:
             cause = kept.unknown.get(key) or removed.unknown.get(key) or "a group with deletion: Remove names it too"
             unmatched[key] = UNMATCHED.format(cause=cause)
         elif deletion is Deletion.ORPHAN:
             matched.append(key)
     return {key: records[key].orphaning() for key in matched}, unmatched
+
+
+def _is_removable(record: Record) -> bool:
+    return record.policy.deletion is Deletion.REMOVE and bool(record.uid or record.pending)
+
+
+def _is_mentioned(key: Key, groups: list[Mentions]) -> bool:
+    return any(mentions(key) for mentions in groups)

@@ -19,7 +19,8 @@ class PackedParent(Parent):
     def __init__(self, kind: Kind, object: Manifest) -> None:
         plain = Parent(kind, object)
         fields = {name: getattr(plain, name) for name in ("kind", "generation", "resource_version", "uid")}
-        for name, value in (fields | {"_data": zlib.compress(orjson.dumps(object), 1)}).items():
+        fields["_data"] = zlib.compress(orjson.dumps(object), 1)
+        for name, value in fields.items():
             super(Parent, self).__setattr__(name, value)  # Parent is frozen
 
     @property

@@ -4,12 +4,12 @@ import asyncio
 from collections.abc import Mapping, Set
 from dataclasses import replace
 from datetime import datetime
-from functools import partial
+from itertools import chain
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.intent import Creation
-from apis.kind import Parent
+from apis.kind import Kind, Parent
 from apis.meta import Key
 from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
 from apis.reasons import Reason
@@ -40,45 +40,46 @@ class Peers:
     """Queries about the other parents, for one plan of this parent."""
 
     def __init__(self, plan_ctx: PlanContext, parent: Parent, now: datetime) -> None:
-        self._plan_ctx, self._parent, self._now = plan_ctx, parent, now
+        self._plan_ctx = plan_ctx
+        self._parent = parent
+        self._now = now
         self._seconds = TENANT_SECONDS
         self.sources: set[Source] = set()  # the sources that the claims depend on
 
     async def compare(self, items: list[Item]) -> list[Item]:
         """The items, with `Desired.peers` for each shared target that has changed or is in conflict."""
-        shared: dict[str, dict[Key, Desired]] = {}
-        for item in items:
-            desired, record = item.desired, item.record
-            if not (item.held and desired and record and item.condition is True) or desired.policy.force:
-                continue
-            for hold in item.held if record.payload != desired.digest or record.reason == Reason.FIELD_TAKEN else ():
-                shared.setdefault(hold.parent, {})[item.key] = desired
         compared: dict[Key, Desired] = {}
-        for uid, targets in sorted(shared.items()):
+        for uid, targets in sorted(_targets_to_compare(items).items()):
             other = self._plan_ctx.parent_of(uid)
-            if other is None or other.traits.temporary or other.cordoned or other.deleting:
+            if other is None or not _is_comparable(other):
                 continue
-            async for key, theirs in paced((await self._sample(other, targets.keys()))[0].desired.items()):
+            rendered, _ = await self._sample(other, targets.keys())
+            async for key, theirs in paced(rendered.desired.items()):
                 mine = compared.get(key, targets[key])
                 if theirs.policy.condition not in (None, mine.policy.condition):
                     continue  # it may not want to write the value that it renders
                 peer = other.manager, tuple(differences(mine.manifest, theirs.manifest))
                 compared[key] = replace(mine, peers=(*mine.peers, peer))
-        return (
-            [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items] if compared else items
-        )
+
+        if not compared:
+            return items
+        return [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items]
 
     async def claims(self, plan: Plan) -> dict[Key, list[Claim]]:
         """The claims on the objects that a plan would delete, or leave to tenants' parents. Raises the problems of reading."""
-        deleted = {each.key: each for each in plan.removals if each.verb == Verb.REMOVE}
-        shared = [each for each in plan.removals if each.reason == Reason.HELD_BY_ANOTHER]
+        deleted = {removal.key: removal for removal in plan.removals if removal.verb == Verb.REMOVE}
+        shared = [removal for removal in plan.removals if removal.reason == Reason.HELD_BY_ANOTHER]
+
         claims = {}
-        for each, barred in zip(
-            shared, await gathered(self._unpermitted_claims(plan.owner, each) for each in shared), strict=True
-        ):
+        unpermitted = await gathered(self._unpermitted_claims(plan.owner, removal) for removal in shared)
+        for removal, barred in zip(shared, unpermitted, strict=True):
             if barred:
-                claims[each.key], deleted[each.key] = barred, each
-        for other in await self._candidates({key.namespace for key in deleted}) if deleted else ():
+                claims[removal.key] = barred
+                deleted[removal.key] = removal
+        if not deleted:
+            return claims
+
+        for other in await self._candidates({key.namespace for key in deleted}):
             for key, claim in (await self._claims_of(other, plan.owner, deleted)).items():
                 claims.setdefault(key, []).append(claim)
         return claims
@@ -86,7 +87,8 @@ class Peers:
     async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
         """The other parents of a shared object, if none of them could create it."""
         barred = []
-        for other in (self._plan_ctx.parent_of(hold.parent) for hold in decision.item.held):
+        for hold in decision.item.held:
+            other = self._plan_ctx.parent_of(hold.parent)
             if other is None or await self._may_create(other, owner, decision):
                 return []
             barred.append(Claim(other.uid, str(other), tenant=True, permitted=False))
@@ -94,55 +96,78 @@ class Peers:
 
     async def _candidates(self, namespaces: set[str]) -> list[Parent]:
         """The parents that may have targets in these namespaces. The cache is compared with a list, because a watch may lag."""
-        plan_ctx, reader, world = self._plan_ctx, self._plan_ctx.reader, self._plan_ctx.tenancy
-        found: dict[str, Parent] = {}
-        homes = [
-            home for tenant in {world.owner[one] for one in namespaces if one in world.owner} for home in world.members(tenant)
-        ]
-        for kind, places in ((GLOBAL_RESOURCE, [""]), (TENANT_RESOURCE, sorted(homes) if len(homes) <= FEW_HOMES else [""])):
-            try:
-                resource = await reader.resource(kind.api_version, kind.kind)
-            except Blocked as problem:
-                if problem.reason == Reason.KIND_UNKNOWN and self._parent.deleting:
-                    continue  # the CRDs are being deleted, and this one had no objects left
-                raise
-            listings = await gathered(reader.list(resource, place, metadata=True) for place in places)
-            for listed in (Parent(kind, item) for listing in listings for item in listing.items):
-                known = plan_ctx.parent_of(listed.uid)
-                outdated = known is None or known.generation < listed.generation
-                if outdated and (live := await reader.get(resource, listed.namespace, listed.name)):
-                    found[listed.uid] = Parent(kind, live)
-        found = {one.uid: plan_ctx.parent_of(one.uid) or one for one in plan_ctx.reaching(namespaces)} | found
-        return sorted((one for one in found.values() if one.uid != self._parent.uid and _may_take_over(one)), key=str)
+        plan_ctx = self._plan_ctx
+        world = plan_ctx.tenancy
+        tenants = {world.owner[name] for name in namespaces if name in world.owner}
+        homes = list(chain.from_iterable(map(world.members, tenants)))
+        places = sorted(homes) if len(homes) <= FEW_HOMES else [""]
+
+        newer = await self._newer_than_cache(GLOBAL_RESOURCE, [""])
+        newer |= await self._newer_than_cache(TENANT_RESOURCE, places)
+        cached = {other.uid: plan_ctx.parent_of(other.uid) or other for other in plan_ctx.reaching(namespaces)}
+
+        others = (other for other in (cached | newer).values() if other.uid != self._parent.uid)
+        return sorted(filter(_may_take_over, others), key=str)
+
+    async def _newer_than_cache(self, kind: Kind, namespaces: list[str]) -> dict[str, Parent]:
+        """The parents whose current generation is not cached yet, by UID."""
+        reader = self._plan_ctx.reader
+        try:
+            resource = await reader.resource(kind.api_version, kind.kind)
+        except Blocked as problem:
+            if problem.reason == Reason.KIND_UNKNOWN and self._parent.deleting:
+                return {}  # the CRDs are being deleted, and this one had no objects left
+            raise
+
+        found = {}
+        listings = await gathered(reader.list(resource, namespace, metadata=True) for namespace in namespaces)
+        for item in chain.from_iterable(listing.items for listing in listings):
+            listed = Parent(kind, item)
+            known = self._plan_ctx.parent_of(listed.uid)
+            outdated = known is None or known.generation < listed.generation
+            if outdated and (live := await reader.get(resource, listed.namespace, listed.name)):
+                found[listed.uid] = Parent(kind, live)
+        return found
 
     async def _claims_of(self, other: Parent, owner: Owner, deleted: Mapping[Key, Decision]) -> dict[Key, Claim]:
         found, named = await self._sample(other, deleted.keys())
-        kin, world = other.kind.kin == self._parent.kind.kin, self._plan_ctx.tenancy
-        conditions = sorted({one.policy.condition for one in found.desired.values() if one.policy.condition})
-        verdicts = (
-            await self._plan_ctx.renderer.conditions([(text, None) for text in conditions], self._now) if conditions else []
-        )
-        idle = {text for text, verdict in zip(conditions, verdicts, strict=True) if verdict is False}  # they create nothing
-        keys = [
-            key
-            for key, one in found.desired.items()
-            if one.policy.condition not in idle and _can_join(one, deleted[key], kin=kin)
-        ]
-        keys += [key for key, problem in found.unknown.items() if (kin and key in named) or isinstance(problem, Unavailable)]
-        self.sources.update(found.sources if keys else ())
-        hidden = (
-            other.namespace
-            and self._parent.namespace
-            and world.owner.get(other.namespace) != world.owner.get(self._parent.namespace)
-        )
-        claim = partial(
-            Claim, other.uid, f"a {other.kind.kind} of another tenant" if hidden else str(other), other.kind.namespaced
-        )
-        permitted = await gathered(self._may_create(other, owner, deleted[key]) for key in keys)
-        return {
-            key: claim(key in found.desired, key in found.desired or key in named, may)
-            for key, may in zip(keys, permitted, strict=True)
-        }
+        kin = other.kind.kin == self._parent.kind.kin
+        title = self._title_of(other)
+        idle = await self._idle_conditions(found)
+
+        keys = []
+        for key, desired in found.desired.items():
+            if desired.policy.condition not in idle and _can_join(desired, deleted[key], kin=kin):
+                keys.append(key)
+        for key, problem in found.unknown.items():
+            named_by_kin = kin and key in named
+            if named_by_kin or isinstance(problem, Unavailable):
+                keys.append(key)
+        if keys:
+            self.sources.update(found.sources)
+
+        claims = {}
+        permissions = await gathered(self._may_create(other, owner, deleted[key]) for key in keys)
+        for key, permitted in zip(keys, permissions, strict=True):
+            rendered = key in found.desired
+            claims[key] = Claim(other.uid, title, other.kind.namespaced, rendered, rendered or key in named, permitted)
+        return claims
+
+    async def _idle_conditions(self, found: Sample) -> set[str]:
+        """The conditions that are false for an absent object, and therefore create nothing."""
+        conditions = sorted({desired.policy.condition for desired in found.desired.values() if desired.policy.condition})
+        if not conditions:
+            return set()
+        verdicts = await self._plan_ctx.renderer.conditions([(text, None) for text in conditions], self._now)
+        return {text for text, verdict in zip(conditions, verdicts, strict=True) if verdict is False}
+
+    def _title_of(self, other: Parent) -> str:
+        """The name of another parent in this parent's status. It hides the parents of other tenants."""
+        owners = self._plan_ctx.tenancy.owner
+        both_namespaced = other.namespace and self._parent.namespace
+        if both_namespaced and owners.get(other.namespace) != owners.get(self._parent.namespace):
+            return f"a {other.kind.kind} of another tenant"
+        return str(other)
 
     async def _sample(self, other: Parent, keys: Set[Key]) -> tuple[Sample, set[Key]]:
         """Render these targets for another parent. Also returns the targets that its spec names."""
@@ -150,15 +175,24 @@ class Peers:
             intent = other.intent()
         except Invalid:
             return Sample(), set()  # it renders nothing, and its own status reports the error
+
         # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names.
         least = Mention.PATTERN if _ready(other) == "True" else Mention.POSSIBLE
-        groups, asked, named = [], set[Key](), set[Key]()
+        groups = []
+        asked = set[Key]()
+        named = set[Key]()
         for group in intent.groups:
             mentions = Mentions(group)
-            found = {key: how async for key in paced(keys) if (how := mentions(key)) and (how >= least or unit_for(intent, key))}
-            groups += [group] if found else []
+            found = {}
+            async for key in paced(keys):
+                how = mentions(key)
+                if how and (how >= least or unit_for(intent, key)):
+                    found[key] = how
+            if found:
+                groups.append(group)
             asked.update(found)
             named.update(key for key, how in found.items() if how >= Mention.PATTERN)
+
         loop = asyncio.get_running_loop()
         started = loop.time()
         try:
@@ -167,19 +201,23 @@ class Peers:
         except TimeoutError:
             return Sample(unknown=dict.fromkeys(asked, Unavailable(f"{other} takes too long to render"))), named
         finally:
-            self._seconds -= loop.time() - started if other.kind.namespaced else 0.0
+            if other.kind.namespaced:
+                self._seconds -= loop.time() - started
 
     async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool:
         """Whether a TenantResource could create the object as it is now, by a server-side dry run. Raises Unavailable."""
-        plan_ctx, key = self._plan_ctx, decision.key
+        plan_ctx = self._plan_ctx
+        key = decision.key
         if other.kind is not TENANT_RESOURCE or plan_ctx.check_create is None:
             return True
+
         resource = await current_resource(plan_ctx.reader, resource_of(decision.source))
         ref = replace(decision.source.ref, version=resource.version)
         try:
             live = await plan_ctx.reader.get(resource, key.namespace, key.name, actor=actor_for(owner))
         except Blocked:
             live = None  # only the verb create can be checked then
+
         try:
             actor = Actor(account(other.intent(), other.namespace, plan_ctx.accounts), other.uid)
             await plan_ctx.check_create(resource, normalise(live or identity_only(ref, "", "")), actor=actor, sensitive=True)
@@ -188,6 +226,26 @@ class Peers:
         except Blocked:
             return False
         return True
+
+
+def _targets_to_compare(items: list[Item]) -> dict[str, dict[Key, Desired]]:
+    """The shared targets that have changed or are in conflict, by the UID of each other parent."""
+    shared: dict[str, dict[Key, Desired]] = {}
+    for item in items:
+        desired = item.desired
+        record = item.record
+        if not (item.held and desired and record):
+            continue
+        if item.condition is not True or desired.policy.force:
+            continue
+        if record.payload != desired.digest or record.reason == Reason.FIELD_TAKEN:
+            for hold in item.held:
+                shared.setdefault(hold.parent, {})[item.key] = desired
+    return shared
+
+
+def _is_comparable(other: Parent) -> bool:
+    return not (other.traits.temporary or other.cordoned or other.deleting)
 
 
 def _ready(parent: Parent) -> str:

@@ -15,10 +15,12 @@ async def read_predecessor(reader: ClusterReader, parent: Parent) -> Predecessor
     kind = parent.kind
     if kind.kin != KIN or SUCCEEDS not in parent.annotations:
         return None
+
     prefix = manager_prefix(parent.namespace, parent.name)
     if parent.annotations[SUCCEEDS] != prefix:
         fault = f"the annotation {SUCCEEDS} does not name Capsule's {kind.kind} of the same name ({prefix})"
         raise Invalid(Reason.INVALID, f"{parent}: {fault}: remove it, and run `copyhold import capsule --hand-over`")
+
     resource = Resource(capsule.GROUP, capsule.VERSION, kind.kind, kind.plural, kind.namespaced)
     try:
         found = await reader.get(resource, parent.namespace, parent.name)

@@ -1,6 +1,7 @@
 """Rebuilds a lost inventory from the labels and managedFields of live objects."""
 
 from collections.abc import Iterable
+from itertools import chain
 
 from apis.intent import Deletion, Policy
 from apis.kind import Parent
@@ -19,16 +20,21 @@ async def recover(
 
     The policy is unknown until the next apply. Until then, pruning deletes a created target and releases an adopted one.
     """
+    selectors = [f"{PARENT_PREFIX}{parent.uid}"]
+    if parent.traits.finalizes_targets:
+        selectors.append(f"{INSTANCE_UID}={parent.uid}")
+    if kinds is None:
+        kinds = await cluster.served()
+
     records: dict[Key, Record] = {}
-    selectors = [f"{PARENT_PREFIX}{parent.uid}", *([f"{INSTANCE_UID}={parent.uid}"] if parent.traits.finalizes_targets else [])]
-    for resource in await cluster.served() if kinds is None else kinds:
+    for resource in kinds:
         if not {"list", "patch", "delete"} <= resource.verbs:
             continue
         try:
             listings = [await cluster.list(resource, namespace, labels=selector, metadata=True) for selector in selectors]
         except (Forbidden, Gone):
             continue
-        for manifest in (item for listing in listings for item in listing.items):
+        for manifest in chain.from_iterable(listing.items for listing in listings):
             record = _recover_record(manifest, resource, parent)
             if record is not None:
                 records[record.key] = record
@@ -40,6 +46,7 @@ def _recover_record(manifest: Manifest, resource: Resource, parent: Parent) -> R
     mine = live.held_by(parent.manager)
     if mine is None and not _is_from_template_operator(manifest, parent):
         return None
+
     protected = PROTECTED in (manifest["metadata"].get("labels") or {})
     ref = Ref.of(manifest)
     return Record(

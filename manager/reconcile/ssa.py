@@ -1,6 +1,6 @@
 """Sends one server-side apply, including the reads, patches and second attempts that a target may require."""
 
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Container, Iterable
 from dataclasses import replace
 from functools import lru_cache
 
@@ -65,17 +65,16 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
     """Execute a Create, Adopt or Apply. Returns the decision as it was executed. Raises the problems of the requests."""
     decision = await reclaim(cluster, owner, decision) or decision
     if decision.ends_claims and decision.reason == Reason.CHANGED:  # the old tool may have applied the same values again
-        found = _require_same_object(
-            decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner))
-        )
-        check_unchanged(decision, found)
+        found = await _read_unchanged_metadata(cluster, owner, decision)
         decision = await end_claims(cluster, owner, decision, found) or decision
+
     for _ in range(OBSTACLES):
         try:
             return await _attempt(cluster, owner, decision)
         except Conflict as problem:
-            wiped = lacks_owner(decision, problem)
-            again = await reclaim(cluster, owner, replace(decision, former=decision.former or owner.parent)) if wiped else None
+            if not lacks_owner(decision, problem):
+                raise
+            again = await reclaim(cluster, owner, replace(decision, former=decision.former or owner.parent))
             if again is None:
                 raise
         except Rejected as problem:
@@ -107,34 +106,57 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     live = decision.item.live
     if live is None or not (decision.former or live.unguarded):
         return None
-    found = _require_same_object(decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner)))
-    check_unchanged(decision, found)
+
+    found = await _read_unchanged_metadata(cluster, owner, decision)
     if decision.former and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
+
     others = (key for key in unguarded(found["metadata"]) if not key.endswith(owner.parent))  # the apply sets its own key
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
     if decision.former:
-        operations += without_former_controller(decision, found) + replacing(found, reclaimed_entries(decision, owner, found))
+        operations += without_former_controller(decision, found)
+        operations += replacing(found, reclaimed_entries(decision, owner, found))
     return await patch(cluster, owner, decision, pinned(found, operations))
+
+
+async def _read_unchanged_metadata(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
+    """The metadata of the target. Raises Stale if the target has changed since planning."""
+    found = await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner))
+    found = _require_same_object(decision, found)
+    check_unchanged(decision, found)
+    return found
 
 
 async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live: Live) -> Manifest:
     """Send an empty apply to an object without managedFields. The API server then lists all fields in one entry."""
-    resource, key = resource_for(decision), decision.key
+    resource = resource_for(decision)
+    key = decision.key
     body = identity_only(Ref(key.group, resource.version, key.kind, key.namespace, key.name), live.uid, live.version)
-    manager, actor, proof = field_manager(owner.manager), actor_for(owner), proof_for(owner)
-    return (
-        await cluster.apply(resource, key.namespace, key.name, orjson.dumps(body), manager=manager, actor=actor, proof=proof)
-    ).object
+    applied = await cluster.apply(
+        resource,
+        key.namespace,
+        key.name,
+        orjson.dumps(body),
+        manager=field_manager(owner.manager),
+        actor=actor_for(owner),
+        proof=proof_for(owner),
+    )
+    return applied.object
 
 
 async def _resolve_rejection(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision | None:
     """Take ownership of the live fields that the server rejected, or delete the object. Returns the next decision, if any."""
     if fields := leftovers(decision, problem):
-        return await patch(cluster, owner, decision, claim(decision, owner, await read(cluster, owner, decision), fields))
-    live, key, resource, actor = decision.item.live, decision.key, resource_for(decision), actor_for(owner)
+        found = await read(cluster, owner, decision)
+        return await patch(cluster, owner, decision, claim(decision, owner, found, fields))
+
+    live = decision.item.live
+    key = decision.key
+    resource = resource_for(decision)
+    actor = actor_for(owner)
     if live is None or not recreates(decision, owner, problem):
         return None
+
     create = await check_recreate(cluster, owner, decision, problem)
     if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
         raise Stale(f"{key} is being deleted, and is created again after that")
@@ -147,6 +169,7 @@ async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, pro
     assert desired is not None  # noqa: S101 - only desired targets are applied
     create = Decision(replace(decision.item, live=None), Verb.CREATE, Reason.CHANGED, created=True)
     body = payload(desired, owner.parent, owner.account, created=True, title=owner.title)
+
     live = await try_read(cluster, owner, decision, required=False)
     try:
         await cluster.check_create(resource_for(decision), body, actor=actor_for(owner), sensitive=desired.write_options.secret)
@@ -163,9 +186,8 @@ async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     Any change raises Stale if it may be that of a restore.
     """
     key = decision.key
-    found = _require_same_object(
-        decision, await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
-    )
+    found = await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
+    found = _require_same_object(decision, found)
     if decision.may_be_restored:
         check_unchanged(decision, found)
     return found
@@ -197,7 +219,9 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
     """Send a JSON patch, and return the decision for the patched object. Without operations, return None."""
     if not operations:
         return None
-    key, actor, proof = decision.key, actor_for(owner), proof_for(owner)
+    key = decision.key
+    actor = actor_for(owner)
+    proof = proof_for(owner)
     patched = await cluster.json_patch(resource_for(decision), key.namespace, key.name, operations, actor=actor, proof=proof)
     return replace(decision, item=replace(decision.item, live=observe(patched)))
 
@@ -208,10 +232,12 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
     required = looks(decision)
-    if (required or may_release_maps(decision)) and (found := await try_read(cluster, owner, decision, required=required)):
+    reads = required or may_release_maps(decision)
+    if reads and (found := await try_read(cluster, owner, decision, required=required)):
         return prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     if records_added_fields(decision, owner) and (found := await try_read(cluster, owner, decision, required=False)):
         return prepare_recorded(decision, owner, found)
+
     desired = decision.item.desired
     if decision.item.live is None and desired is not None and desired.policy.merge_lists:
         return prepare_create(decision, owner, await stored_entries(cluster, owner, decision, {}))
@@ -224,14 +250,19 @@ async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, fou
     assert desired is not None  # noqa: S101 - only desired targets are applied
     wanted = lists_in(desired.manifest, desired.policy.merge_lists)
     live = lists_in(found, wanted)
-    if all(entry in live.get(path, ()) for path, entries in wanted.items() for entry in entries):
+    if all(_contains_all(live.get(path, ()), entries) for path, entries in wanted.items()):
         return {}
+
     try:
         tried = await _apply(cluster, owner, decision, to_apply(decision, owner, pinned=False), force=True, dry_run=True)
     except Rejected:
         return {}  # the object may be valid only with the other entries; if it is not, the apply reports that
     # A mutating webhook may have added entries, which are not the parent's.
     return {path: entries for path, entries in lists_in(tried.object, wanted).items() if len(entries) == len(wanted[path])}
+
+
+def _contains_all(live: Container[object], entries: Iterable[object]) -> bool:
+    return all(entry in live for entry in entries)
 
 
 async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
@@ -286,12 +317,15 @@ def _apply(
 
 async def let_loose(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
     """Remove Copyhold's finalizer from a terminating target. Returns whether the target is now deleted."""
-    resource, key, actor = resource_for(decision), decision.key, actor_for(owner)
+    resource = resource_for(decision)
+    key = decision.key
+    actor = actor_for(owner)
     found = await read_metadata(cluster, resource, key, actor)
     if found is None or decision.item.live is None or found["metadata"]["uid"] != decision.item.live.uid:
         return True
     if "deletionTimestamp" not in found["metadata"]:
         raise Stale(f"{key} is no longer being deleted")
+
     operations = without_finalizer(found, owner.finalizer)
     if operations:
         found = await cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)

@@ -14,7 +14,9 @@ async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now
     """The item, with any handover to or from another parent of its object."""
     if not parent.traits.temporary:
         return await _with_offer(plan_ctx, parent, item)
-    return _with_continuation(plan_ctx, parent, item) if item.desired else await with_successor(plan_ctx, parent, item, now)
+    if item.desired:
+        return _with_continuation(plan_ctx, parent, item)
+    return await with_successor(plan_ctx, parent, item, now)
 
 
 async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
@@ -22,12 +24,19 @@ async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item
 
     A condition such as `object == null` keeps this parent from sharing the object, until the other parent wants to delete it.
     """
-    for hold in item.held if item.kin and item.condition is False else ():
+    if not item.kin or item.condition is not False:
+        return item
+
+    for hold in item.held:
         other = plan_ctx.parent_of(hold.parent)
-        if other is not None and plan_ctx.records_of is not None and parent.uid in other.status.get("heirs", ()):
-            record = (await plan_ctx.records_of(other)).get(item.key)
-            if record is not None and record.change is not None and parent.uid in record.change.heirs:
-                return replace(item, offered_by=hold.manager)
+        if other is None or plan_ctx.records_of is None:
+            continue
+        if parent.uid not in other.status.get("heirs", ()):
+            continue
+        record = (await plan_ctx.records_of(other)).get(item.key)
+        offered = record is not None and record.change is not None and parent.uid in record.change.heirs
+        if offered:
+            return replace(item, offered_by=hold.manager)
     return item
 
 
@@ -49,6 +58,7 @@ async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now:
     """
     for hold in item.held:
         other = plan_ctx.parent_of(hold.parent)
-        if other is not None and succeeds(other, permit, now) and await plan_ctx.created_by(hold.parent, item.key):
+        continues = other is not None and succeeds(other, permit, now)
+        if continues and await plan_ctx.created_by(hold.parent, item.key):
             return replace(item, successor=True)
     return item
