@@ -5,6 +5,7 @@ Unhealthy halts a rollout at once. A state that is usual while an object starts,
 
 import re
 from collections.abc import Iterator, Mapping
+from itertools import chain
 from typing import Any, NamedTuple
 
 from apis.meta import Manifest
@@ -20,7 +21,9 @@ class Signal(NamedTuple):
     detail: str = ""
 
 
-OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY
+OK = Reason.SUCCEEDED
+WAIT = Reason.PROGRESSING
+BAD = Reason.UNHEALTHY
 UNOBSERVED = "its controller has not seen the current generation yet"
 
 MUST_BE_TRUE = frozenset(
@@ -79,26 +82,45 @@ _NUMBER = re.compile(r"[0-9]{1,18}")
 
 def read_status(live: Manifest) -> Signal | None:
     """The worst signal of an object, or None if its status follows no convention."""
-    status, metadata = _mapping(live, "status"), _mapping(live, "metadata")
-    lists = {"": _latest(status)} | {
-        f"status.{name}[{at}]: ": _latest(part) for name in PARTS for at, part in enumerate(_entries(status, name))
-    }
+    status = _mapping(live, "status")
+    metadata = _mapping(live, "metadata")
     generation = metadata.get("generation")
-    stamped = any(_age(one, generation) == 0 for conditions in lists.values() for one in conditions.values())
+    lists = _condition_lists(status)
+    all_conditions = chain.from_iterable(map(dict.values, lists.values()))
+    stamped = any(_age(condition, generation) == 0 for condition in all_conditions)
     observed = stamped or _age(status, generation) == 0
+
     signals = []
     for place, conditions in lists.items():
-        for one, signal in _condition_signals(conditions, live):
-            if not _age(one, generation) or (not place and one["type"] == "Ready"):
+        for condition, signal in _condition_signals(conditions, live):
+            is_main_ready = not place and condition["type"] == "Ready"
+            if is_main_ready or not _age(condition, generation):
                 signals.append(signal._replace(cause=place + signal.cause))
             elif not stamped:  # otherwise the controller has seen this generation, and has not updated the condition
                 settled = signal.reason == OK and (observed or "Ready" in conditions)
                 signals.append(signal if settled else Signal(WAIT, UNOBSERVED))
     signals += _field_signals(status, ready=_is_true(lists[""], "Ready"))
+
     worst = min(signals, key=lambda signal: (BAD, WAIT, OK).index(signal.reason), default=None)
-    if worst and worst.reason == BAD and not observed and "" < (times := _last_writes(metadata))[0] < times[1]:
+    if worst is None or worst.reason != BAD:
+        return worst
+    if not observed and _status_predates_apply(metadata):
         return worst._replace(reason=WAIT)
     return worst
+
+
+def _condition_lists(status: Manifest) -> dict[str, dict[str, Manifest]]:
+    """The conditions of the object and of its `PARTS`, by the prefix for their messages."""
+    lists = {"": _latest(status)}
+    for name in PARTS:
+        for index, part in enumerate(_entries(status, name)):
+            lists[f"status.{name}[{index}]: "] = _latest(part)
+    return lists
+
+
+def _status_predates_apply(metadata: Manifest) -> bool:
+    written, applied = _last_writes(metadata)
+    return "" < written < applied
 
 
 def is_behind(observed: object, generation: object) -> bool:
@@ -111,55 +133,72 @@ def _age(source: Manifest, generation: object) -> int | None:
     observed = source.get("observedGeneration")
     if isinstance(observed, str) and _NUMBER.fullmatch(observed):
         observed = int(observed)
-    return (
-        generation - observed
-        if isinstance(observed, int) and isinstance(generation, int) and 0 < observed <= generation
-        else None
-    )
+    if not isinstance(observed, int) or not isinstance(generation, int):
+        return None
+    return generation - observed if 0 < observed <= generation else None
 
 
 def _latest(source: Manifest) -> dict[str, Manifest]:
     """The last condition of each type, with Ready first. A True condition of a `READINESS` type is stored as Ready."""
     ordered = sorted(_entries(source, "conditions"), key=_time)
-    last = {_text(one, "type"): one for one in ordered}
+    last = {_text(condition, "type"): condition for condition in ordered}
     found: dict[str, Manifest] = {}
-    for one in ordered:
-        if last[type_ := _text(one, "type")] is one:
-            found["Ready" if type_ in READINESS and _truth(one) == "True" else type_] = one
+    for condition in ordered:
+        type_ = _text(condition, "type")
+        if last[type_] is condition:
+            shows_readiness = type_ in READINESS and _truth(condition) == "True"
+            found["Ready" if shows_readiness else type_] = condition
     return dict(sorted(found.items(), key=lambda pair: pair[0] != "Ready"))
 
 
 def _condition_signals(conditions: Mapping[str, Manifest], live: Manifest) -> Iterator[tuple[Manifest, Signal]]:
-    for one in conditions.values():
-        if (reason := _meaning(one, conditions, live)) is not None:
-            truth = _truth(one) if _truth(one) in ("True", "False", "Unknown") else "not True"
-            yield one, Signal(reason, _text(one, "reason") or f"{one['type']} is {truth}", _message(one))
+    for condition in conditions.values():
+        if (reason := _meaning(condition, conditions, live)) is not None:
+            truth = _truth(condition) if _truth(condition) in ("True", "False", "Unknown") else "not True"
+            yield condition, Signal(reason, _text(condition, "reason") or f"{condition['type']} is {truth}", _message(condition))
 
 
-def _meaning(one: Manifest, conditions: Mapping[str, Manifest], live: Manifest) -> Reason | None:
+def _meaning(condition: Manifest, conditions: Mapping[str, Manifest], live: Manifest) -> Reason | None:
     """The health that a condition shows, given the others in its list. None if it shows nothing."""
-    type_, truth, reason = _text(one, "type"), _truth(one), _text(one, "reason")
+    type_ = _text(condition, "type")
+    truth = _truth(condition)
+    reason = _text(condition, "reason")
     ready = _is_true(conditions, "Ready")
+
     if (type_, reason) in FAILURES:
         return BAD
     if type_ in MUST_BE_FALSE:
-        overcome = ready and "" < _time(one) < _time(conditions["Ready"])
+        overcome = ready and "" < _time(condition) < _time(conditions["Ready"])
         return {"True": None if overcome else MUST_BE_FALSE[type_], "False": OK}.get(truth)
+
     if type_ in MUST_BE_TRUE:
         if truth == "True" or (type_ == "Available" and _is_scaled_to_zero(conditions, live)):
             return OK
         paused = type_ != "Ready" and reason.endswith("Paused")
         delegates = type_ == "Valid" and _mapping(live, "spec").get("includes")  # another team may create those objects later
-        return None if not truth or (ready and truth != "False") or paused or delegates else WAIT
-    if "Ready" in conditions or _is_true(conditions, "Available") or _NEGATED.search(type_):
+        undecided = not truth or (ready and truth != "False")
+        excused = paused or delegates
+        return None if undecided or excused else WAIT
+
+    overruled = "Ready" in conditions or _is_true(conditions, "Available")
+    return None if overruled else _meaning_of_aspect(type_, truth)
+
+
+def _meaning_of_aspect(type_: str, truth: str) -> Reason | None:
+    """The health that a condition shows by the ending of its type."""
+    if _NEGATED.search(type_):
         return None
-    meanings = {"True": OK, "False": WAIT} if type_.endswith(GOOD_ENDINGS) else {"True": WAIT, "False": OK}
-    return meanings.get(truth) if type_.endswith(GOOD_ENDINGS + BAD_ENDINGS) else None
+    if type_.endswith(GOOD_ENDINGS):
+        return {"True": OK, "False": WAIT}.get(truth)
+    if type_.endswith(BAD_ENDINGS):
+        return {"True": WAIT, "False": OK}.get(truth)
+    return None
 
 
 def _is_scaled_to_zero(conditions: Mapping[str, Manifest], live: Manifest) -> bool:
     """Whether a workload is scaled to zero. An idle one may keep `spec.replicas`, with no replicas after a finished rollout."""
-    status, finished = _mapping(live, "status"), _text(conditions.get("Progressing", {}), "reason").endswith("Available")
+    status = _mapping(live, "status")
+    finished = _text(conditions.get("Progressing", {}), "reason").endswith("Available")
     idle = finished and status.get("replicas") == status.get("unavailableReplicas") == 0
     return idle or _mapping(live, "spec").get("replicas") == 0
 
@@ -174,7 +213,10 @@ def _field_signals(status: Manifest, *, ready: bool) -> Iterator[Signal]:
         reason = next((reason for reason, words in PHASES.items() if words.fullmatch(word)), None)
         if reason is not None and (not ready or word in DESPITE_READY):
             yield Signal(reason, f"status.{path} is {value}", _message(source))
-    for name in () if ready else FLAGS:
+
+    if ready:
+        return
+    for name in FLAGS:
         if isinstance(flag := status.get(name), bool):
             yield Signal(OK) if flag else Signal(WAIT, f"status.{name} is false", _message(status))
 
@@ -184,9 +226,10 @@ def may_be_outdated(live: Manifest, applied_version: str) -> bool:
 
     managedFields count whole seconds, so `applied_version`, the resourceVersion after that apply, decides within a second.
     """
-    status, metadata = _mapping(live, "status"), _mapping(live, "metadata")
+    status = _mapping(live, "status")
+    metadata = _mapping(live, "metadata")
     generation = metadata.get("generation")
-    if not generation or any(_age(one, generation) == 0 for one in (status, *_entries(status, "conditions"))):
+    if not generation or any(_age(source, generation) == 0 for source in (status, *_entries(status, "conditions"))):
         return False
     written, applied = _last_writes(metadata)
     return metadata.get("resourceVersion") == applied_version or written < applied
@@ -195,14 +238,14 @@ def may_be_outdated(live: Manifest, applied_version: str) -> bool:
 def _last_writes(metadata: Manifest) -> tuple[str, str]:
     """When the status was last written, and when Copyhold last applied the object. "" stands for never."""
     entries = _entries(metadata, "managedFields")
-    applied = [_text(one, "time") for one in entries if _text(one, "manager").startswith(MANAGER_PREFIX)]
-    written = [_text(one, "time") for one in entries if "f:status" in _mapping(one, "fieldsV1")]
+    applied = [_text(entry, "time") for entry in entries if _text(entry, "manager").startswith(MANAGER_PREFIX)]
+    written = [_text(entry, "time") for entry in entries if "f:status" in _mapping(entry, "fieldsV1")]
     return max(written, default=""), max(applied, default="")
 
 
 def _is_true(conditions: Mapping[str, Manifest], type_: str) -> bool:
-    one = conditions.get(type_, {})
-    return one.get("type") == type_ and _truth(one) == "True"
+    condition = conditions.get(type_, {})
+    return condition.get("type") == type_ and _truth(condition) == "True"
 
 
 def _truth(condition: Manifest) -> str:
@@ -228,4 +271,4 @@ def _mapping(source: Manifest, name: str) -> Manifest:
 
 def _entries(source: Manifest, name: str) -> list[Manifest]:
     found: Any = source.get(name)
-    return [one if isinstance(one, dict) else {} for one in found] if isinstance(found, list) else []
+    return [entry if isinstance(entry, dict) else {} for entry in found] if isinstance(found, list) else []

@@ -46,8 +46,8 @@ def _at(value: Any, path: str, default: Any = None) -> Any:
 
 def _condition(live: Manifest, type_: str) -> Manifest:
     """The latest condition of this type. Some controllers append a new one for each change."""
-    found = [one for one in _at(live, "status.conditions", []) if _at(one, "type") == type_]
-    return max(reversed(found), key=lambda one: _at(one, "lastTransitionTime", ""), default={})
+    found = [condition for condition in _at(live, "status.conditions", []) if _at(condition, "type") == type_]
+    return max(reversed(found), key=lambda condition: _at(condition, "lastTransitionTime", ""), default={})
 
 
 def _health_from(reason: Reason, source: Any, fallback: str) -> Health:
@@ -102,8 +102,9 @@ def _deadline(live: Manifest) -> Iterator[Health]:
     """Report ProgressDeadlineExceeded. After a revert, a Deployment briefly has the new generation with the old failure."""
     found = _condition(live, "Progressing")
     if found.get("reason") == "ProgressDeadlineExceeded":
-        applies = (one for one in _at(live, "metadata.managedFields", []) if one.get("manager", "").startswith(MANAGER_PREFIX))
-        applied = max((one.get("time", "") for one in applies), default="")
+        entries = _at(live, "metadata.managedFields", [])
+        applies = (entry for entry in entries if entry.get("manager", "").startswith(MANAGER_PREFIX))
+        applied = max((entry.get("time", "") for entry in applies), default="")
         outdated = _at(live, "metadata.creationTimestamp", "") <= _at(found, "lastUpdateTime", "") < applied
         yield _health_from(Reason.PROGRESSING if outdated else Reason.UNHEALTHY, found, "")
 
@@ -111,17 +112,21 @@ def _deadline(live: Manifest) -> Iterator[Health]:
 def _pod_failure(live: Manifest) -> Iterator[Health]:
     if _at(live, "status.phase") == "Failed":
         yield _health_from(Reason.UNHEALTHY, live["status"], "the Pod has failed")
+
     containers = chain(_at(live, "status.initContainerStatuses", []), _at(live, "status.containerStatuses", []))
-    waiting = [state for one in containers if (state := _at(one, "state.waiting", {}))]
-    yield from (_health_from(Reason.UNHEALTHY, one, "") for one in waiting if one.get("reason") == "CrashLoopBackOff")
-    yield from (_health_from(Reason.PROGRESSING, one, "a container is waiting") for one in waiting)
+    waiting = [state for container in containers if (state := _at(container, "state.waiting", {}))]
+    yield from (_health_from(Reason.UNHEALTHY, state, "") for state in waiting if state.get("reason") == "CrashLoopBackOff")
+    yield from (_health_from(Reason.PROGRESSING, state, "a container is waiting") for state in waiting)
 
 
 def _is_observed(live: Manifest) -> bool:
     """Some controllers state the observed generation only in their Ready condition, or as a string."""
     generation = _at(live, "metadata.generation", 0)
-    observed = _at(live, "status.observedGeneration", _at(_condition(live, "Ready"), "observedGeneration", generation))
-    return not generation or (observed == generation and not is_behind(_at(live, "status.observedGeneration"), generation))
+    in_condition = _at(_condition(live, "Ready"), "observedGeneration", generation)
+    observed = _at(live, "status.observedGeneration", in_condition)
+    if not generation:
+        return True
+    return observed == generation and not is_behind(_at(live, "status.observedGeneration"), generation)
 
 
 def _conventions(live: Manifest) -> Iterator[Health]:
@@ -234,13 +239,16 @@ def judge(key: Key, live: Manifest | None, ready: bool | Problem | None = None) 
     """The health of an object. `ready` is the result of `readyExpr`: until it is true, the rules only detect a failure."""
     if live is None:
         return Health(Reason.PROGRESSING, "it does not exist")
-    if (outdated := _first(CURRENT, live)) is not HEALTHY or ready is True:
+    outdated = _first(CURRENT, live)
+    if outdated is not HEALTHY or ready is True:
         return outdated
+
     health = _first(EVERY_KIND + _rules(key), live)
     if not health.judged and key.group in BUILT_IN_GROUPS:
         health = HEALTHY
     if ready is None or health.reason == Reason.UNHEALTHY:
         return health
+
     if isinstance(ready, Problem):
         return Health(ready.reason, f"policy.readyExpr: {ready}")
     return Health(Reason.PROGRESSING, "policy.readyExpr is false")
@@ -263,6 +271,7 @@ def with_health(record: Record, health: Health, *, secret: bool) -> Record:
     if health.reason == Reason.SUCCEEDED:
         note = record.message.removeprefix(UNJUDGED_NOTE) if health.judged else UNJUDGED_NOTE
         return replace(record, change=None, message=note) if record.change or note != record.message else record
+
     message = f"{health.cause}: {health.detail}" if health.detail and not secret else health.cause
     return replace(record, ok=False, reason=health.reason, message=cut(message, MESSAGE_LIMIT))
 

@@ -28,20 +28,32 @@ _NOT_HEALTHY = {Ending.FAILED: Reason.UNHEALTHY, Ending.UNKNOWN: Reason.PROGRESS
 def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], namespaces: Mapping[str, Manifest]) -> Decision:
     """The decision, or Skip CleanedUp for a Job that has run. `endings` returns the result that the watch has seen for a UID."""
     item = decision.item
-    desired, record, live = item.desired, item.record, item.live
-    if item.key[:2] != JOB or desired is None or record is None or not record.uid or not _expires(desired):
+    desired = item.desired
+    record = item.record
+    live = item.live
+    if item.key[:2] != JOB or desired is None or record is None:
         return decision
-    deleted = decision.verb == Verb.CREATE or (live is not None and live.terminating and live.uid == record.uid)
-    if not deleted or item.namespace_terminating or record.reason == Reason.TERMINATING:
+    if not record.uid or not _expires(desired):
         return decision
-    digest = digest_of([desired.manifest, text_at(namespaces.get(item.key.namespace, {}), "metadata", "uid")])
+
+    being_deleted = live is not None and live.terminating and live.uid == record.uid
+    if decision.verb != Verb.CREATE and not being_deleted:
+        return decision
+    if item.namespace_terminating or record.reason == Reason.TERMINATING:
+        return decision
+
+    namespace_uid = text_at(namespaces.get(item.key.namespace, {}), "metadata", "uid")
+    digest = digest_of([desired.manifest, namespace_uid])
     stored, _, earlier = record.fields.rpartition("/")
-    if (earlier != digest) if stored else (record.payload != desired.digest):
+    changed = earlier != digest if stored else record.payload != desired.digest
+    if changed:
         return replace(decision, reason=Reason.CHANGED) if decision.verb == Verb.CREATE else decision
+
     ending = _ending(desired, record, endings(record.uid), _STORED.get(stored, Ending.UNKNOWN))
     item = replace(item, record=replace(record, fields=f"{ending}/{digest}", payload=desired.digest))
     if ending is Ending.UNFINISHED:
         return replace(decision, item=item)
+
     reason = _NOT_HEALTHY.get(ending, Reason.CLEANED_UP) if desired.policy.wait else Reason.CLEANED_UP
     verb = Verb.REMOVE if decision.verb == Verb.REMOVE else Verb.SKIP  # Copyhold's finalizer must still be removed
     return Decision(item, verb, reason, f"{_MESSAGES[ending]}: {_AGAIN}", record.created)

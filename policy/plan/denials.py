@@ -59,10 +59,12 @@ def denial_in(problem: Problem) -> Denial | None:
     """The denial that a problem reports, or None. The API server has no structured form of it."""
     if not isinstance(problem, Forbidden) or problem.reason != Reason.FORBIDDEN:
         return None
+
     if found := _ESCALATION.fullmatch(problem.message):
         missing = cut(" ".join((found["missing"] or "").split()), _LISTED)
         text = ": ".join(filter(None, (found["denied"], missing, "grant it these permissions too")))
         return Denial(Identity(found["home"], found["name"]), found["subject"], text)
+
     if (found := _DENIAL.fullmatch(problem.message)) is None:
         return None
     verbs = found["verb"] if found["verb"] in ("get", "list") else "get, create, patch and delete"

@@ -11,26 +11,29 @@ from policy.tenancy import WITH_TENANTS, Tenancy, covers, is_outside, matches, s
 def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Callable[[Record], bool]:
     """A function that tests whether a target has certainly left the scope. Its record may predate a change of `spec.scope`."""
     scope = intent.scope
-    unknown = (
-        (scope.kind in WITH_TENANTS and world.unclear) or world.unknown or (scope.home and scope.home not in world.namespaces)
-    )
+    tenants_unclear = scope.kind in WITH_TENANTS and world.unclear
+    home_missing = scope.home and scope.home not in world.namespaces
+    unknown = tenants_unclear or world.unknown or home_missing
 
     @cache
     def is_served(name: str) -> bool:
-        return covers(intent, world, name, reserved=reserved) and any(
-            matches(one, world.namespaces[name]) for one in intent.groups
-        )
+        if not covers(intent, world, name, reserved=reserved):
+            return False
+        return any(matches(group, world.namespaces[name]) for group in intent.groups)
+
+    def is_selected(tenant: str) -> bool:
+        return tenant in world.tenants and selects_tenant(scope.tenants, world.tenants[tenant])
 
     def has_left(record: Record) -> bool:
         unit = record.unit
         if unknown or scope.kind == ScopeKind.NONE:
             return False
         if scope.kind == ScopeKind.TENANT:
-            return unit == record.tenant != "" and not (
-                unit in world.tenants and selects_tenant(scope.tenants, world.tenants[unit])
-            )
+            is_tenant = unit != "" and unit == record.tenant
+            return is_tenant and not is_selected(unit)
         if record.ref.namespace and intent.instance is None:
             return is_outside(intent, world, record.ref.namespace) or not is_served(record.ref.namespace)
-        return unit not in ("", SHARED) and (unit != record.tenant or unit in world.namespaces) and not is_served(unit)
+        is_namespace = unit not in ("", SHARED) and (unit != record.tenant or unit in world.namespaces)
+        return is_namespace and not is_served(unit)
 
     return has_left

@@ -20,23 +20,25 @@ def has_ended(policy: Policy, now: datetime) -> bool:
 
 def seconds_left(policies: Iterable[Policy], since: datetime, now: datetime) -> float | None:
     """Seconds until the first end after `since`. An end that has passed in the meantime gives 0."""
-    ends = (end for until in {each.until for each in policies} if until and (end := parse_time(until)) > since)
+    times = {policy.until for policy in policies if policy.until}
+    ends = (end for end in map(parse_time, times) if end > since)
     return min((max((end - now).total_seconds(), 0.0) for end in ends), default=None)
 
 
 def stated_keys(groups: Iterable[Group]) -> set[Key]:
     """The identities that the rendered targets state. A cluster-scoped target may state a namespace."""
     keys: set[Key] = set()
-    for manifest in (each for group in groups for each in group.rendered):
-        with suppress(Invalid):  # the planner reports it
-            keys.add(check_document(manifest, "").key)
+    for group in groups:
+        for manifest in group.rendered:
+            with suppress(Invalid):  # the planner reports it
+                keys.add(check_document(manifest, "").key)
     return keys
 
 
 def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datetime) -> dict[Key, Record]:
     """The records, each with the `until` of its group. A group that has not ended takes precedence."""
     result = dict(records)
-    for group in sorted(groups, key=lambda each: not has_ended(each.policy, now)):
+    for group in sorted(groups, key=lambda group: not has_ended(group.policy, now)):
         for stated in stated_keys([group]):
             if record := records.get(stated) or records.get(stated._replace(namespace="")):
                 result[record.key] = _with_until(record, group.policy, now)
@@ -46,4 +48,6 @@ def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datet
 def _with_until(record: Record, policy: Policy, now: datetime) -> Record:
     if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):  # the reconciler does not see this group
         record = record.orphaning()
-    return record if record.policy.until == policy.until else replace(record, policy=replace(record.policy, until=policy.until))
+    if record.policy.until == policy.until:
+        return record
+    return replace(record, policy=replace(record.policy, until=policy.until))

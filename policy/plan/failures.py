@@ -31,7 +31,11 @@ _DETAILS = tuple(
 )
 """The details that a summary drops if it is too long, in this order."""
 
-_STORED_CAUSES, _STORED_UNITS, _STORED_MESSAGE = 20, 1000, 1024  # together under 100 KB of the status
+# Together, these limits keep the failures under 100 KB of the status.
+_STORED_CAUSES = 20
+_STORED_UNITS = 1000
+_STORED_MESSAGE = 1024
+
 _COMMON = 10  # how many of the most frequent causes each message is compared with
 
 
@@ -59,15 +63,19 @@ def _cause(record: Record) -> str:
 def target_causes(records: Iterable[Record]) -> list[str]:
     """One text for each cause. Messages that differ only in the target's namespace have the same cause."""
     ordered = sorted(records, key=lambda record: record.key)
+    generals = _causes([(_cause(record), record.ref.namespace) for record in ordered], "namespace")
     causes: dict[str, list[Record]] = {}
-    for record, general in zip(
-        ordered, _causes([(_cause(each), each.ref.namespace) for each in ordered], "namespace"), strict=True
-    ):
+    for record, general in zip(ordered, generals, strict=True):
         causes.setdefault(general, []).append(record)
+
     texts = []
     for general, found in causes.items():
+        if len(found) == 1:
+            texts.append(line(found[0]))
+            continue
         cause = _common_message(general, map(_cause, found))
-        texts.append(f"{cause} (for {some([str(each.ref) for each in found])})" if len(found) > 1 else line(found[0]))
+        targets = some([str(record.ref) for record in found])
+        texts.append(f"{cause} (for {targets})")
     return texts
 
 
@@ -76,18 +84,21 @@ def unit_causes(failures: Iterable[tuple[str, str, str]], noun: str) -> list[str
     texts = []
     for group, message, units in _by_cause(failures, noun):
         where = f" for {counted(len(units), noun)} ({some(units)})" if units else ""
-        texts.append(f"failed to render{f' group {group}' if group else ''}{where}: {message}")
+        what = f" group {group}" if group else ""
+        texts.append(f"failed to render{what}{where}: {message}")
     return texts
 
 
 def render_failures(failures: Iterable[tuple[str, str, str]], noun: str) -> list[Manifest]:
     """`status.renderFailures`, for the arguments of `unit_causes`."""
-    causes, room = _by_cause(failures, noun), _STORED_UNITS
+    causes = _by_cause(failures, noun)
+    room = _STORED_UNITS
     entries: list[Manifest] = []
     for _, message, units in causes[:_STORED_CAUSES]:
         if room > 0:
             entries.append({"message": cut(message, _STORED_MESSAGE)} | ({"units": units[:room]} if units else {}))
         room -= len(units)
+
     if room < 0 or len(entries) < len(causes):
         entries.append({"message": f"more {noun}s or groups failed to render than the status can list"})
     return entries
@@ -115,10 +126,12 @@ def _causes(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:
     generals = [_generalize(message, name, noun) for message, name in messages]
     counts = Counter(generals)
     common = sorted(counts, key=lambda general: (-counts[general], general.count(mark)))[:_COMMON]
-    return [
-        next((each for each in common if each.replace(mark, name) == message), general)
-        for (message, name), general in zip(messages, generals, strict=True)
-    ]
+
+    causes = []
+    for (message, name), general in zip(messages, generals, strict=True):
+        fitting = (form for form in common if form.replace(mark, name) == message)
+        causes.append(next(fitting, general))
+    return causes
 
 
 def _generalize(message: str, name: str, noun: str) -> str:
@@ -145,5 +158,6 @@ def summary(message: str, title: str, name: str) -> str:
     width = max(SUMMARY - max(len(name) - _USUAL_NAME, 0), _SHORTEST_SUMMARY)
     text = " ".join(message.removeprefix(f"{title}: ").split())
     for detail in _DETAILS:
-        text = text if len(text) <= width else detail.sub("", text)
+        if len(text) > width:
+            text = detail.sub("", text)
     return cut(text, width)

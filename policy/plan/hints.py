@@ -58,16 +58,19 @@ def scope_hints(
     kind = intent.scope.kind
     if intent.family is not Family.NATIVE or kind == ScopeKind.NONE:
         return ScopeHints()
+
     unclear = (UNCLEAR,) if world.unclear and kind in WITH_TENANTS else ()
     unclear = (world.unknown,) if world.unknown else unclear
     if kind in WITH_TENANTS and not selection.tenants:
         return ScopeHints((*unclear, _no_tenant(intent, world) + _or_capsule(world)))
     if kind == ScopeKind.TENANT:
         return ScopeHints(unclear)
+
     scope = _Scope(intent, world, selection, reserved)
     if not selection.units and not scope.withheld and not intent.scope.home:
         empty = f"the selected Tenants have no namespaces ({_format_names(selection.tenants)}): {_assign(intent, world)}"
         return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
+
     groups = intent.groups
     return ScopeHints(
         (*unclear, *_merge_hints(scope.unmatched(group, likely) for group in groups)),
@@ -103,7 +106,10 @@ class _Scope:
     """The hints about each group of a parent whose units are namespaces."""
 
     def __init__(self, intent: Intent, world: Tenancy, selection: Selection, reserved: frozenset[str]) -> None:
-        self._intent, self._world, self._selection, self._reserved = intent, world, selection, reserved
+        self._intent = intent
+        self._world = world
+        self._selection = selection
+        self._reserved = reserved
         self.withheld = [name for name in world.reserved(reserved) if in_scope(intent, world, name)]
 
     def unmatched(self, group: Group, likely: Iterable[str]) -> Iterator[str]:
@@ -111,6 +117,7 @@ class _Scope:
         filters = _filters(group)
         if not filters:
             return
+
         units = self._selection.units
         first = (name for name in chain(exact_names(group), likely) if name in units)
         if not any(self._matching(group, names) for names in (self.withheld, first, units)):
@@ -124,7 +131,9 @@ class _Scope:
     def _matches_nothing(self, group: Group) -> str:
         if self._intent.scope.home:
             return f"matches no namespace of Tenant {self._selection.tenants[0]}: correct it"
-        found = sorted(name for name, each in self._world.namespaces.items() if not terminating(each) and matches(group, each))
+
+        namespaces = self._world.namespaces.items()
+        found = sorted(name for name, namespace in namespaces if not terminating(namespace) and matches(group, namespace))
         if free := [name for name in found if name not in self._world.owner]:
             remedy = _assign(self._intent, self._world)
             return f"matches namespaces without a Tenant ({_format_names(free)}), which are not served: {remedy}"
@@ -141,18 +150,22 @@ class _Scope:
 
     def expected(self, group: Group) -> frozenset[str]:
         """The reserved namespaces that need no hint. A group for all namespaces is not meant to include them."""
-        names, selector = group.namespace_names, group.namespace_selector
-        asks = (names is not None and names.include) or (selector is not None and not selector.matches({}))
+        names = group.namespace_names
+        selector = group.namespace_selector
+        asks_by_name = names is not None and names.include
+        asks = asks_by_name or (selector is not None and not selector.matches({}))
         return frozenset() if asks or self._intent.scope.kind == ScopeKind.NAMESPACE else BUILT_IN | self._reserved
 
     def left_out(self, group: Group, expected: frozenset[str] = frozenset()) -> Iterator[str]:
         """The reserved namespaces that the group matches and does not serve, except for the expected ones."""
-        units, world = self._selection.units, self._world
+        units = self._selection.units
+        world = self._world
         wanted = (name for name in self.withheld if name not in expected and matches(group, world.namespaces[name]))
         left = [name for name in wanted if name not in units or not serves(group, units[name], world)]
         if left and self._intent.scope.home:
             yield f"left out {_format_names(left)}: a TenantResource never serves reserved namespaces; use a GlobalTenantResource"
             return
+
         if system := [name for name in left if name not in self._reserved]:
             listing = group.namespace_names is not None and group.namespace_names.include
             others = "" if listing else ', beside "*" for the other namespaces'  # or their targets would be pruned
@@ -217,12 +230,16 @@ def copy_finding(place: str, namespace: str, *, copies: bool) -> Finding:
 def keys_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Finding:
     """The finding of the `keys` of these sources. Raises Blocked if a key of a required source is missing."""
     for source in sources:
-        if missing := [key for key in query.keys if not any(key in (source.get(name) or ()) for name in DATA_FIELDS)]:
+        if missing := [key for key in query.keys if not _has_key(source, key)]:
             gap = f"{Ref.of(source).key} has no key {_format_names(missing)}: add it to the source, or remove it from keys"
             if not query.optional:
                 raise Blocked(Reason.SOURCE_MISSING, f"{place}: {gap}")
             return Finding(place, gap, always=True)
     return Finding(place)
+
+
+def _has_key(source: Manifest, key: str) -> bool:
+    return any(key in (source.get(name) or ()) for name in DATA_FIELDS)
 
 
 def template_finding(place: str, *, rendered: bool) -> Finding:
@@ -232,7 +249,11 @@ def template_finding(place: str, *, rendered: bool) -> Finding:
 
 def warning_finding(place: str, warning: str, unit: Unit) -> Finding:
     """The finding of a template that renders, but probably not as its author intended."""
-    where = f"in namespace {unit.namespace}, " if unit.namespace else f"for Tenant {unit.tenant}, " if unit.tenant else ""
+    where = ""
+    if unit.namespace:
+        where = f"in namespace {unit.namespace}, "
+    elif unit.tenant:
+        where = f"for Tenant {unit.tenant}, "
     return Finding(place, where + warning, always=True)
 
 
@@ -241,11 +262,13 @@ def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
     by_place: dict[str, set[Finding]] = {}
     for finding in set(findings):
         by_place.setdefault(finding.place, set()).add(finding)
+
     hints = []
     for place, found in sorted(by_place.items()):
-        everywhere = all(each.gap for each in found)
-        if gaps := sorted(each.gap for each in found if each.always or everywhere):
-            hints.append(f"{place}: {gaps[0]}" + (f" (and {len(gaps) - 1} more like it)" if len(gaps) > 1 else ""))
+        everywhere = all(finding.gap for finding in found)
+        if gaps := sorted(finding.gap for finding in found if finding.always or everywhere):
+            more = f" (and {len(gaps) - 1} more like it)" if len(gaps) > 1 else ""
+            hints.append(f"{place}: {gaps[0]}{more}")
     return tuple(hints)
 
 

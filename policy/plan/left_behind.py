@@ -28,10 +28,14 @@ def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bo
     A target does not show its `policy.deletion`, so the note suggests deleting only if no target is to be orphaned.
     """
     head = f"{cause}, so Copyhold left {counted(len(keys), 'target')} behind."
-    if len(keys) == 1 and len((note := f"{head} To unlock, run: {release_command(keys[0])}").encode()) <= NOTE_BYTES:
-        return note
+    if len(keys) == 1:
+        note = f"{head} To unlock, run: {release_command(keys[0])}"
+        if len(note.encode()) <= NOTE_BYTES:
+            return note
+
     option = " With --delete, the command deletes the objects that the parent created." if deletable else ""
-    return f"{head}{option} To unlock, run: copyhold release {f'--parent {parent}' if parent else '--all'}"
+    selection = f"--parent {parent}" if parent else "--all"
+    return f"{head}{option} To unlock, run: copyhold release {selection}"
 
 
 class Cleanup(StrEnum):
@@ -45,17 +49,22 @@ class Cleanup(StrEnum):
 
 def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str], parent: str, *, delete: bool) -> Cleanup:
     """Decide about an object with the labels of `dead` and `living` parents. `parent` is the UID that the user named, if any."""
-    key, live = Ref.of(manifest).key, observe(manifest)
+    key = Ref.of(manifest).key
+    live = observe(manifest)
     if any(permit.uid in dead for permit in permit_marks(key, manifest["metadata"])):
         return Cleanup.PERMIT
+
     marks = {hold.parent: hold.mark for hold in live.holdings}
     origins = [origin for origin in live.origins if origin.names(key, origin.title, origin.user)]
     labelled = VELERO_LABEL in (manifest["metadata"].get("labels") or {})  # the target of an instance has no origin
-    unproven = {*(origin.parent for origin in origins), *(dead if labelled else ())} - marks.keys()
-    if any(uid != parent for uid in (dead if was_restored(manifest) else unproven)):
+    named = {origin.parent for origin in origins}
+    if labelled:
+        named.update(dead)
+    may_follow = dead if was_restored(manifest) else named - marks.keys()
+    if any(uid != parent for uid in may_follow):
         return Cleanup.RESTORED
+
     created = marks.get(parent) == "created" and all(origin.created for origin in origins if origin.parent == parent)
-    kept = (
-        living or belongs_to_cluster(key) or live.retention is not Retention.DELETE or any(one.orphans for one in live.holdings)
-    )
+    retained = live.retention is not Retention.DELETE or any(hold.orphans for hold in live.holdings)
+    kept = living or belongs_to_cluster(key) or retained
     return Cleanup.DELETE if delete and created and not kept else Cleanup.UNLOCK

@@ -65,13 +65,17 @@ def decide_leftover(
         return Decision(item, Verb.SKIP, Reason.TERMINATING)
     if not permit.title and item.key.group != RBAC:
         return Decision(item, Verb.CONFLICT, Reason.UNRESOLVED, UNKNOWN_POLICY)
+
     stays = item.successor or not permit.created or belongs_to_cluster(item.key, controller_namespace)
-    if stays and not permit.orphan and item.live.held_by(permit.manager) is not None:
+    releasable = stays and not permit.orphan and item.live.held_by(permit.manager) is not None
+    if releasable:
         return Decision(item, Verb.RELEASE, Reason.NOT_WANTED)
+
     if not all(has_ended(other, now) for other in deleted):  # Remove and Orphan would end the other permits too
         return Decision(item, Verb.SKIP, Reason.WAITING)
     if permit.orphan and not all(other.orphan for other in deleted):  # Orphan would remove the annotations of the others
         return Decision(item, Verb.SKIP, Reason.WAITING)
+
     if permit.orphan or item.successor:
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED)
     if permit.added:

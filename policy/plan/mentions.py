@@ -28,8 +28,10 @@ class Mentions:
         self._open = bool(group.template or group.instance)
         self._exact: set[tuple[str, str, str]] = set()
         self._patterns: set[tuple[str, str]] = set()
-        for one in (*group.targets, *group.rendered):
-            self._add(text_at(one, "kind"), text_at(one, "metadata", "name"), text_at(one, "metadata", "namespace"))
+        for manifest in (*group.targets, *group.rendered):
+            name = text_at(manifest, "metadata", "name")
+            namespace = text_at(manifest, "metadata", "namespace")
+            self._add(text_at(manifest, "kind"), name, namespace)
         for query in group.copies:
             self._add(query.kind, query.copy_name or query.name, "")
 
@@ -47,14 +49,17 @@ class Mentions:
             return Mention.EXACT
         if any(_fits(kind, key.kind) and _fits(name, key.name) for kind, name in self._patterns):
             return Mention.PATTERN
-        if key.kind in self._template and any(
-            key.name.startswith(text) if more else key.name == text for text, more in self._names
-        ):
+        if key.kind in self._template and self._template_names(key.name):
             return Mention.PATTERN
         return Mention.POSSIBLE if self._open else Mention.NONE
+
+    def _template_names(self, name: str) -> bool:
+        return any(name.startswith(text) if more else name == text for text, more in self._names)
 
 
 def _fits(template: str, text: str) -> bool:
     """Whether a string with expressions may render to this text. An empty string matches any text."""
     start, *rest = _EXPRESSIONS.split(template)
-    return text.startswith(start.strip()) and text.endswith(rest[-1].strip()) if rest else template in ("", text)
+    if not rest:
+        return template in ("", text)
+    return text.startswith(start.strip()) and text.endswith(rest[-1].strip())

@@ -14,7 +14,9 @@ UNMATCHED = f"{UNREADABLE}, or set policy.deletion in all groups: Orphan to keep
 def orphan_groups(parent: Parent) -> str:
     """A digest of the groups with `deletion: Orphan`, or "" if there are none. The rest of the spec may be invalid."""
     groups = at(parent.object, ("spec", "resources"))
-    found = [one for one in groups if text_at(one, "policy", "deletion") == Deletion.ORPHAN] if isinstance(groups, list) else []
+    if not isinstance(groups, list):
+        return ""
+    found = [group for group in groups if text_at(group, "policy", "deletion") == Deletion.ORPHAN]
     return digest_of(found) if found else ""
 
 
@@ -24,7 +26,14 @@ def guess(orphan: Mention, other: Mention | None, *, failed: bool, left: bool) -
     `orphan` is its mention in the groups with Orphan, and `other` in the other groups, if there are any. `failed` means that the
     groups with Orphan failed to render for its unit. `left` means that its unit has left the scope.
     """
-    needed = Mention.POSSIBLE if failed else Mention.PATTERN if left else Mention.EXACT
-    if orphan < needed or (other is Mention.EXACT and orphan < other):
+    if failed:
+        needed = Mention.POSSIBLE
+    elif left:
+        needed = Mention.PATTERN
+    else:
+        needed = Mention.EXACT
+
+    other_is_clearer = other is Mention.EXACT and orphan < other
+    if orphan < needed or other_is_clearer:
         return Deletion.REMOVE
     return Deletion.ORPHAN if other is None or orphan > max(other, Mention.POSSIBLE) else None

@@ -36,8 +36,12 @@ def claim(decision: Decision, owner: Owner, found: Manifest, fields: Collection[
         path = _keys(found, entry_of(found, owner.manager) or {}, steps(field))
         if not path or at(found, steps(field)) is None:
             return []
-        if others := {one.get("manager") for one in entries if below(one, path) is not None and not is_own(one, owner.manager)}:
-            if not desired.policy.force and not (decision.created and others == {UNKNOWN}):
+
+        owning = (entry for entry in entries if below(entry, path) is not None)
+        others = {entry.get("manager") for entry in owning if not is_own(entry, owner.manager)}
+        if others:
+            may_take = desired.policy.force or (decision.created and others == {UNKNOWN})
+            if not may_take:
                 return []
             entries = revoked(entries, path)
         entries = granted(entries, own_entry(owner.manager, desired.ref.api_version), field_set([path]))
@@ -54,7 +58,8 @@ def _keys(value: Any, owned: Manifest, path: tuple[str, ...]) -> list[str]:
         if key is None:
             return []
         keys.append(key)
-        value, owned = inner, owned.get(key, {})
+        value = inner
+        owned = owned.get(key, {})
     return keys
 
 
@@ -69,6 +74,7 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
     desired = decision.item.desired
     if not problem.immutable or desired is None:
         return problem
+
     stateless = is_stateless(decision.key)
     if may_recreate(decision, owner):
         remedy = ", or set policy.recreate: true to delete and create it"
@@ -81,7 +87,9 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
         remedy = remedy if owner.recreates else ""
     else:
         remedy = ", or delete the object, and Copyhold creates it again" if decision.created and stateless else ""
-    if decision.created and not stateless and not is_orphaning(decision):
+
+    loses_data = decision.created and not stateless and not is_orphaning(decision)
+    if loses_data:
         keep = ": to keep it, first apply deletion: Orphan without this change" if owner.recreates else ""
         remedy += f"; Copyhold then deletes the old object and any data in it{keep}"
     return Rejected(f"{problem}{remedy}", problem.fields, immutable=True)

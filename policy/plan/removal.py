@@ -24,7 +24,8 @@ from policy.plan.failures import some
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 
-SHORT_WAIT, LONG_WAIT = 30.0, 300.0
+SHORT_WAIT = 30.0
+LONG_WAIT = 300.0
 """Seconds for which another parent can delay a deletion, if that time is limited."""
 
 
@@ -58,18 +59,25 @@ def judge(plan: Plan, facts: Facts) -> Plan:
     """The plan with a Skip in place of each removal that must wait. The revocation of a permit never waits."""
     if plan.owner.temporary:
         return plan
+
     unfinished: dict[str, list[tuple[Key, Change]]] = {}
     for key, record in facts.records.failed.items():
         if record.change is not None and record.change.payload:
             unfinished.setdefault(record.unit, []).append((key, record.change))
-    return plan.having(_judge(each, plan.owner, facts, unfinished) for each in plan.decisions)
+    return plan.having(_judge(decision, plan.owner, facts, unfinished) for decision in plan.decisions)
 
 
 def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]) -> Decision:
-    key, item, record = decision.key, decision.item, decision.item.record
-    if decision.verb not in PRUNES or record is None or item.live is None or item.live.terminating:
+    key = decision.key
+    item = decision.item
+    record = decision.item.record
+    if decision.verb not in PRUNES or record is None:
         return decision
-    if facts.parent.deleting and ORPHANING in facts.parent.finalizers and not record.policy.until:
+    if item.live is None or item.live.terminating:
+        return decision
+
+    cascade_orphan = facts.parent.deleting and ORPHANING in facts.parent.finalizers
+    if cascade_orphan and not record.policy.until:
         return replace(decision, verb=Verb.ORPHAN)
     if key in facts.unmatched and decision.verb != Verb.ORPHAN:
         return _postpone(decision, Reason.ORPHAN_UNMATCHED, facts.unmatched[key])
@@ -77,6 +85,7 @@ def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[s
         return _postpone(decision, Reason.ROLLOUT_PENDING, "the removal waits for its wave")
     if awaited := _awaited_targets(record, facts, unfinished):
         return _postpone(decision, Reason.REPLACEMENT_PENDING, f"it is kept until Copyhold reports Ready for {some(awaited)}")
+
     claims = facts.claims.get(key, ())
     barred = {claim.parent for claim in claims if not claim.permitted}
     if decision.reason == Reason.HELD_BY_ANOTHER and barred.issuperset(hold.parent for hold in item.held):
@@ -94,11 +103,20 @@ def _awaited_targets(record: Record, facts: Facts, unfinished: Mapping[str, list
     A target that had already failed and has changed again delays the removal of other objects, but not of roles and bindings.
     """
     removal = withdrawal(record)
-    if removal is None or not unfinished or removal.confirmed == Reason.REPLACEMENT_PENDING or facts.has_left(record):
+    if removal is None or not unfinished:
         return []
+    if removal.confirmed == Reason.REPLACEMENT_PENDING or facts.has_left(record):
+        return []
+
     units = (record.unit, SHARED) if record.unit in facts.units else unfinished  # it is shared, or spec.scope has changed
-    changes, access = (each for unit in units for each in unfinished.get(unit, ())), grants_access(record.key)
-    return sorted(str(key) for key, change in changes if (change.since if access else change.number) >= removal.number)
+    access = grants_access(record.key)
+    awaited = []
+    for unit in units:
+        for key, change in unfinished.get(unit, ()):
+            number = change.since if access else change.number
+            if number >= removal.number:
+                awaited.append(str(key))
+    return sorted(awaited)
 
 
 def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Decision:
@@ -108,12 +126,13 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     heirs = [claim for claim in claims if claim.permitted and waited < _max_delay(claim, facts.parent, decision.key)]
     if not heirs:
         return decision
+
     first = max(heirs, key=lambda claim: _max_delay(claim, facts.parent, decision.key))
     seconds = _max_delay(first, facts.parent, decision.key)
-    message = (
-        f"it is kept{'' if seconds == inf else f' for up to {seconds:.0f} s'} until {first.title} takes it over: "
-        f"{'check the status' if first.rendered else 'correct the rendering'} of that parent, or remove the target from it"
-    )
+    limit = "" if seconds == inf else f" for up to {seconds:.0f} s"
+    remedy = "check the status" if first.rendered else "correct the rendering"
+    message = f"it is kept{limit} until {first.title} takes it over: {remedy} of that parent, or remove the target from it"
+
     change = change._replace(heirs=tuple(claim.parent for claim in heirs), offered=offered)
     return _postpone(with_change(decision, change), Reason.HANDOVER_PENDING, message)
 
@@ -127,7 +146,9 @@ def needs_poll(decision: Decision, claims: Sequence[Claim], parent: Parent) -> b
 
 def _max_delay(claim: Claim, parent: Parent, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
-    if (claim.tenant and not parent.kind.namespaced) or (grants_access(key) and not claim.rendered):
+    if claim.tenant and not parent.kind.namespaced:
+        return SHORT_WAIT
+    if grants_access(key) and not claim.rendered:
         return SHORT_WAIT
     return LONG_WAIT if claim.tenant or not claim.named else inf
 
@@ -141,13 +162,14 @@ def may_recreate(decision: Decision, owner: Owner) -> bool:
 
 def is_orphaning(decision: Decision) -> bool:
     """Whether the desired or the recorded policy is `deletion: Orphan`."""
-    return any(one and one.policy.deletion is Deletion.ORPHAN for one in (decision.item.desired, decision.item.record))
+    return any(source and source.policy.deletion is Deletion.ORPHAN for source in (decision.item.desired, decision.item.record))
 
 
 def check_confirmed(decision: Decision, problem: Rejected, live: Manifest | None) -> None:
     """Raise Invalid (RecreateBlocked) if recreating the target can lose data, and no user has confirmed it."""
     change = decision.item.record.change if decision.item.record else None
     harmless = is_stateless(decision.key) or (live is not None and keeps_claims(live))
-    if not harmless and not (change and change.confirmed == Reason.RECREATE_BLOCKED):
+    confirmed = change and change.confirmed == Reason.RECREATE_BLOCKED
+    if not harmless and not confirmed:
         fields = some(sorted(problem.fields))
         raise Invalid(Reason.RECREATE_BLOCKED, f"{fields} cannot be changed, and recreating the object needs a confirmation")

@@ -46,6 +46,7 @@ def await_restore(
     """Turn the creates that must wait into Skip AwaitingRestore. Also returns the seconds until the first wait ends."""
     if parent.traits.temporary or not parent.kind.origins:
         return list(decisions), None
+
     parent_age = age(parent.object, now) if is_restored(parent) else None
     result: list[Decision] = []
     waits: list[float] = []
@@ -66,12 +67,11 @@ def is_restored(parent: Parent) -> bool:
         return True
     if parent.kind.finalizer not in parent.finalizers:
         return False
+
     path = ("f:metadata", "f:finalizers", f'v:"{parent.kind.finalizer}"')
     owners = [entry for entry in entries_of(parent.object) if below(entry, path) is not None and entry.get("manager") != WIPED]
-    if (
-        not parent.traits.in_controller and not owners
-    ):  # without a spec, it was created with no managedFields, so no update is tracked
-        return False
+    if not parent.traits.in_controller and not owners:
+        return False  # without a spec, it was created with no managedFields, so no update is tracked
     added = (entry for entry in owners if entry.get("manager") == "copyhold")
     return not any(entry.get("time", "") >= metadata.get("creationTimestamp", "") for entry in added)
 
@@ -94,7 +94,8 @@ def was_restored(target: Manifest) -> bool:
 def _seconds_left(
     decision: Decision, parent: Parent, parent_age: float | None, namespaces: Mapping[str, Manifest], now: datetime
 ) -> float:
-    desired, record = decision.item.desired, decision.item.record
+    desired = decision.item.desired
+    record = decision.item.record
     conditional = desired is not None and _is_conditional(desired)
     left = 0.0
     if parent_age is not None and (record is None or not record.uid):

@@ -22,7 +22,8 @@ RESTORE_TIME = 3600.0
 
 def may_be_restored(item: Item, parent: Parent) -> bool:
     """Whether the object exists, and the inventory or its managedFields show no apply to it."""
-    desired, live = item.desired, item.live
+    desired = item.desired
+    live = item.live
     if desired is None or live is None or live.terminating:
         return False
     return live.held_by(parent.manager) is None or (desired.keeps_content and not _was_applied(item.record, live))
@@ -36,10 +37,12 @@ def earlier_instance(
     found: Manifest, record: Record | None, parent: Parent, exists: Callable[[str], bool], now: datetime
 ) -> Origin | None:
     """The origin that the object's metadata shows for this instance or its predecessor. None if the object is new to it."""
-    live, labels = observe(found), found["metadata"].get("labels") or {}
+    live = observe(found)
+    labels = found["metadata"].get("labels") or {}
     annotations = found["metadata"].get("annotations") or {}
     marks = {key.removeprefix(PARENT_PREFIX): mark for key, mark in labels.items() if key.startswith(PARENT_PREFIX)}
-    proven, v2 = {hold.parent for hold in live.holdings}, parent.traits.finalizes_targets
+    proven = {hold.parent for hold in live.holdings}
+    v2 = parent.traits.finalizes_targets
 
     def is_from_backup(uid: str) -> bool:
         # With its owner reference, it is the object of a deleted instance and waits for the garbage collector.
@@ -52,11 +55,17 @@ def earlier_instance(
         # An interrupted first apply is repeated, so that all objects get the same generated values.
         interrupted = record is not None and record.pending and not is_from_backup(parent.uid)
         return None if interrupted else Origin(parent.uid, "", marks[parent.uid] == "created")
+
     if v2 and annotations.get(INSTANCE_REF, "").partition("/")[2] != parent.name:
         return None
     for uid, mark in sorted(marks.items()):
-        if not exists(uid) and f"{ORIGIN_PREFIX}{uid}" not in annotations and (is_restored(parent) or is_from_backup(uid)):
+        is_deleted_instance = not exists(uid) and f"{ORIGIN_PREFIX}{uid}" not in annotations
+        if is_deleted_instance and (is_restored(parent) or is_from_backup(uid)):
             return Origin(uid, "", mark == "created")
+
     # Copyhold has never labelled the objects of an instance that was already frozen under Stakater's Template Operator.
     together = not marks and VELERO_LABEL in labels and VELERO_LABEL in parent.labels
-    return Origin(parent.uid, "", v2) if together and (parent.kind.namespaced or age(parent.object, now) < RESTORE_TIME) else None
+    if not together:
+        return None
+    same_namespaces = parent.kind.namespaced or age(parent.object, now) < RESTORE_TIME
+    return Origin(parent.uid, "", v2) if same_namespaces else None

@@ -3,20 +3,18 @@
 from datetime import datetime
 
 from apis.kind import Parent
-from apis.meta import text_at
+from apis.meta import Manifest, text_at
 from policy.kube.timestamps import parse_time
 
 
 def grants_access(permit: Parent, now: datetime) -> bool:
     """Whether a permit is Active or is being activated, and has not reached its end. An invalid end time counts as passed."""
     status = permit.status
-    if (
-        not permit.traits.temporary
-        or permit.deleting
-        or status.get("phase") not in ("Approved", "Active")
-        or not status.get("active")
-    ):
+    if not permit.traits.temporary or permit.deleting:
         return False
+    if status.get("phase") not in ("Approved", "Active") or not status.get("active"):
+        return False
+
     until = text_at(status, "active", "until")
     try:
         return not until or now < parse_time(until)
@@ -35,5 +33,12 @@ def extends(permit: Parent, other: Parent) -> bool:
 
 
 def _same_template(first: Parent, second: Parent, *fields: str) -> bool:
-    one, two = ((each.status.get("request") or {}).get("template") or {} for each in (first, second))
-    return first.namespace == second.namespace and all(field in one and one[field] == two.get(field) for field in fields)
+    template = _template_of(first)
+    other = _template_of(second)
+    if first.namespace != second.namespace:
+        return False
+    return all(field in template and template[field] == other.get(field) for field in fields)
+
+
+def _template_of(permit: Parent) -> Manifest:
+    return (permit.status.get("request") or {}).get("template") or {}

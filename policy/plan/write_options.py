@@ -12,6 +12,7 @@
 
 from base64 import b64encode
 from dataclasses import replace
+from itertools import chain, product
 from typing import Any
 
 from apis.intent import Deletion, WriteOptions
@@ -61,14 +62,16 @@ def _ignored_paths(decision: Decision, desired: Desired) -> tuple[str, ...]:
 
 def may_release_maps(decision: Decision) -> bool:
     """Whether the manifest of an adopted object has changed. Reading the object then protects its unowned keys."""
-    desired, record = decision.item.desired, decision.item.record
+    desired = decision.item.desired
+    record = decision.item.record
     changed = desired is not None and record is not None and bool(record.payload) and record.payload != desired.digest
     return changed and decision.verb == Verb.APPLY and _has_unowned_keys(decision)
 
 
 def _has_unowned_keys(decision: Decision) -> bool:
     """Whether the object may have content without a field manager: it was adopted, or an earlier v2 instance may have kept it."""
-    desired, live = decision.item.desired, decision.item.live
+    desired = decision.item.desired
+    live = decision.item.live
     kept = desired is not None and desired.write_options.take and live is not None and live.retention is not Retention.DELETE
     return kept or not decision.created
 
@@ -82,17 +85,21 @@ def reclaimed_entries(decision: Decision, owner: Owner, found: Manifest) -> Entr
 
 def without_former_controller(decision: Decision, found: Manifest) -> list[Manifest]:
     """The patch that removes a restored reference to the instance or Template, which has another UID now."""
-    desired, stored = decision.item.desired, controller_of(found)
+    desired = decision.item.desired
+    stored = controller_of(found)
     owner = desired.write_options.owner if desired is not None else None
     if owner is None or stored is None or stored["uid"] == owner["uid"]:
         return []
-    return without_owner(found, stored["uid"]) if all(stored[key] == owner[key] for key in ("apiVersion", "kind", "name")) else []
+    same_name = all(stored[key] == owner[key] for key in ("apiVersion", "kind", "name"))
+    return without_owner(found, stored["uid"]) if same_name else []
 
 
 def lacks_owner(decision: Decision, problem: Conflict) -> bool:
     """Whether a conflict on a managed object may be caused only by a restore or by lost managedFields."""
     accidental = (WIPED, UNKNOWN, velero.FIELD_MANAGER)
-    return decision.verb == Verb.APPLY and any(name in managers for managers in problem.fields.values() for name in accidental)
+    if decision.verb != Verb.APPLY:
+        return False
+    return any(name in managers for name, managers in product(accidental, problem.fields.values()))
 
 
 def has_merged(decision: Decision) -> bool:
@@ -140,9 +147,13 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     fields = entry_of(found, owner.manager) or {}
     desired = _with_spared(decision, desired, found, fields)
     manifest = desired.manifest
-    if (alone := as_sole_owner(replace(decision, item=replace(decision.item, desired=desired)), owner, found)) != found:
+
+    item = replace(decision.item, desired=desired)
+    alone = as_sole_owner(replace(decision, item=item), owner, found)
+    if alone != found:
         before += replacing(found, alone["metadata"]["managedFields"])
         found = alone
+
     if desired.write_options.retain:
         retained = without(extract(found, fields), tuple((name,) for name in data_fields(manifest)))
         manifest = retain_fields(_without_added_metadata(retained, desired), manifest, desired.nulls)
@@ -151,24 +162,33 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
         for path in ignored:
             manifest = ignoring(manifest, found, fields, parse(path))
         manifest = restore_identity(_without_added_metadata(manifest, desired), desired.manifest, desired.write_options.keep)
+
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
     shelter = _has_unowned_keys(replace(decision, created=created))
     before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, shelter=shelter)
     manifest = merged(manifest, wanted, found, member(decision, owner))
-    uid, version = found["metadata"]["uid"], found["metadata"]["resourceVersion"]
+
+    uid = found["metadata"]["uid"]
+    version = found["metadata"]["resourceVersion"]
     desired = replace(desired, manifest=manifest)
     body = payload(desired, owner.parent, owner.account, created=created, uid=uid, version=version, title=owner.title)
+
     # A change of other entries in a merged list is not a repair, and must not count towards Contested.
-    reason = Reason.CHANGED if wanted and decision.reason == Reason.DRIFTED and same(body, found) else decision.reason
-    return PreparedApply(replace(decision, created=created, reason=reason), body, tuple(pinned(found, before)), frozenset(wanted))
+    only_other_entries = wanted and decision.reason == Reason.DRIFTED and same(body, found)
+    reason = Reason.CHANGED if only_other_entries else decision.reason
+    decision = replace(decision, created=created, reason=reason)
+    return PreparedApply(decision, body, tuple(pinned(found, before)), frozenset(wanted))
 
 
 def _with_spared(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
     """Add the values that release 0.1.0 had left in the target, if only the upgrade or a repair would remove them."""
-    spared, record = desired.write_options.spared, decision.item.record
+    spared = desired.write_options.spared
+    record = decision.item.record
     if spared is None or record is None or not desired.write_options.retain:
         return desired
-    owned, texts = extract(found, fields), [*spared, *(b64encode(text.encode()).decode() for text in spared)]
+
+    owned = extract(found, fields)
+    texts = [*spared, *(b64encode(text.encode()).decode() for text in spared)]
     nulls = tuple(path for path in desired.nulls if _at(owned, path) not in texts)
     if record.payload != desired.digest and nulls == desired.nulls:
         return desired
@@ -197,6 +217,7 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
             desired = replace(desired, write_options=replace(desired.write_options, owner=None))  # only one controller is allowed
     elif decision.former:  # the entry may be lost: own the rendered fields again, with their live values
         manifest = _merge(_scalars_at(found, desired.manifest), manifest)
+
     manifest = _without_added_metadata(manifest, desired)
     metadata = manifest["metadata"] | {
         name: found["metadata"][name] for name in ("name", "namespace") if name in found["metadata"]
@@ -204,41 +225,52 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     lists = member(decision, owner)
     if recorded := text_at(found, "metadata", "annotations", f"{LISTS_PREFIX}{lists.recorded_as}"):
         metadata["annotations"] = (metadata.get("annotations") or {}) | {lists.annotation: recorded}
+
     desired = replace(desired, manifest=manifest | {"metadata": metadata})
-    uid, version = found["metadata"]["uid"], found["metadata"]["resourceVersion"]
+    uid = found["metadata"]["uid"]
+    version = found["metadata"]["resourceVersion"]
     return payload(desired, owner.parent, owner.account, created=decision.created, uid=uid, version=version, title=owner.title)
 
 
 def _scalars_at(live: Manifest, manifest: Manifest) -> Manifest:
     """The live values of the manifest's fields, without lists, which may contain entries of other clients."""
-    both = ((key, live[key], value) for key, value in manifest.items() if key in live and not isinstance(live[key], list))
-    maps = {
-        key: _scalars_at(there, value) if isinstance(there, dict) and isinstance(value, dict) else there
-        for key, there, value in both
-    }
-    return {key: value for key, value in maps.items() if value != {}}
+    scalars = {}
+    for key, wanted in manifest.items():
+        if key not in live or isinstance(live[key], list):
+            continue
+        value = live[key]
+        if isinstance(value, dict) and isinstance(wanted, dict):
+            value = _scalars_at(value, wanted)
+        if value != {}:
+            scalars[key] = value
+    return scalars
 
 
 def restore_identity(manifest: Manifest, wanted: Manifest, keep: tuple[str, ...]) -> Manifest:
     """Copy from `wanted` what an ignored path must not change: the identity, Copyhold's keys, and the keys in `keep`."""
-    metadata, of = manifest.get("metadata") or {}, wanted["metadata"]
-    fixed: dict[str, Any] = {field: of[field] for field in ("name", "namespace") if field in of}
+    metadata = manifest.get("metadata") or {}
+    wanted_metadata = wanted["metadata"]
+    fixed: dict[str, Any] = {field: wanted_metadata[field] for field in ("name", "namespace") if field in wanted_metadata}
 
     def kept(key: str) -> bool:
         return f"{GROUP}/" in key or key.startswith(keep)
 
     for place in ("labels", "annotations"):
         values = {key: value for key, value in (metadata.get(place) or {}).items() if not kept(key)}
-        values |= {key: value for key, value in (of.get(place) or {}).items() if kept(key)}
-        fixed |= {place: values} if values or place in metadata else {}
-    if finalizers := [one for one in of.get("finalizers") or () if one in keep]:
-        fixed["finalizers"] = [*(one for one in metadata.get("finalizers") or () if one not in finalizers), *finalizers]
+        values |= {key: value for key, value in (wanted_metadata.get(place) or {}).items() if kept(key)}
+        if values or place in metadata:
+            fixed[place] = values
+
+    if finalizers := [name for name in wanted_metadata.get("finalizers") or () if name in keep]:
+        others = [name for name in metadata.get("finalizers") or () if name not in finalizers]
+        fixed["finalizers"] = others + finalizers
     return {**manifest, "apiVersion": wanted["apiVersion"], "kind": wanted["kind"], "metadata": {**metadata, **fixed}}
 
 
 def _resolve_controller(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:
     """Whether the object counts as created, and the patch that allows the new controller reference."""
-    write_options, controller = desired.write_options, controller_of(found)
+    write_options = desired.write_options
+    controller = controller_of(found)
     if write_options.owner is None or controller is None:
         return decision.created, []
     if controller["uid"] == write_options.owner["uid"]:
@@ -302,12 +334,16 @@ def _without_added_metadata(owned: Manifest, desired: Desired) -> Manifest:
 
 def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) -> list[Manifest]:
     """The patch for nulls on fields that other field managers own. Omitting a field removes it only for its sole owner."""
-    there = [path for null in nulls for path in _removable_paths(_at(found, null), null)]
+    there = chain.from_iterable(_removable_paths(_at(found, null), null) for null in nulls)
     entries = found["metadata"].get("managedFields") or ()
-    ours, sent = entry_of(found, holder) or {}, field_manager(holder)
+    ours = entry_of(found, holder) or {}
+    sent = field_manager(holder)
     theirs = [entry.get("fieldsV1") or {} for entry in entries if entry.get("manager") != sent]
-    shared = (path for path in there if not _owns(ours, path) or any(_owns(fields, path) for fields in theirs))
-    return [{"op": "remove", "path": pointer(path)} for path in shared]
+
+    def needs_patch(path: tuple[str, ...]) -> bool:
+        return not _owns(ours, path) or any(_owns(fields, path) for fields in theirs)
+
+    return [{"op": "remove", "path": pointer(path)} for path in there if needs_patch(path)]
 
 
 def _removable_paths(value: Any, path: tuple[str, ...]) -> list[tuple[str, ...]]:
