@@ -94,12 +94,13 @@ class HealthChecks:
     async def run(self) -> list[tuple[str, Problem]]:
         """Read and check the targets that are due. Returns the problems that need a retry, with their units."""
         failures: list[tuple[str, Problem]] = []
-        # A nested reconcile may have checked or pruned a target in the meantime.
-        due = ((record, known) for key, (record, known) in self._due.items() if self._state.health.get(key) is known)
+        due = iter(self._due.values())
         while part := list(islice(due, self._ctx.width)):
             bodies = await gathered(self._read(record) for record, _ in part)
             results = await self._evaluate(part, bodies)
             for (record, known), body in zip(part, bodies, strict=True):
+                if self._state.health.get(record.key) is not known:
+                    continue  # an urgent batch has applied or checked the target in the meantime
                 ready = results.get(record.key)
                 if isinstance(ready, Problem) and ready.reason == Reason.UNAVAILABLE:
                     body = ready
