@@ -25,7 +25,7 @@ from manager.cli.common import (
     timeout_option,
 )
 from manager.cli.completion import completion
-from manager.cli.console.command import console
+from manager.cli.console_command import console
 from manager.cli.explain import explain
 from manager.cli.family_options import (
     chart_addresses_option,

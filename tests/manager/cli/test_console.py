@@ -6,7 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from manager.cli.common import console_url
-from manager.cli.console.command import console
+from manager.cli.console_command import console
 from manager.kube.config import load_server
 
 SHARED = ["--oidc-issuer=https://sso.example", "--oidc-client-id=console", "--external-url=https://copyhold.example"]

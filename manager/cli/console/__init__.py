@@ -1,1 +1,0 @@
-"""The command that serves the web console. The console itself is `manager.web`."""
