@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import NamedTuple
 
 from apis.meta import Manifest, Ref
 from apis.selector import Selector
@@ -209,6 +210,16 @@ class Group:
     def reads_secrets(self) -> bool:
         """Whether its targets may contain data from a Secret. Error messages about them are then redacted."""
         return any((query.api_version, query.kind) == ("v1", "Secret") for query in (*self.context, *self.copies))
+
+
+class GroupRef(NamedTuple):
+    """Refers to one group of a parent. `policy.plan.groups` builds it."""
+
+    path: str  # in the current spec, such as "spec.resources[0]"
+    id: str = ""  # independent of the group's position and policy, so that a record can store it
+
+
+NO_GROUP = GroupRef("")
 
 
 @dataclass(frozen=True, slots=True)

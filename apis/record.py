@@ -54,6 +54,7 @@ class Record:
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
     generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
     change: Change | None = None
+    group_id: str = ""  # `GroupRef.id` of the group that last rendered it
 
     @property
     def key(self) -> Key:

@@ -97,6 +97,7 @@ def _item(record: Record, limit: int) -> Manifest:
         uid=record.uid,
         resource=record.resource,
         unit=record.unit,
+        resourceGroup=record.group_id,
         payload=record.payload,
         fields=record.fields,
         seen=record.seen,
@@ -154,6 +155,7 @@ def _record_of(item: Manifest) -> Record:
         message=status.get("message", ""),
         gone=status.get("gone", ""),
         change=_decode_change(item["change"]) if "change" in item else None,
+        group_id=intern(text("resourceGroup", "")),
     )
     return _with_until(record, policy["until"]) if "until" in policy else record
 
@@ -329,9 +331,11 @@ def encode(name: str, number: int, records: Records) -> Shard:
         columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
+    group_ids = [record.group_id for record in ordered]
     rare = {  # earlier releases ignore them
         "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
+        "groups": group_ids if any(group_ids) else [],
     }
     raw = orjson.dumps(
         {"format": FORMAT, "strings": list(table), "columns": columns} | {key: rare[key] for key in rare if rare[key]}
@@ -353,7 +357,9 @@ def decode(shard: Shard) -> dict[Key, Record]:
         if body["format"] != FORMAT:
             raise unreadable(f"TargetRecord {shard.name} has format {body['format']!r}, which another version of Copyhold wrote")
         strings = body["strings"]
-        records = [_record(row, strings) for row in zip(*body["columns"], strict=True)]
+        rows = list(zip(*body["columns"], strict=True))
+        group_ids = body.get("groups") or [""] * len(rows)
+        records = [_record(row, strings, group_id) for row, group_id in zip(rows, group_ids, strict=True)]
         for at, change in body.get("changes", ()):
             records[at] = replace(records[at], change=_decode_change(change))
         for at, until in body.get("ends", ()):
@@ -381,7 +387,7 @@ def _flags(record: Record) -> int:
     )
 
 
-def _record(row: Row, strings: list[str]) -> Record:
+def _record(row: Row, strings: list[str], group_id: str) -> Record:
     group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = map(
         strings.__getitem__, row[:TABLED]
     )
@@ -405,6 +411,7 @@ def _record(row: Row, strings: list[str]) -> Record:
         reason=_reason(reason),
         message=message,
         gone=gone,
+        group_id=intern(group_id),
     )
 
 

@@ -124,6 +124,9 @@ class ProcessedItem(Ruled):
     """The plural resource name, which lets Copyhold prune the target without API discovery."""
     unit: str | None = None
     """The namespace or tenant that the target was rendered for."""
+    resource_group: str | None = None
+    """The entry of `spec.resources` that last rendered the target: its name, or a digest if it has no name. Present only with
+    `spec.rollout`."""
     payload: str | None = None
     """A digest of the applied manifest."""
     fields: str | None = None

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from apis.intent import Group, Intent, ScopeKind
+from apis.intent import NO_GROUP, Group, GroupRef, Intent, ScopeKind
 from apis.meta import Key, Ref
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
@@ -17,6 +17,7 @@ from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document, Documents, Job
 from policy.plan.decide import Owner
+from policy.plan.groups import group_refs
 from policy.plan.hints import template_finding, warning_finding
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
@@ -38,9 +39,9 @@ class Rendering:
     failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
 
-    def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None) -> None:
+    def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
-        self.problems.append(UnitProblem(unit, problem, source, ref))
+        self.problems.append(UnitProblem(unit, problem, source, ref, group))
         self.unknown.add(unit)
 
 
@@ -61,20 +62,21 @@ async def render(
         for index, group in enumerate(intent.groups)
         if serves(group, unit, plan_ctx.tenancy)
     ]
+
+    refs = group_refs(intent)
     documents: list[tuple[Document, Place]] = []
     answers = await _render_pairs(plan_ctx, inputs, intent, pairs, now)
     async for (unit, group, index), answer in paced(zip(pairs, answers, strict=True)):
+        group_ref = refs[index]
         if isinstance(answer, Problem):
-            result.fail(unit.key, answer, _title(group, index))
+            result.fail(unit.key, answer, group_ref.path, group=group_ref)
             result.failed[unit.key] = answer
             continue
         if isinstance(answer, RenderedInstance):
-            _record_instance(result, unit, answer, _title(group, index))
-        elif group.template:
-            rendered = any(document.source.startswith("template") for document in answer)
-            inputs.found(unit, template_finding(f"spec.resources[{index}].template", rendered=rendered))
-        for field_path, warning in answer.warnings if isinstance(answer, Documents) else ():
-            inputs.found(unit, warning_finding(field_path, warning, unit))
+            _record_instance(result, unit, answer, group_ref)
+        else:
+            _report_findings(inputs, unit, group, group_ref, answer)
+
         for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
             where = Place(
                 unit,
@@ -82,34 +84,53 @@ async def render(
                 inputs.parent.kind.namespaced,
                 owner.account,
                 group.policy,
-                f"{_title(group, index)}{'.' if group.instance is None else ' '}{document.source}",
+                f"{group_ref.path}{'.' if group.instance is None else ' '}{document.source}",
                 until=intent.gate.until if intent.gate else "",
                 trusted=bool(group.rendered) or group.instance is not None,
                 elsewhere=group.instance is not None and group.instance.elsewhere,
                 write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
                 immutable=bool(group.rendered) and inputs.parent.traits.in_controller,
                 library=not inputs.parent.traits.in_controller,
+                group=group_ref,
             )
             documents.append((document, where))
+
     targets = await _to_targets(plan_ctx, documents, result, records)
     result.desired, clashes = distinct(targets)
-    by_namespace = intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
-    for key, use in inputs.uses().items():
-        if key in result.desired:
-            result.desired[key] = replace(result.desired[key], as_source=replace(use, shared=use.shared and by_namespace))
+    _mark_sources(result, inputs, intent)
     for target in targets if clashes else ():
         if target.key in clashes:
-            _record_fault(result, target.ref, target.unit, target.tenant, target.sources[0], clashes[target.key], records)
+            result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
+            _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
     return result
 
 
-def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
+def _report_findings(inputs: Inputs, unit: Unit, group: Group, group_ref: GroupRef, documents: list[Document]) -> None:
+    """Report whether the template has rendered an object, and its warnings."""
+    if group.template:
+        rendered = any(document.source.startswith("template") for document in documents)
+        inputs.found(unit, template_finding(f"{group_ref.path}.template", rendered=rendered))
+    if isinstance(documents, Documents):
+        for field_path, warning in documents.warnings:
+            inputs.found(unit, warning_finding(field_path, warning, unit))
+
+
+def _mark_sources(result: Rendering, inputs: Inputs, intent: Intent) -> None:
+    """Mark the targets that the parent also reads."""
+    by_namespace = intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
+    for key, use in inputs.uses().items():
+        if key in result.desired:
+            as_source = replace(use, shared=use.shared and by_namespace)
+            result.desired[key] = replace(result.desired[key], as_source=as_source)
+
+
+def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, group: GroupRef) -> None:
     """Record a rendered instance. If some sources failed, the rest is applied and nothing is pruned."""
     result.instances[unit.key] = made
     if made.generated is not None:
         result.observed.update(made.generated.observed)
     for problem in made.problems:
-        result.fail(unit.key, problem, title)
+        result.fail(unit.key, problem, group.path, group=group)
 
 
 async def _render_pairs(
@@ -137,13 +158,6 @@ def _prerendered_documents(group: Group) -> list[Document]:
     return [Document(manifest, f"targets[{number}]") for number, manifest in enumerate(group.rendered)]
 
 
-def _title(group: Group, index: int) -> str:
-    if group.instance is not None:
-        template = group.instance.template
-        return f"Template {template.namespace}/{template.name}" if template.namespace else f"Template {template.name}"
-    return group.place or f"spec.resources[{index}]"
-
-
 async def _to_targets(
     plan_ctx: PlanContext, documents: Sequence[tuple[Document, Place]], result: Rendering, records: Mapping[Key, Record]
 ) -> list[Desired]:
@@ -153,7 +167,7 @@ async def _to_targets(
         try:
             ref = check_document(document.manifest, where.source)
         except Invalid as problem:
-            result.fail(where.unit.key, problem, where.source)
+            result.fail(where.unit.key, problem, where.source, group=where.group)
             continue
         found = served[ref.api_version, ref.kind]
         try:
@@ -165,7 +179,8 @@ async def _to_targets(
             nullable = await plan_ctx.schemas.nullable(ref, manifest)
             targets.append(place(ref, manifest, KindInfo(found.plural, found.namespaced, found.verbs), where, nullable))
         except Problem as problem:
-            _record_fault(result, ref, where.unit.key, where.unit.tenant, where.source, problem, records)
+            result.fail(where.unit.key, problem, where.source, ref, where.group)
+            _record_fault(result, ref, where.unit.key, where.unit.tenant, problem, records)
     return targets
 
 
@@ -183,11 +198,8 @@ async def _look_up_kinds(
     return found
 
 
-def _record_fault(
-    result: Rendering, ref: Ref, unit: str, tenant: str, source: str, problem: Problem, records: Mapping[Key, Record]
-) -> None:
+def _record_fault(result: Rendering, ref: Ref, unit: str, tenant: str, problem: Problem, records: Mapping[Key, Record]) -> None:
     """Record a faulty manifest. Its target is left unchanged, and the status shows the problem."""
-    result.fail(unit, problem, source, ref)
     known = _find_record(ref, unit, records)
     base = known or Record(ref, "", cluster_scoped=not ref.namespace, unit=unit, tenant=tenant)
     faulty = replace(base, ok=False, reason=problem.reason, message=str(problem)[:1024])

@@ -137,8 +137,8 @@ def _with_field_path(verdict: bool | Problem, target: Desired) -> bool | Problem
     """Prefix the message of a failed condition with its field path in the spec."""
     if not isinstance(verdict, Problem):
         return verdict
-    group = target.sources[0].partition("]")[0]
-    return verdict.reworded(f"{group}].policy.condition{', ' if verdict.message.startswith('line ') else ': '}{verdict}")
+    group = target.groups[0].path
+    return verdict.reworded(f"{group}.policy.condition{', ' if verdict.message.startswith('line ') else ': '}{verdict}")
 
 
 def _cached_item(

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol
 
-from apis.intent import Group, Intent
+from apis.intent import NO_GROUP, Group, GroupRef, Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
@@ -94,6 +94,7 @@ class UnitProblem:
     problem: Problem
     source: str = ""
     ref: Ref | None = None  # the manifest that has the problem
+    group: GroupRef = NO_GROUP
 
 
 def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:

@@ -18,7 +18,7 @@ from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
 from manager.reconcile.predecessor import read_predecessor
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.sources import Inputs, Reads, Source
+from manager.reconcile.sources import Inputs, Reads, Source, SourceReader
 from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
 from policy.plan.batching import as_shared, concerns_others
@@ -62,7 +62,7 @@ class Proposal:
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
     tenancy: Tenancy | None = None  # the tenancy from which the selection was made
     rendered: Sequence[Unit] = ()
-    readers: Mapping[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a source
+    readers: Mapping[Source, set[SourceReader]] = field(default_factory=dict)
 
     @property
     def wanted(self) -> frozenset[Key]:

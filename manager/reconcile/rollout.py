@@ -24,7 +24,7 @@ from policy.rollout.advance import Evidence, advance, next_check, passes
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
-from policy.rollout.targets import Waiting, counts, group_of, pending_record, unready_units
+from policy.rollout.targets import Waiting, counts, pending_record, unready_units
 from policy.tenancy import select
 
 SOON = 1.0
@@ -111,7 +111,7 @@ class Waves:
         survey, tenants = rollout.survey, proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         survey.follow(survey.planned(proposal), units)
         groups = survey.changing(rollout.progress)
-        self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, groups, self._creates, survey.immediate_copies)
+        self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates)
 
     def postpones(self, decision: Decision) -> bool:
         """Whether a decision waits for a later wave."""
@@ -148,7 +148,7 @@ class Waves:
                 result.merge(retry(state, unit, [problem]))
             evidence = replace(self._evidence(rollout), unread=bool(failures))
             after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
-        problems = ((each.unit, group_of(each.source)) for each in self._problems(rollout))
+        problems = ((each.unit, each.group.path) for each in self._problems(rollout))
         rollout.progress = after = survey.with_halt(after, state.records, problems)
         await save()
         for event in events(before, after, self._requests, state.parent):
@@ -170,7 +170,7 @@ class Waves:
         return [
             each
             for each in self._state.last_plan.all_problems()
-            if not rollout.survey.is_immediate(group_of(each.source))
+            if not rollout.survey.is_immediate(each.group.path)
             and (each.unit not in waiting or each.unit in rollout.progress.failures)
         ]
 

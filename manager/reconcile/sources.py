@@ -4,8 +4,9 @@ import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
-from apis.intent import Engine, Group, Identity, Intent, Pace, Query
+from apis.intent import Engine, Group, GroupRef, Identity, Intent, Pace, Query
 from apis.kind import Parent
 from apis.meta import Key, Manifest, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
@@ -16,6 +17,7 @@ from manager.reconcile.denials import Denials
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from manager.render.requests import query_problem
+from policy.plan.groups import group_refs
 from policy.plan.hints import Finding, copy_finding, keys_finding, query_finding
 from policy.record_index import RecordIndex
 from policy.ssa.payload import SourceUse
@@ -33,6 +35,13 @@ class Source:
 
     def __str__(self) -> str:
         return " ".join(filter(None, (self.resource.plural, f"{self.namespace}/{self.name}".strip("/"), self.selector)))
+
+
+class SourceReader(NamedTuple):
+    """A group that reads a source for a unit."""
+
+    unit: str
+    group: GroupRef
 
 
 Reads = dict[Source, "asyncio.Task[list[Manifest]]"]
@@ -58,32 +67,32 @@ class Inputs:
     _reads: Reads = field(default_factory=dict)
     _uses: dict[tuple[Source, SourceUse], list[Manifest]] = field(default_factory=dict)
     common: Reads | None = None  # the sources of all units, if several batches share them
-    readers: dict[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a `common` source
+    readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
     records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""
         shared = _Shared(visible(self.parent.object))
-        return await gathered(self._job(unit, group, index, shared) for unit, group, index in pairs)
+        refs = group_refs(self.intent)
+        return await gathered(self._job(unit, group, refs[index], shared) for unit, group, index in pairs)
 
-    async def _job(self, unit: Unit, group: Group, index: int, shared: "_Shared") -> Job | Problem:
+    async def _job(self, unit: Unit, group: Group, ref: GroupRef, shared: "_Shared") -> Job | Problem:
         variables = shared.variables(unit, self.tenancy)
         if not group.context and not group.copies:
-            return Job(group=group, variables={**variables, "context": {}}, place=f"spec.resources[{index}]")
+            return Job(group=group, variables={**variables, "context": {}}, place=ref.path)
+
         try:
-            context = await self._context(unit, group, index, variables)
-            copies = await self._copies(unit, group, index, variables)
+            context = await self._context(unit, group, ref, variables)
+            copies = await self._copies(unit, group, ref, variables)
         except Problem as problem:
             return problem
-        return Job(
-            group=group, variables={**variables, "context": context}, copies=tuple(copies), place=f"spec.resources[{index}]"
-        )
+        return Job(group=group, variables={**variables, "context": context}, copies=tuple(copies), place=ref.path)
 
-    async def _context(self, unit: Unit, group: Group, index: int, variables: Manifest) -> dict[str, list[Manifest]]:
-        place = f"spec.resources[{index}].context.resources"
+    async def _context(self, unit: Unit, group: Group, ref: GroupRef, variables: Manifest) -> dict[str, list[Manifest]]:
+        place = f"{ref.path}.context.resources"
         queries = await self._render_queries(group, group.context, variables, place)
         found = await asyncio.gather(
-            *(self._read(unit, group, query, unit.namespace, f"{place}[{at}]") for at, query in enumerate(queries))
+            *(self._read(unit, group, ref, query, unit.namespace, f"{place}[{at}]") for at, query in enumerate(queries))
         )
         return {query.index: self._visible(items) for query, items in zip(queries, found, strict=True)}
 
@@ -93,12 +102,12 @@ class Inputs:
             self._seen[id(items)] = items, [visible(manifest) for manifest in items]
         return self._seen[id(items)][1]
 
-    async def _copies(self, unit: Unit, group: Group, index: int, variables: Manifest) -> list[Copy]:
-        place = f"spec.resources[{index}].namespacedItems"
+    async def _copies(self, unit: Unit, group: Group, ref: GroupRef, variables: Manifest) -> list[Copy]:
+        place = f"{ref.path}.namespacedItems"
         queries = await self._render_queries(group, group.copies, variables, place)
         copies: list[Copy] = []
         for at, query in enumerate(queries):
-            found = await self._read(unit, group, query, self.parent.namespace, f"{place}[{at}]", copied=True)
+            found = await self._read(unit, group, ref, query, self.parent.namespace, f"{place}[{at}]", copied=True)
             # An object is never copied onto itself.
             renamed = query.copy_name not in ("", query.name)
             others = [item for item in found if renamed or item["metadata"].get("namespace") != unit.namespace]
@@ -120,37 +129,50 @@ class Inputs:
         return [answer for answer in answers if isinstance(answer, Query)]
 
     async def _read(
-        self, unit: Unit, group: Group, query: Query, default: str, place: str, *, copied: bool = False
+        self, unit: Unit, group: Group, ref: GroupRef, query: Query, default: str, place: str, *, copied: bool = False
     ) -> list[Manifest]:
         with _with_field_path(place):
             resource = await self.reader.resource(query.api_version, query.kind)
         if copied and not resource.namespaced:
             message = f"{place}: cluster-scoped kind {query.api_version}/{query.kind} is not allowed: copy a namespaced kind"
             raise Invalid(Reason.CLUSTER_SCOPED, message)
-        namespace = (query.namespace or default) if resource.namespaced else ""
-        if self.parent.kind.namespaced and resource.namespaced:
-            check_reference(unit, namespace, self.tenancy, f"{place}")
-        if query.name and resource.namespaced and not namespace:
-            raise Invalid(Reason.INVALID, f"{place}: namespace is missing: set it, or use a selector instead of name")
+        namespace = self._namespace(unit, query, default, place) if resource.namespaced else ""
         source = Source(resource, namespace, query.name, str(query.selector) if query.selector else "")
+
         # Queries in each unit's own namespace share one cluster-wide watch.
         follows = resource.namespaced and not query.namespace and namespace == unit.namespace and bool(unit.namespace)
         watched = replace(source, namespace="") if follows else source
         newest = self.intent.rollout is not None and group.policy.rollout is Pace.IMMEDIATE  # a rollout pins the common ones
         if self.common is not None and not follows and not newest:
-            self.readers.setdefault(source, set()).add((unit.key, place))
+            self.readers.setdefault(source, set()).add(SourceReader(unit.key, ref))
         with _with_field_path(place):
             items = await self.read(source, unit.key if follows else "", watched, newest=newest)
-        if query.name and not items and not query.optional:
-            message = f"{place}: {query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist"
-            effect = "which prunes its copies" if copied else "and handle the empty list in the templates"
-            raise Blocked(Reason.SOURCE_MISSING, f"{message}: create it, or set optional: true, {effect}")
-        self._uses.setdefault((source, SourceUse(place, shared=copied or (bool(namespace) and not follows))), items)
+
         if query.name and not items:
-            self.note(f"{query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist and is optional: skipped")
+            self._report_missing(query, namespace, place, copied=copied)
+        shared = copied or (bool(namespace) and not follows)
+        self._uses.setdefault((source, SourceUse(place, shared)), items)
         if not (copied and items):  # whether a source is copied also depends on its namespace
             self.found(unit, query_finding(place, query, namespace, found=bool(items), copied=copied))
         return items
+
+    def _namespace(self, unit: Unit, query: Query, default: str, place: str) -> str:
+        """The namespace in which a query reads a namespaced kind. Raises a Problem if the parent may not read there."""
+        namespace = query.namespace or default
+        if self.parent.kind.namespaced:
+            check_reference(unit, namespace, self.tenancy, place)
+        if query.name and not namespace:
+            raise Invalid(Reason.INVALID, f"{place}: namespace is missing: set it, or use a selector instead of name")
+        return namespace
+
+    def _report_missing(self, query: Query, namespace: str, place: str, *, copied: bool) -> None:
+        """Raise Blocked for a required source, and add a note for an optional one."""
+        name = f"{namespace}/{query.name}" if namespace else query.name
+        message = f"{query.kind} {name} does not exist"
+        if not query.optional:
+            effect = "which prunes its copies" if copied else "and handle the empty list in the templates"
+            raise Blocked(Reason.SOURCE_MISSING, f"{place}: {message}: create it, or set optional: true, {effect}")
+        self.note(f"{message} and is optional: skipped")
 
     def uses(self) -> dict[Key, SourceUse]:
         """The objects that were read, and those that the spec names for other units."""

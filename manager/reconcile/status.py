@@ -262,10 +262,8 @@ def _spec_digest(parent: Parent) -> str:
 
 def _unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:
     spec = status_input.parent.object.get("spec") or {}
-    names = {f"spec.resources[{index}": group.get("name", "") for index, group in enumerate(spec.get("resources") or ())}
-    return [
-        (each.unit, names.get(each.source.partition("]")[0], ""), _message_with_source(each)) for each in status_input.problems
-    ]
+    names = {f"spec.resources[{index}]": group.get("name", "") for index, group in enumerate(spec.get("resources") or ())}
+    return [(problem.unit, names.get(problem.group.path, ""), _message_with_source(problem)) for problem in status_input.problems]
 
 
 def _failures(status_input: StatusInput) -> list[str]:

@@ -7,11 +7,10 @@ from apis.kind import Parent
 from apis.meta import GROUP
 from apis.problems import Problem
 from manager.reconcile.planner import Proposal
-from manager.reconcile.sources import Reads, Source
+from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.targets import group_of
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
 
@@ -23,7 +22,7 @@ class Survey(Findings):
         super().__init__(intent, spec)
         self._account = ""
         self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
-        self._readers: dict[Source, set[tuple[str, str]]] = defaultdict(set)  # units and places
+        self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
         self.shared_sources: list[Source] = []  # those that several units read
         self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
 
@@ -48,15 +47,19 @@ class Survey(Findings):
 
     def conclude(self, records: RecordIndex) -> None:
         """Compute the results, after all units are planned."""
-        self.shared_sources = [source for source, readers in self._readers.items() if len({unit for unit, _ in readers}) > 1]
+        self.shared_sources = [source for source, readers in self._readers.items() if _has_several_units(readers)]
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source in self.shared_sources:
-            for place in {place for _, place in self._readers[source]}:
-                sources[group_of(place)].add((str(source), self._pinned[source]))
+            for group in {reader.group for reader in self._readers[source]}:
+                sources[group.path].add((str(source), self._pinned[source]))
         self.identify(records, self._pinned[None], self._account, sources)
         self._readers.clear()
 
     def planned(self, proposal: Proposal) -> Planned:
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
-        return Planned(proposal.plan, served, [(each.unit, group_of(each.source)) for each in proposal.problems])
+        return Planned(proposal.plan, served, [(problem.unit, problem.group.path) for problem in proposal.problems])
+
+
+def _has_several_units(readers: set[SourceReader]) -> bool:
+    return len({reader.unit for reader in readers}) > 1

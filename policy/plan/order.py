@@ -117,13 +117,19 @@ def _merge_renderings(several: Sequence[Desired]) -> Desired:
         manifest, clash = _merge_manifests(both, other)
         if clash:
             raise Invalid(Reason.DUPLICATE_TARGET, _duplicate_message(both, other, clash))
-        sources, nulls = dict.fromkeys(both.sources + other.sources), dict.fromkeys(both.nulls + other.nulls)
         write_options = replace(
             both.write_options,
             secret=both.write_options.secret or other.write_options.secret,
             ignore=_ignored_by_all(both, other),
         )
-        both = replace(both, manifest=manifest, sources=tuple(sources), nulls=tuple(nulls), write_options=write_options)
+        both = replace(
+            both,
+            manifest=manifest,
+            sources=tuple(dict.fromkeys(both.sources + other.sources)),
+            groups=tuple(dict.fromkeys(both.groups + other.groups)),
+            nulls=tuple(dict.fromkeys(both.nulls + other.nulls)),
+            write_options=write_options,
+        )
     if len({one.unit for one in several}) > 1:
         tenant = both.tenant if len({one.tenant for one in several}) == 1 else ""
         both = replace(both, unit=SHARED, tenant=tenant)

@@ -5,7 +5,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from sys import intern
 
-from apis.intent import Creation, Deletion, Policy, ScopeKind, WriteOptions
+from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
@@ -44,6 +44,7 @@ class Place:
     write_options: WriteOptions = PLAIN
     immutable: bool = False  # the document is part of a permit's snapshot, and never changes
     library: bool = False  # the parent is an owner of the Python library
+    group: GroupRef = NO_GROUP
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -134,6 +135,7 @@ def place(
         manifest=clean,
         digest=digest_of([_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone)]),
         sources=(where.source,),
+        groups=(where.group,),
         until=where.until,
         write_options=where.write_options,
         nulls=gone,

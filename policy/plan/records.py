@@ -16,7 +16,7 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_SETTLED = attrgetter("unit", "tenant", "policy", "ok", "reason", "message", "seen", "pending")
+_SETTLED = attrgetter("unit", "tenant", "group_id", "policy", "ok", "reason", "message", "seen", "pending")
 
 
 def first_record(desired: Desired, *, account: str = "", pending: bool = False, reason: Reason = Reason.WAITING) -> Record:
@@ -27,6 +27,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         cluster_scoped=desired.cluster_scoped,
         unit=desired.unit,
         tenant=desired.tenant,
+        group_id=desired.group_id,
         policy=desired.policy.kept,
         account=account,
         pending=pending,
@@ -77,6 +78,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         cluster_scoped=desired.cluster_scoped,
         unit=desired.unit,
         tenant=desired.tenant,
+        group_id=desired.group_id,
         policy=desired.policy.kept,
         account=owner.account,
         uid=live.uid,
@@ -137,10 +139,10 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
     item, live = decision.item, decision.item.live
     record = item.record or first_record(desired)
     policy = desired.policy.kept
-    settled = (desired.unit, desired.tenant, policy, True, Reason.SUCCEEDED, "", "", False)
+    settled = (desired.unit, desired.tenant, desired.group_id, policy, True, Reason.SUCCEEDED, "", "", False)
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
-    placed = replace(record, unit=desired.unit, tenant=desired.tenant)
+    placed = replace(record, unit=desired.unit, tenant=desired.tenant, group_id=desired.group_id)
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
@@ -209,6 +211,7 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
     refused = not isinstance(problem, Stale) or isinstance(problem, Conflict)
     return replace(
         record,
+        group_id=desired.group_id,
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
         seen=conflict_basis(desired, live) if problem.reason in TRIED and live is not None else "",

@@ -25,8 +25,8 @@ def foreign(desired: Desired, *, disposable: bool) -> str:
     if (source := desired.as_source) is not None:
         what = f"the object is a source, which {source.place} reads"
         if source.shared:
-            group = desired.sources[0].partition("]")[0]
-            return f"{what}: add {desired.key.namespace} to {group}].namespaceNames.exclude, or {RENAME}"
+            group = desired.groups[0].path
+            return f"{what}: add {desired.key.namespace} to {group}.namespaceNames.exclude, or {RENAME}"
         return f"{what}: {RENAME}, or set policy.creation: Merge if this parent is meant to change and protect its source"
     other = "delete it if you do not need it" if disposable and is_stateless(desired.key) else RENAME
     take = f", {TAKE}" if disposable and not desired.own_unit else ""

@@ -12,12 +12,13 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.health.rules import needs_check
 from policy.plan.decide import Decision
+from policy.plan.groups import CurrentGroups, group_refs
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 from policy.rollout.halt import Failure, Rendered, Target, halt_of
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.revision import Revision
-from policy.rollout.targets import counts, group_of, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
+from policy.rollout.targets import counts, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
 from policy.rollout.waves import Fleet
 from policy.ssa.payload import digest_of
 
@@ -35,7 +36,8 @@ class Findings:
 
     def __init__(self, intent: Intent, spec: Rollout) -> None:
         self._intent = intent
-        self._specs = {f"spec.resources[{at}]": one for at, one in enumerate(intent.groups) if one.policy.rollout is Pace.WAVES}
+        groups = zip(group_refs(intent), intent.groups, strict=True)
+        self._specs = {ref.path: group for ref, group in groups if group.policy.rollout is Pace.WAVES}
         self._changes: dict[str, set[str]] = defaultdict(set)  # by group: the units that need its change
         self._retries: dict[str, set[str]] = defaultdict(set)  # by group: `Revision.retried`
         self._unready: set[str] = set()
@@ -48,10 +50,7 @@ class Findings:
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
         self._digest = self._declared = ""
         self.fleet = Fleet.empty(spec)
-        copies = (query for one in intent.groups if one.policy.rollout is Pace.IMMEDIATE for query in one.copies)
-        self.immediate_copies = {
-            (query.kind, query.copy_name or query.name) for query in copies
-        }  # the record may be older than the policy
+        self.current_groups = CurrentGroups(intent)
 
     def note(self, planned: Planned) -> None:
         """Record the changes of a plan."""
@@ -67,19 +66,26 @@ class Findings:
         if failing := record is not None and not record.ok and counts(record):
             self._unready.add(unit)
         if desired is None:
-            if record is not None and not is_pruned(decision) and (record.key.kind, record.key.name) not in self.immediate_copies:
-                self._removing.update([unit] if is_withdrawn_in_waves(record) else ())
-                self._unrendered += withdrawn_in_waves(record, number)
+            if record is not None and not is_pruned(decision):
+                self._note_removal(record, number)
             return
         if unit == SHARED:
             self._shared.add(decision.key)
         if is_change(decision):
             checked = record is not None and needs_check(desired, replace(record, reason=Reason.SUCCEEDED))
-            for group in map(group_of, desired.sources):
-                self._changes[group].add(unit)
-                self._retries[group].update([unit] if failing or checked else ())
+            for group in desired.groups:
+                self._changes[group.path].add(unit)
+                if failing or checked:
+                    self._retries[group.path].add(unit)
         elif record is not None and record.reason == Reason.UNHEALTHY:
             self._recovering.add(unit)
+
+    def _note_removal(self, record: Record, number: int) -> None:
+        if self.current_groups.is_immediate(record):
+            return
+        if is_withdrawn_in_waves(record):
+            self._removing.add(record.unit)
+        self._unrendered += withdrawn_in_waves(record, number)
 
     def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
         """Compute the digests, after the last plan.
@@ -227,7 +233,7 @@ def _target(decision: Decision) -> Target:
     content = digest_of([list(key), desired.manifest | {"metadata": None}])
     whole, source = digest_of([desired.digest, _policy(desired.policy)]), desired.sources[0]
     return Target(
-        _name(key), f"{key.kind} {source}", group_of(source), f"{unit}/{content}", f"{unit}/{whole}", is_change(decision)
+        _name(key), f"{key.kind} {source}", desired.groups[0].path, f"{unit}/{content}", f"{unit}/{whole}", is_change(decision)
     )
 
 

@@ -10,11 +10,13 @@ from apis.record import SHARED, Change, Record
 from policy.kube.contents import grants_access
 from policy.plan.changes import withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
+from policy.plan.groups import CurrentGroups
 from policy.plan.prune_budget import is_blocked
 from policy.plan.records import first_record
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
 from policy.rollout.progress import Progress
+from policy.ssa.payload import Desired
 
 _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
 
@@ -35,11 +37,6 @@ _TRANSIENT = dict.fromkeys(
     Unready.NOT_YET,
 ) | dict.fromkeys((Reason.FORBIDDEN, Reason.ACCOUNT_MISSING), Unready.FORBIDDEN)
 """The reasons that often resolve without an edit of the parent. Every other reason is a failure."""
-
-
-def group_of(source: str) -> str:
-    """The path of the group that contains this field path."""
-    return source[: source.find("]") + 1]
 
 
 def is_change(decision: Decision) -> bool:
@@ -82,24 +79,44 @@ class Waiting:
     served: Container[str]  # units
     tenants: Container[str]  # those that are still in the scope
     groups: Set[str]  # the paths of the groups that the rollout changes
+    current_groups: CurrentGroups
     creates: Container[tuple[str, str, str]] = ()  # unit, API group and kind of the targets whose creation waits
-    immediate: Container[tuple[str, str]] = ()  # kind and name of the copies whose removal never waits
 
     def __call__(self, decision: Decision) -> bool:
         """Only changes wait. Nothing waits in a namespace or a Tenant that has left the scope."""
-        desired, record, unit = decision.item.desired, decision.item.record, decision.source.unit
+        item = decision.item
+        if not self._unit_waits(decision.source.unit):
+            return False
+        if item.desired is not None:
+            return self._apply_waits(item.desired, item.record) and is_change(decision)
+        if item.record is None or decision.verb not in PRUNES:
+            return False
+        return self._removal_waits(item.record)
+
+    def _unit_waits(self, unit: str) -> bool:
         pending = self.progress.pending
-        if not (bool(pending) if unit == SHARED else unit in pending and unit in self.served):
+        if unit == SHARED:
+            return bool(pending)
+        return unit in pending and unit in self.served
+
+    def _apply_waits(self, desired: Desired, record: Record | None) -> bool:
+        if self.groups.isdisjoint(group.path for group in desired.groups):
             return False
-        if desired is not None:
-            moved = record is not None and unit != SHARED and record.tenant not in ("", desired.tenant)
-            changing = not self.groups.isdisjoint(map(group_of, desired.sources))
-            return changing and not moved and (unit != SHARED or self.progress.unstarted) and is_change(decision)
-        if record is None or decision.verb not in PRUNES or (record.tenant and record.tenant not in self.tenants):
+        if desired.unit == SHARED:
+            return self.progress.unstarted
+        has_new_tenant = record is not None and record.tenant not in ("", desired.tenant)
+        return not has_new_tenant
+
+    def _removal_waits(self, record: Record) -> bool:
+        tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
+        if tenant_has_left or self.current_groups.is_immediate(record):
             return False
-        renamed = (unit, record.key.group, record.key.kind) in self.creates and not grants_access(record.key)
-        waits = is_withdrawn_in_waves(record) or (renamed and record.policy.rollout is Pace.WAVES)
-        return waits and (record.key.kind, record.key.name) not in self.immediate
+        if is_withdrawn_in_waves(record):
+            return True
+
+        key = record.key
+        renamed = (record.unit, key.group, key.kind) in self.creates and not grants_access(key)
+        return renamed and record.policy.rollout is Pace.WAVES
 
 
 def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Record | None:
@@ -118,6 +135,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
+        group_id=desired.group_id,
         ok=(record.ok or is_blocked(record)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
         message=f"{message} waits for its wave",

@@ -11,7 +11,7 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Deletion, Policy, WriteOptions
+from apis.intent import NO_GROUP, Deletion, GroupRef, Policy, WriteOptions
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
@@ -94,6 +94,12 @@ class Desired:
     states_orphan: bool = False  # it has `deletion: Orphan` in an annotation, because nothing guards its parent's inventory
     peers: tuple[tuple[str, tuple[str, ...]], ...] = ()  # other parents' field managers, and where their manifests differ
     as_source: SourceUse | None = None  # set if the parent also reads the object
+    groups: tuple[GroupRef, ...] = (NO_GROUP,)  # those that render it, in the order of `sources`
+
+    @property
+    def group_id(self) -> str:
+        """The group for its record. A target of several groups has none, because no single group decides its removal."""
+        return self.groups[0].id if len(self.groups) == 1 else ""
 
     @property
     def key(self) -> Key:

@@ -58,6 +58,7 @@ RECORDS = st.builds(
     reason=st.sampled_from(Reason),
     message=TEXT,
     gone=TEXT,
+    group_id=TEXT,
 )
 
 

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
-from apis.intent import Creation, Deletion, Policy, WriteOptions
+from apis.intent import Creation, Deletion, GroupRef, Policy, WriteOptions
 from apis.kind import Parent, find
 from apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
 from apis.problems import Problem
@@ -63,6 +63,7 @@ def want(
         manifest=manifest,
         digest=digest_of([manifest, rules.get("protect", True), OWNER.account]),
         sources=(source,),
+        groups=(GroupRef("spec.resources[0]"),),
         write_options=write_options or WriteOptions(),
     )
 

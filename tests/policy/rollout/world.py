@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 from apis.copyhold.rollout import RolloutStatus
-from apis.intent import Group, Intent, Policy, Rollout, Scope, ScopeKind, Stage
+from apis.intent import Group, GroupRef, Intent, Policy, Rollout, Scope, ScopeKind, Stage
 from apis.meta import Ref
 from apis.reasons import Reason
 from apis.record import Record
@@ -104,7 +104,7 @@ class World:
         before = findings.with_others(
             replace(begin(stored, findings.fleet, found, self.requests), superseded=secret != self.secret)
         )
-        waiting = Waiting(before, findings.fleet.units, {"solar"}, findings.changing(before))
+        waiting = Waiting(before, findings.fleet.units, {"solar"}, findings.changing(before), findings.current_groups)
         self._execute(self._planned(secret).plan, waiting)
         after = advance(before, findings.fleet, self._evidence(), self.requests, self.now)
         if passes(before, after):
@@ -130,7 +130,8 @@ class World:
             for at, (kind, name, version) in enumerate(wanted):
                 key, policy = _key(kind, unit, name), Policy(wait=name == "web")
                 ref, source = Ref(key.group, "v1", *key[1:]), f"spec.resources[{at}].template"
-                desired = Desired(ref, "", False, unit, "solar", policy, {"v": version}, str(version), (source,))
+                groups = (GroupRef(f"spec.resources[{at}]"),)
+                desired = Desired(ref, "", False, unit, "solar", policy, {"v": version}, str(version), (source,), groups=groups)
                 same = key in self.records and self.records[key].payload == desired.digest
                 verdict = (Verb.SKIP, Reason.UNCHANGED) if same else (Verb.APPLY, Reason.CHANGED)
                 decisions[key] = Decision(Item(key, desired, None, self.records.get(key)), *verdict)

@@ -1,0 +1,58 @@
+"""Identifies the groups of a parent, and finds the group of a target that is no longer rendered."""
+
+from dataclasses import asdict
+
+from apis.intent import Group, GroupRef, Intent, Pace
+from apis.meta import text_at
+from apis.record import Record
+from policy.ssa.payload import digest_of
+
+
+def group_refs(intent: Intent) -> list[GroupRef]:
+    """A reference to each group. Only a rollout needs the IDs, so other parents neither compute nor store them."""
+    return [
+        GroupRef(_path(group, position), _id(group, position) if intent.rollout else "")
+        for position, group in enumerate(intent.groups)
+    ]
+
+
+def _path(group: Group, position: int) -> str:
+    if group.instance is None:
+        return group.place or f"spec.resources[{position}]"
+    template = group.instance.template
+    return f"Template {template.namespace}/{template.name}" if template.namespace else f"Template {template.name}"
+
+
+def _id(group: Group, position: int) -> str:
+    """The name of a group. An unnamed group has a digest of the fields that determine which targets it renders."""
+    if group.name not in ("", f"resources[{position}]"):
+        return group.name
+
+    filters = [asdict(part) for part in (group.namespace_selector, group.namespace_names) if part is not None]
+    queries = [asdict(query) for query in (*group.context, *group.copies)]
+    names = [(text_at(target, "kind"), text_at(target, "metadata", "name")) for target in group.targets]
+    return digest_of([filters, queries, names, group.template])
+
+
+class CurrentGroups:
+    """Matches records to the groups of the current spec. The policy in a record may be older than that spec."""
+
+    def __init__(self, intent: Intent) -> None:
+        self._paces_by_id: dict[str, set[Pace]] = {}
+        self._paces_by_copy: dict[tuple[str, str], set[Pace]] = {}
+
+        for position, group in enumerate(intent.groups):
+            pace = group.policy.rollout
+            self._paces_by_id.setdefault(_id(group, position), set()).add(pace)
+            for query in group.copies:
+                self._paces_by_copy.setdefault((query.kind, query.copy_name or query.name), set()).add(pace)
+
+    def is_immediate(self, record: Record) -> bool:
+        """Whether the target belongs to a group that now has `policy.rollout: Immediate`.
+
+        A group that copies the target by name precedes the recorded group: the copy may have moved there after its source was
+        deleted, and releases before 0.4.0 recorded no group. Unnamed groups can share an ID, and must then agree.
+        """
+        if paces := self._paces_by_copy.get((record.ref.kind, record.ref.name)):
+            return Pace.IMMEDIATE in paces
+        return self._paces_by_id.get(record.group_id) == {Pace.IMMEDIATE}
