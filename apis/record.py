@@ -6,6 +6,7 @@ from typing import NamedTuple
 from apis.intent import Deletion, Policy
 from apis.meta import Key, Ref
 from apis.reasons import Reason
+from apis.seen import Seen
 from apis.values import value_class
 
 SHARED = "*"
@@ -43,10 +44,8 @@ class Record:
     created: bool = False  # the server responded with 201, or the parent joined a target that a parent of the same `kin` created
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of the applied manifest
-    fields: str = (
-        ""  # digest of the parent's managedFields entry after that apply; for a deleted Job, see `policy.plan.cleaned_up`
-    )
-    seen: str = ""  # for a Conflict: payload digest and resourceVersion; for a blocked removal: the digest that confirms it
+    fields: str = ""  # digest of the parent's managedFields entry after that apply; for a Job, see `policy.plan.cleaned_up`
+    seen: Seen | str = ""
     last_apply: str = ""
     ok: bool = False
     reason: Reason = Reason.WAITING
@@ -63,8 +62,6 @@ class Record:
 
     def orphaning(self) -> "Record":
         """The record with `deletion: Orphan`."""
-        return (
-            self
-            if self.policy.deletion is Deletion.ORPHAN
-            else replace(self, policy=replace(self.policy, deletion=Deletion.ORPHAN))
-        )
+        if self.policy.deletion is Deletion.ORPHAN:
+            return self
+        return replace(self, policy=replace(self.policy, deletion=Deletion.ORPHAN))

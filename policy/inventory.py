@@ -35,6 +35,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Change, Record
+from apis.seen import parse_seen
 from policy.election.membership import stable_hash
 from policy.kube.timestamps import parse_time
 from policy.record_index import RecordIndex
@@ -100,7 +101,7 @@ def _item(record: Record, limit: int) -> Manifest:
         resourceGroup=record.group_id,
         payload=record.payload,
         fields=record.fields,
-        seen=record.seen,
+        seen=str(record.seen),
     )
     item["status"] = {"type": "Ready", "status": _ready_status(record), "reason": str(record.reason)} | _non_empty(
         message=cut(record.message, limit),
@@ -148,7 +149,7 @@ def _record_of(item: Manifest) -> Record:
         pending=status.get("pending", False),
         payload=text("payload", ""),
         fields=text("fields", ""),
-        seen=text("seen", ""),
+        seen=parse_seen(text("seen", "")),
         last_apply=intern(status.get("lastApply", "")),
         ok=status["status"] == "True",
         reason=_reason(status["reason"]),
@@ -405,7 +406,7 @@ def _record(row: Row, strings: list[str], group_id: str) -> Record:
         pending=bool(flags & 4),
         payload=payload,
         fields=fields,
-        seen=seen,
+        seen=seen and parse_seen(seen),
         last_apply=intern(last_apply),
         ok=bool(flags & 8),
         reason=_reason(reason),

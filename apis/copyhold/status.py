@@ -134,7 +134,7 @@ class ProcessedItem(Ruled):
     seen: str | None = None
     """The payload digest and resourceVersion at the last conflict. The apply is retried when they or `force` change. For a
     removal that exceeds the delete budget: the digest that confirms it. For a deleted target that waits for its wave:
-    `Missing`."""
+    `Missing`. For a target that is kept since an upgrade: the generation of the parent."""
     change: ItemChange | None = None
     """Present while a new manifest is not Ready, or while a target that is no longer rendered is kept."""
     status: ItemStatus | None = None

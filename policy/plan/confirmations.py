@@ -7,6 +7,7 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Change, Record
+from apis.seen import RemovalDigest
 from policy.plan.failures import counted, some, target_causes
 from policy.record_index import RecordIndex
 from policy.ssa.payload import digest_of
@@ -15,12 +16,23 @@ from policy.ssa.payload import digest_of
 def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
     """The records that the parent's annotation newly confirms. Their field `seen` also confirms them for the delete budget."""
     given = parent.annotations.get(CONFIRM_PRUNE)
-    for reason in (Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED) if given else ():
+    if not given:
+        return {}
+
+    for reason in (Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED):
         waiting = list(records.with_reason(reason))
-        if given == (digest := _digest(parent, waiting)):
-            changes = ((one, (one.change or Change())._replace(confirmed=reason)) for one in waiting)
-            return {one.key: replace(one, seen=digest, change=change) for one, change in changes if change != one.change}
+        if given == _digest(parent, waiting):
+            return _confirm(waiting, reason, RemovalDigest(given))
     return {}
+
+
+def _confirm(waiting: list[Record], reason: Reason, digest: RemovalDigest) -> dict[Key, Record]:
+    confirmed = {}
+    for record in waiting:
+        change = (record.change or Change())._replace(confirmed=reason)
+        if change != record.change:
+            confirmed[record.key] = replace(record, seen=digest, change=change)
+    return confirmed
 
 
 def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]:

@@ -42,6 +42,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
+from apis.seen import ConflictBasis
 from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
 from apis.traits import Traits, traits_of
 from apis.values import value_class
@@ -460,13 +461,14 @@ def _was_created(item: Item, owner: Owner) -> bool:
     return mine is not None and mine.mark == "created"
 
 
-def conflict_basis(desired: Desired, live: Live) -> str:
+def conflict_basis(desired: Desired, live: Live) -> ConflictBasis:
     """The state on which a Conflict was decided.
 
     The Conflict remains until the object, the payload, `force` or a peer changes.
     """
-    forcing = "force" if desired.policy.force else digest_of(desired.peers) if desired.peers else ""
-    return f"{desired.digest}:{live.version}:{forcing}"
+    peers = digest_of(desired.peers) if desired.peers else ""
+    forcing = "force" if desired.policy.force else peers
+    return ConflictBasis.of(payload=desired.digest, version=live.version, forcing=forcing)
 
 
 def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:

@@ -8,6 +8,7 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Record
+from apis.seen import RemovalDigest
 from policy.plan.changes import is_replaced
 from policy.plan.decide import Decision
 from policy.plan.order import Plan, held_back, in_apply_order
@@ -57,16 +58,18 @@ def limit(
     """
     valid = confirmed != expired and bool(confirmed)
     recorded = {each.key: each.item.record for each in plan.removals if each.item.record is not None}
-    earlier = {key for key, record in recorded.items() if valid and record.seen == confirmed}
+    earlier = {key for key, record in recorded.items() if valid and record.seen == RemovalDigest(confirmed)}
     replaced = {key for key, record in recorded.items() if is_replaced(record) and not is_blocked(record)}
     removals = [each for each in plan.removals if each.key not in earlier and each.key not in replaced]
+
     # A target that was removed already must not count twice: as a recent removal, and in the total.
     total = sum(count for tally, count in indexed(records).counts.items() if tally.exists) - len(earlier)
     recent = (*recent, Pruned(now, len(earlier)))
     verdict = budget(removals, total=total, recent=recent, confirmed=confirmed, now=now, expired=expired)
     if not verdict.digest:
         return LimitedPlan(plan)
-    marked = {each.key: replace(recorded[each.key], seen=verdict.digest) for each in removals}
+
+    marked = {each.key: replace(recorded[each.key], seen=RemovalDigest(verdict.digest)) for each in removals}
     changed = [replace(each, item=replace(each.item, record=marked[each.key])) for each in removals]
     if not verdict.allowed:
         changed = list(held_back(changed, verdict.message))
@@ -91,9 +94,11 @@ def budget(
     exceeded = planned > 0 and gone + planned > max(FLOOR, SHARE * (total + gone))
     if not exceeded and not blocked:
         return BudgetVerdict(True)
+
     digest = digest_of([*sorted(_identity(decision) for decision in removals), *([expired] if expired else [])])
     if confirmed == digest:
         return BudgetVerdict(True, digest)
+
     why = f" ({gone} were within the last hour), more than the budget of {FLOOR} and {SHARE:.0%}"
     if not exceeded:
         why = ", including removals that the delete budget blocked earlier"

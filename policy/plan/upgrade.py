@@ -11,6 +11,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Record
+from apis.seen import KeptGeneration
 from policy.plan.prune_budget import is_blocked
 from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, is_outside
 
@@ -45,13 +46,23 @@ def kept_departures(
 
     While a parent was blocked, 0.1.0 pruned nothing, and 0.2.0 pruned only the targets of a TenantResource outside its Tenant.
     """
-    upgraded, first, spec = _is_of_earlier_release(parent), is_of_first_release(parent), f"generation {parent.generation}"
+    upgraded = _is_of_earlier_release(parent)
+    from_first_release = is_of_first_release(parent)
+    generation = KeptGeneration.of(parent.generation)
+    tenancy_is_known = not (world.unknown or world.unclear)
+
+    def was_spared(record: Record) -> bool:
+        if is_blocked(record):
+            return False
+        return from_first_release or not is_outside(intent, world, record.ref.namespace)
+
     found: dict[Key, Record] = {}
     for key, record in records.items():
-        new = upgraded and not is_blocked(record) and (first or not is_outside(intent, world, key.namespace))
-        if (new or record.seen == spec) and has_left(record):
-            found[key] = replace(record, ok=True, reason=Reason.KEPT_SINCE_UPGRADE, message=LEFT, seen=spec)
-        elif record.seen == spec and not (world.unknown or world.unclear):
+        was_kept = record.seen == generation
+        may_stay = was_kept or (upgraded and was_spared(record))
+        if may_stay and has_left(record):
+            found[key] = replace(record, ok=True, reason=Reason.KEPT_SINCE_UPGRADE, message=LEFT, seen=generation)
+        elif was_kept and tenancy_is_known:
             found[key] = replace(record, reason=Reason.SUCCEEDED, message="", seen="")
     return found
 
@@ -66,6 +77,5 @@ def closed_namespaces(intent: Intent, served: Container[str]) -> set[str]:
 
     A namespace with targets is never skipped, because that would prune them.
     """
-    return {
-        name for group in intent.groups for name in exact_names(group) if name.startswith(SYSTEM_PREFIX) and name not in served
-    }
+    named = set[str]().union(*map(exact_names, intent.groups))
+    return {name for name in named if name.startswith(SYSTEM_PREFIX) and name not in served}

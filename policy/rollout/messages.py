@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from apis.reasons import Reason
+from apis.seen import MISSING_TARGET
 from policy.plan.failures import counted, some
 from policy.record_index import RecordIndex
 from policy.rollout.advance import SETTLE
@@ -17,7 +18,7 @@ MAX_NAMES = 10
 Event = tuple[str, Reason, str]
 """The type, the reason and the note of an Event."""
 
-_MISSING = (Reason.ROLLOUT_PENDING, Reason.MISSING)
+_MISSING = (Reason.ROLLOUT_PENDING, MISSING_TARGET)
 
 
 def position(progress: Progress, parent: Parent) -> str:

@@ -7,6 +7,7 @@ from apis.intent import Deletion, Pace
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
+from apis.seen import MISSING_TARGET
 from policy.kube.contents import grants_access
 from policy.plan.changes import withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
@@ -139,7 +140,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
         ok=(record.ok or is_blocked(record)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
         message=f"{message} waits for its wave",
-        seen=str(Reason.MISSING) if missing else "",
+        seen=MISSING_TARGET if missing else "",
     )
 
 

@@ -13,6 +13,7 @@ from apis.meta import Key, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Record
+from apis.seen import MISSING_TARGET, ConflictBasis, KeptGeneration, RemovalDigest
 from policy import inventory
 from policy.inventory import (
     FAILED,
@@ -370,3 +371,23 @@ def test_a_damaged_index_is_unresolved(index):
     with pytest.raises(Blocked) as caught:
         index_of(UID, {"records": index})
     assert caught.value.reason is Reason.UNRESOLVED
+
+
+@pytest.mark.parametrize(
+    ("seen", "stored"),
+    [
+        (ConflictBasis.of(payload="ab", version="7", forcing=""), "ab:7:"),
+        (RemovalDigest("0123456789abcdef"), "0123456789abcdef"),
+        (KeptGeneration.of(3), "generation 3"),
+        (MISSING_TARGET, "Missing"),
+        ("unknown", "unknown"),
+    ],
+)
+def test_seen_is_stored_as_plain_text_and_read_with_its_type(seen, stored):
+    written = record("solar", "settings", seen=seen)
+    (item,) = status_items([written])
+    assert (type(item["seen"]), item["seen"]) == (str, stored)
+
+    for records in (records_of([item]), decode(encode("shard", 1, {written.key: written}))):
+        assert records == {written.key: written}
+        assert type(records[written.key].seen) is type(seen)
