@@ -20,7 +20,7 @@ from tests.compatibility.surface import flags
 REASONS = {
     "common": ("apis/reasons.py",),
     "parent": ("manager/reconcile/status.py", "policy/rollout/progress.py"),
-    "plan": ("policy/plan/decide.py", "manager/inspect/plan_report.py"),
+    "plan": ("policy/plan/decision.py", "manager/inspect/plan_report.py"),
     "permit": ("policy/permits/reasons.py", "manager/permits/controller/activate.py", "manager/permits/controller/prepare.py"),
     "permit-status": ("apis/copyhold/permitstatus.py",),
     "v1-instance": ("policy/stakater/v1status.py", "policy/stakater/frozen.py", "manager/stakater/v1/report.py"),

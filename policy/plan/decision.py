@@ -1,0 +1,153 @@
+"""The inputs and the result of the decision about one target. `decide.py` has the rules."""
+
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from apis.intent import Creation
+from apis.meta import Key
+from apis.problems import Problem
+from apis.reasons import Reason
+from apis.record import Record
+from apis.stakater.marks import OUTPUT_FINALIZER
+from apis.traits import Traits, traits_of
+from apis.values import value_class
+from policy.ssa.origin import Origin
+from policy.ssa.ownership import Holding, Live, is_library
+from policy.ssa.payload import Desired
+from policy.ssa.predecessor import Predecessor
+
+
+class Verb(StrEnum):
+    """The action to take on a target."""
+
+    CREATE = "Create"
+    ADOPT = "Adopt"
+    APPLY = "Apply"
+    SKIP = "Skip"
+    CONFLICT = "Conflict"
+    REMOVE = "Remove"
+    RELEASE = "Release"
+    ORPHAN = "Orphan"
+
+
+WRITES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY, Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
+PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
+
+
+@dataclass(frozen=True, slots=True)
+class Owner:
+    """The parent that a decision is made for: its field manager, its UID and its ServiceAccount ("namespace/name")."""
+
+    manager: str
+    parent: str
+    account: str
+    temporary: bool = False  # the targets that it created are deleted when it ends, unless a successor has joined them
+    itself: bool = False  # the controller uses its own permissions, to revoke targets when the ServiceAccount no longer can
+    finalizer: str = ""  # it is on each target until the target is removed
+    final: bool = False  # a target that counts as done may never be reconciled again
+    title: str = ""  # `<Kind>/<namespace>/<name>`, if the parent writes the origin annotation
+    controller_namespace: str = ""
+    blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
+    predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
+    native: bool = True  # its kind is not one of Template Operator
+    traits: Traits = field(init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        library = is_library(self.manager)
+        finalizes = self.finalizer == OUTPUT_FINALIZER
+        traits = traits_of(temporary=self.temporary, library=library, target_finalizer=finalizes, native=self.native)
+        object.__setattr__(self, "traits", traits)
+
+    @property
+    def restores(self) -> bool:
+        """Whether it takes over its targets after a restore from a backup."""
+        return bool(self.title) and not self.temporary
+
+    @property
+    def recreates(self) -> bool:
+        """Whether its kind has `policy.recreate`."""
+        return self.restores or not self.traits.in_controller
+
+
+@value_class
+class Item:
+    """The inputs of the decision about one target."""
+
+    key: Key
+    desired: Desired | None
+    live: Live | None
+    record: Record | None
+    condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
+    known: bool = True  # False if the desired state could not be determined
+    kin: bool = False  # an existing related parent created it, according to that parent's record and the object's managedFields
+    held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
+    namespace_terminating: bool = False
+    successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
+    offered_by: str = ""  # the field manager of a related parent that waits for this parent to take the object over
+    restored: Origin | None = None  # the Template instance that had applied it before a restore
+
+
+@value_class
+class Decision:
+    """The verb and the reason for one target. `created` is the value to write to the parent label on an apply."""
+
+    item: Item
+    verb: Verb
+    reason: Reason
+    message: str = ""
+    created: bool = False
+    remark: bool = False  # skipped by its condition, but Copyhold's labels and annotations must still be updated
+    former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
+
+    @property
+    def key(self) -> Key:
+        """The identity of the target."""
+        return self.item.key
+
+    @property
+    def source(self) -> Desired | Record:
+        """The target's desired state, or else its record."""
+        source = self.item.desired or self.item.record
+        assert source is not None  # noqa: S101 - an item is desired, recorded or both
+        return source
+
+    @property
+    def joins(self) -> bool:
+        """Whether the parent joins a target that a related parent created.
+
+        Its labels are applied even if the content must wait.
+        """
+        return self.verb == Verb.APPLY and self.item.kin
+
+    @property
+    def forces(self) -> bool:
+        """Whether the apply overwrites the fields of other field managers."""
+        return self.item.desired is not None and (self.item.desired.policy.force or self.reason == Reason.TAKE_OVER)
+
+    @property
+    def ends_claims(self) -> bool:
+        """Whether the apply also removes other clients' ownership of the applied fields (`policy/ssa/take_over.py`)."""
+        return self.removes_remnants or self.reason == Reason.TAKE_OVER
+
+    @property
+    def removes_remnants(self) -> bool:
+        """Whether it also removes the other metadata of those clients.
+
+        An owner's earlier child keeps its labels and references.
+        """
+        return self.item.live is not None and self.source.policy.creation is Creation.TAKE_OVER and not self.remark
+
+    @property
+    def keeps_content(self) -> bool:
+        """Whether an instance takes over a restored target without applying its manifest."""
+        return self.remark and self.reason == Reason.RESTORED
+
+    @property
+    def may_be_restored(self) -> bool:
+        """Whether a restore may write what the apply must keep: rebuilt managedFields, or generated values."""
+        return bool(self.former) or (self.item.desired is not None and self.item.desired.write_options.generated)
+
+    @property
+    def writes(self) -> bool:
+        """Whether executing the decision writes to the target."""
+        return self.verb in WRITES or self.remark

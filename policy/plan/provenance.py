@@ -1,0 +1,73 @@
+"""Determines whether a parent manages a live object, and whether it has created the object."""
+
+from policy.plan.decision import Item, Owner
+from policy.ssa.origin import Origin
+from policy.ssa.ownership import Live, field_manager
+
+
+def is_managed(item: Item, owner: Owner) -> bool:
+    """Whether this parent manages the object, according to managedFields, to the recorded UID, or to its origin."""
+    assert item.live is not None  # noqa: S101 - the callers have handled an absent object
+    if item.live.held_by(owner.manager) is not None:
+        return True
+    recorded = item.record is not None and bool(item.record.uid) and item.record.uid == item.live.uid
+    return recorded or restored_origin(item, owner) is not None
+
+
+def restored_origin(item: Item, owner: Owner) -> Origin | None:
+    """The origin that names this parent, on an object whose managedFields do not.
+
+    Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor. On a
+    recorded object only such an origin counts: a restore has written the saved metadata over it.
+    """
+    live, record = item.live, item.record
+    if item.restored is not None:
+        return item.restored
+    if live is None or not live.origins:
+        return None
+    if not owner.restores or live.held_by(owner.manager) is not None:
+        return None
+
+    user = f"system:serviceaccount:{owner.account.replace('/', ':')}"
+    named = [origin for origin in live.origins if origin.names(item.key, owner.title, user)]
+    recorded = record is not None and record.uid == live.uid
+    if recorded and owner.traits.in_controller:
+        return next((origin for origin in named if origin.title and origin.parent != owner.parent), None)
+
+    house = owner.manager.rpartition("/")[0]
+    others = {hold.parent for hold in live.holdings if hold in item.held or hold.house != house}
+    return next((origin for origin in named if origin.title or origin.parent not in others), None)
+
+
+def was_created(item: Item, owner: Owner) -> bool:
+    """Whether the parent created the object, according to the record for this UID, its origin, or the proven parent label."""
+    if item.live is None:
+        return False
+    if item.record is not None and item.record.uid == item.live.uid and not item.record.pending:
+        return item.record.created
+    if (origin := restored_origin(item, owner)) is not None:
+        return origin.created
+    mine = item.live.held_by(owner.manager)
+    return mine is not None and mine.mark == "created"
+
+
+def is_earlier_child(item: Item, live: Live, owner: Owner) -> bool:
+    """Whether the operator of a library's owner has created the object without Copyhold, and its takeover is not complete.
+
+    A reference that only the owner's own apply has set proves nothing: it may have merged into the object.
+    """
+    if live.controller != owner.parent or owner.traits.in_controller:
+        return False
+    taken = item.record is not None and item.record.created and bool(item.record.payload)
+    return not is_managed(item, owner) or (live.foreign_reference and not taken)
+
+
+def has_lost_ownership(live: Live, owner: Owner) -> bool:
+    """Whether a v2 target has lost both its finalizer and its proof of ownership. It must then not be deleted."""
+    return owner.traits.finalizes_targets and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
+
+
+def is_taken_over(item: Item, owner: Owner) -> bool:
+    """Whether another existing parent manages the object with the same field manager. An apply would displace that parent."""
+    manager = field_manager(owner.manager)
+    return any(field_manager(hold.manager) == manager for hold in item.held)
