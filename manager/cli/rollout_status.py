@@ -67,7 +67,7 @@ def _bar(progress: Progress) -> str:
 def _stage(parent: Parent, progress: Progress) -> str:
     """The current stage of a parent that has stages, unless the Ready message names it."""
     named = ready_of(parent.status)["reason"] in (Reason.PROGRESSING, Reason.ROLLOUT_HALTED)
-    return f", stage {progress.stage}" if stage_name(progress, parent) and not named else ""
+    return f", stage {progress.position.stage}" if stage_name(progress, parent) and not named else ""
 
 
 def _step(parent: Parent) -> tuple[object, ...]:
@@ -75,7 +75,13 @@ def _step(parent: Parent) -> tuple[object, ...]:
     status, progress = parent.status, Progress.of(parent.status)
     if not is_current(parent):
         return ()
-    position = progress.rendered, progress.wave, progress.stage, progress.next_stage, progress.waiting_for
+    position = (
+        progress.digests.rendered,
+        progress.position.wave,
+        progress.position.stage,
+        progress.summary.next_stage,
+        progress.waiting_for,
+    )
     return status.get("observedGeneration"), ready_of(status).get("reason"), *position, _bar(progress)
 
 
@@ -88,8 +94,8 @@ async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | N
         nonlocal latest, step, change
         latest = Parent(parent.kind, version)
         (code, line), progress = outcome(latest), Progress.of(latest.status)
-        if progress.full_promotion and progress.rendered != change and is_current(latest):
-            change = progress.rendered
+        if progress.full_promotion and progress.digests.rendered != change and is_current(latest):
+            change = progress.digests.rendered
             console.print(Text(plain(f"change {change}")))
         if live is not None:
             live.update(Text(plain(line), style=STYLES[code]), refresh=True)

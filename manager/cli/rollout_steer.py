@@ -26,7 +26,7 @@ async def perform(cluster: ApiCluster, parent: Parent, action: Action, seconds: 
     promotion, message = action.annotations.get(PROMOTE_ROLLOUT), action.message
 
     def is_answered(one: Parent) -> bool:
-        return Progress.of(one.status).promoted == promotion if promotion else is_current(one)
+        return Progress.of(one.status).handled.promoted == promotion if promotion else is_current(one)
 
     if action.annotations:
         before, after = await _wait_until(cluster, await _annotate(cluster, parent, action), is_answered, seconds)

@@ -50,9 +50,9 @@ class Waves:
             return units
         await self._state.inventory.confirm()
         rollout.progress = progress = Progress.of(self._state.inventory.status)
-        self.reads = dict(rollout.survey.kept) if progress.superseded else {}
+        self.reads = dict(rollout.survey.kept) if progress.backlog.superseded else {}
         now, patience = self._ctx.clock.now(), rollout.survey.fleet.spec.timeout - SOON
-        late = (unit for unit, since in progress.unhealthy.items() if (now - since).total_seconds() >= patience)
+        late = (unit for unit, since in progress.health.unhealthy.items() if (now - since).total_seconds() >= patience)
         return None if units is None else units.union(progress.due, late)
 
     async def start(self, intent: Intent) -> None:
@@ -61,15 +61,15 @@ class Waves:
         previous, state.rollout, self.reads = state.rollout.survey if state.rollout else None, None, {}
         if intent.rollout is None:
             return
-        self._fresh = self._fresh or not stored.revision
+        self._fresh = self._fresh or not stored.digests.revision
         survey, superseded = await self._survey(intent, intent.rollout, self.reads), False
         found = survey.revision(stored, previous)
         if previous is not None and previous.kept and is_deferred(stored, found, self._requests):
             earlier = await self._survey(intent, intent.rollout, reads := dict(previous.kept))
-            if (same := earlier.revision(stored, previous)).groups == stored.changing | stored.settled:
+            if (same := earlier.revision(stored, previous)).groups == stored.digests.groups:
                 survey, found, self.reads, superseded = earlier, same, reads, True
         state.put_all({record.key: record for record in survey.withdrawn(stored)})
-        progress = survey.with_others(replace(begin(stored, survey.fleet, found, self._requests), superseded=superseded))
+        progress = survey.with_others(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
         if is_starving(progress, self._requests):
             survey.kept = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
@@ -80,7 +80,7 @@ class Waves:
         if state.rollout is None:
             return
         progress = state.rollout.progress
-        if progress.due and progress.revision != Progress.of(state.inventory.status).revision:
+        if progress.due and progress.digests.revision != Progress.of(state.inventory.status).digests.revision:
             await save()
             self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
@@ -157,7 +157,7 @@ class Waves:
             survey.finish()
         if not is_starving(after, self._requests):
             survey.kept = {}
-            result.requeue_after(WHOLE, 0.0 if before.superseded else None)
+            result.requeue_after(WHOLE, 0.0 if before.backlog.superseded else None)
         if self._fresh and self._creates and after.pending:
             result.requeue_after(WHOLE, SOON)  # before their kind is watched, restored targets look absent
         result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
@@ -181,11 +181,14 @@ class Waves:
             return key in state.health and state.health[key].outdated
 
         def may_recover(record: Record) -> bool:
-            return record.unit in progress.recovering or is_outdated(record.key)
+            return record.unit in progress.health.recovering or is_outdated(record.key)
 
         problems = ((each.unit, each.problem.reason) for each in self._problems(rollout))
         unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), may_recover)
-        keys = filter(is_outdated, state.records.of((*progress.current, SHARED)) if state.health and progress.current else ())
+        keys = filter(
+            is_outdated,
+            state.records.of((*progress.position.current, SHARED)) if state.health and progress.position.current else (),
+        )
         applies = sorted((one.last_apply, one.unit) for key in keys if counts(one := state.records[key]) and one.last_apply)
         return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
 
@@ -193,8 +196,8 @@ class Waves:
         """Read the current wave. For the earlier ones, a watch is enough. Returns the problems by unit."""
         state = self._state
         checks = HealthChecks(self._ctx, state, owner_of(state.parent, state.last_plan.identity))
-        checks.repeat(state.records.of((*progress.current, SHARED)), trust_watch=False)
-        checks.repeat(state.records.of(progress.earlier - progress.current), trust_watch=True)
+        checks.repeat(state.records.of((*progress.position.current, SHARED)), trust_watch=False)
+        checks.repeat(state.records.of(progress.position.earlier - progress.position.current), trust_watch=True)
         return dict(await checks.run())
 
     def _polls(self, progress: Progress, evidence: Evidence, now: datetime) -> Result:
@@ -203,7 +206,7 @@ class Waves:
         if progress.phase is not Phase.PROGRESSING or not self._state.health or not self._ctx.scheduler.unwatched(self._state):
             return result
         unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.settles(progress, now)}
-        for unit, since in (unconfirmed | dict(progress.unhealthy)).items():
+        for unit, since in (unconfirmed | dict(progress.health.unhealthy)).items():
             result.requeue_after(unit, min(max((now - since).total_seconds() / 2, SOON), POLL_PERIOD))
         result.requeue_after(WHOLE, POLL_PERIOD if progress.waiting_for == WaitingFor.INTERVAL else None)
         return result

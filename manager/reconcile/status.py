@@ -215,7 +215,7 @@ def _unhealthy_messages(status_input: StatusInput) -> list[str]:
 
 
 def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
-    units, records = rollout.failures - rollout.accepted, indexed(status_input.records)
+    units, records = rollout.health.unaccepted, indexed(status_input.records)
     problems = [each for each in status_input.problems if each.unit in units]
     failed = replace(
         status_input, records=indexed({key: records[key] for key in records.of(units | {SHARED})}), problems=problems
@@ -224,7 +224,7 @@ def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
     ended = "the targets have recovered since" if present else f"not every failed {status_input.noun} is still in the scope"
     causes = cut("; ".join(_failures(failed) + _unhealthy_messages(failed)) or ended, 3 * MESSAGE_LIMIT)
     names = f"{counted(len(units), status_input.noun)} failed ({some(sorted(units), MAX_FAILED_UNITS)})"
-    where = f"{'in ' if rollout.wave else ''}{position(rollout, status_input.parent)}"
+    where = f"{'in ' if rollout.position.wave else ''}{position(rollout, status_input.parent)}"
     return f"rollout halted {where}: {names}: {causes}; {halt_remedy(rollout)}"
 
 

@@ -97,7 +97,7 @@ def unit_standings(status: Manifest) -> dict[str, Standing]:
     progress = Progress.of(status)
     return {
         **dict.fromkeys(progress.pending, Standing(State.WAITING, "later wave")),
-        **dict.fromkeys(progress.current, Standing(State.WAITING, "current wave")),
+        **dict.fromkeys(progress.position.current, Standing(State.WAITING, "current wave")),
         **dict.fromkeys(progress.failures, Standing(State.FAILED, "rollout failed")),
         **{
             unit: Standing(State.FAILED, "render failed", each["message"])

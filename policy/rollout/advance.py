@@ -11,13 +11,12 @@ from enum import IntEnum
 
 from apis.intent import Rollout
 from apis.record import SHARED
-from policy.rollout.progress import EVERY_STAGE, UNIT_LISTS, Phase, Progress, Requests, WaitingFor
-from policy.rollout.waves import Fleet
+from policy.rollout.parts import Backlog, Position, Summary, UnitHealth
+from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.rollout.waves import Fleet, Units
 
 SETTLE = 15.0
 """Seconds after an apply for which a wave waits for a new status. Many controllers write none if nothing has changed."""
-
-_KEPT_AT_THE_END = ("wave", "failures", "accepted", "forbidden", "revision", "rendered", "declared", "resumed", "promoted")
 
 
 class Unready(IntEnum):
@@ -38,7 +37,7 @@ class Evidence:
 
     def settles(self, progress: Progress, now: datetime) -> dict[str, float]:
         """For each unit of the current wave that may still report a new status: the seconds that it has left."""
-        units = (unit for unit in self.unconfirmed if unit == SHARED or unit in progress.current)
+        units = (unit for unit in self.unconfirmed if unit == SHARED or unit in progress.position.current)
         return {unit: left for unit in units if (left := SETTLE - (now - self.unconfirmed[unit]).total_seconds()) > 0}
 
 
@@ -47,65 +46,100 @@ def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Reques
 
     If `passes` is true for the result, the caller must read these units again, and repeat the call with the new evidence.
     """
-    known, spec = within(before, fleet), fleet.spec
-    progress = _update_failures(known, spec, evidence.unready, now)
+    known = within(before, fleet)
+    health = _judge_units(known, fleet.spec, evidence.unready, now)
     if before.is_resumed_by(requests.resume):
-        progress = replace(progress, accepted=progress.failures, unhealthy=dict.fromkeys(progress.unhealthy, now))
+        health = replace(health, accepted=health.failures, unhealthy=dict.fromkeys(health.unhealthy, now))
     elif before.is_lasting:  # a flapping unit must not end the halt
-        lasting = known.failures - known.forbidden - known.accepted
-        progress = replace(progress, failures=progress.failures | lasting, forbidden=progress.forbidden - lasting)
-    progress = _apply_promotion(_update_overdue(progress, fleet), before, fleet, requests.promote)
-    progress = replace(progress, resumed=requests.resume or before.resumed, promoted=requests.promote or before.promoted)
-    if len(progress.failures - progress.accepted) > spec.max_failures:
-        return counted(replace(progress, phase=Phase.HALTED, waiting_for="", healthy_since=None), fleet)
-    healthy_since = (progress.healthy_since or now) if progress.current.isdisjoint(progress.unhealthy) else None
-    progress = replace(progress, phase=Phase.PROGRESSING, halt=None, healthy_since=healthy_since)
-    if (waiting_for := _waiting_for(progress, fleet, evidence, requests, now)) is None:
-        return counted(next_wave(progress, fleet), fleet)
-    return counted(replace(progress, waiting_for=str(waiting_for)), fleet)
+        lasting = known.health.unaccepted - known.health.forbidden
+        health = replace(health, failures=health.failures | lasting, forbidden=health.forbidden - lasting)
+
+    position = replace(known.position, applied_at=known.position.applied_at or now)
+    progress = replace(known, health=health, position=position, backlog=_update_overdue(known, fleet))
+    progress = _apply_promotion(progress, before, fleet, requests.promote)
+    progress = _acknowledge(progress, requests)
+
+    if len(health.unaccepted) > fleet.spec.max_failures:
+        halted = replace(progress, phase=Phase.HALTED, waiting_for="")
+        return counted(_with_healthy_since(halted, None), fleet)
+    return counted(_proceed(progress, fleet, evidence, requests, now), fleet)
+
+
+def _proceed(progress: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> Progress:
+    """Wait, or start the next wave."""
+    is_healthy = progress.position.current.isdisjoint(progress.health.unhealthy)
+    since = progress.position.healthy_since or now
+    progress = _with_healthy_since(progress, since if is_healthy else None)
+    progress = replace(progress, phase=Phase.PROGRESSING, halt=None)
+
+    waiting_for = _waiting_for(progress, fleet, evidence, requests, now)
+    if waiting_for is None:
+        return next_wave(progress, fleet)
+    return replace(progress, waiting_for=str(waiting_for))
+
+
+def _with_healthy_since(progress: Progress, since: datetime | None) -> Progress:
+    if since == progress.position.healthy_since:
+        return progress
+    return replace(progress, position=replace(progress.position, healthy_since=since))
+
+
+def _acknowledge(progress: Progress, requests: Requests) -> Progress:
+    """Store the values of the annotations, so that none takes effect twice."""
+    resumed = requests.resume or progress.handled.resumed
+    promoted = requests.promote or progress.handled.promoted
+    return replace(progress, handled=replace(progress.handled, resumed=resumed, promoted=promoted))
 
 
 def passes(before: Progress, after: Progress) -> bool:
     """Whether `advance` has ended a wave. A full promotion needs no evidence."""
-    ended = after.wave != before.wave or (after.phase is Phase.COMPLETE and before.phase is not Phase.COMPLETE)
-    return ended and (EVERY_STAGE not in after.promoted_stages or not before.pending)
+    if after.is_fully_promoted and before.pending:
+        return False
+    completed = after.phase is Phase.COMPLETE and before.phase is not Phase.COMPLETE
+    return completed or after.position.wave != before.position.wave
 
 
-def _update_failures(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> Progress:
+def _judge_units(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> UnitHealth:
     """Update the failures. A failed unit stays failed until it is healthy. A newly granted permission restarts the timeout."""
     if shared := unready.get(SHARED):
-        unready = {**unready, **{unit: max(shared, unready.get(unit, shared)) for unit in progress.current}}
+        unready = {**unready, **{unit: max(shared, unready.get(unit, shared)) for unit in progress.position.current}}
     judged = {unit: unready[unit] for unit in progress.changed.intersection(unready)}
-    failed = progress.failures - progress.forbidden
-    awaited = {unit: progress.unhealthy.get(unit, now) for unit, why in judged.items() if why is Unready.NOT_YET}
+
+    failed = progress.failures - progress.health.forbidden
+    awaited = {unit: progress.health.unhealthy.get(unit, now) for unit, why in judged.items() if why is Unready.NOT_YET}
     unhealthy = {unit: at for unit, at in awaited.items() if unit not in failed and (now - at).total_seconds() < spec.timeout}
     failures = frozenset(judged.keys() - unhealthy.keys())
+
     return replace(
-        progress,
+        progress.health,
         failures=failures,
-        accepted=progress.accepted & failures,
+        accepted=progress.health.accepted & failures,
         forbidden=frozenset(unit for unit, why in judged.items() if why is Unready.FORBIDDEN),
         unhealthy=unhealthy,
-        applied_at=progress.applied_at or now,
     )
 
 
-def _update_overdue(progress: Progress, fleet: Fleet) -> Progress:
+def _update_overdue(progress: Progress, fleet: Fleet) -> Backlog:
     """Remove the current wave from the overdue units. A source must not interrupt a promoted stage, so it keeps `restarts`."""
-    if progress.overdue.isdisjoint(progress.current):
-        return progress
-    overdue = progress.overdue - progress.current
-    promoted = bool(overdue) and fleet.stage_of(overdue).name in progress.promoted_stages
-    return replace(progress, overdue=overdue, restarts=progress.restarts if promoted else 0)
+    if progress.backlog.overdue.isdisjoint(progress.position.current):
+        return progress.backlog
+    overdue = progress.backlog.overdue - progress.position.current
+    promoted = bool(overdue) and fleet.stage_of(overdue).name in progress.handled.promoted_stages
+    return replace(progress.backlog, overdue=overdue, restarts=progress.backlog.restarts if promoted else 0)
 
 
 def _apply_promotion(progress: Progress, before: Progress, fleet: Fleet, request: str) -> Progress:
     if not before.is_promoted_by(request):
         return progress
-    if request == before.promotion and before.healthy_since and before.waiting_for == WaitingFor.INTERVAL:
-        return replace(progress, healthy_since=before.healthy_since - timedelta(seconds=fleet.spec.interval))
-    stage = before.next_stage if request == before.promotion else EVERY_STAGE
-    return replace(progress, promoted_stages=progress.promoted_stages | {stage})
+
+    is_full = request != before.promotion
+    ends_interval = not is_full and before.waiting_for == WaitingFor.INTERVAL
+    if ends_interval and before.position.healthy_since:
+        return _with_healthy_since(progress, before.position.healthy_since - timedelta(seconds=fleet.spec.interval))
+
+    stage = EVERY_STAGE if is_full else before.summary.next_stage
+    stages = progress.handled.promoted_stages | {stage}
+    return replace(progress, handled=replace(progress.handled, promoted_stages=stages))
 
 
 def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> WaitingFor | None:
@@ -113,87 +147,125 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
 
     Only the current wave must stay healthy for the interval, because one of many earlier units is always scaling up.
     """
-    if progress.pending and EVERY_STAGE in progress.promoted_stages:
+    if progress.pending and progress.is_fully_promoted:
         return None
     if progress.pending and requests.paused:
         return WaitingFor.RESUME
-    if progress.healthy_since is None:
+    if progress.position.healthy_since is None:
         return WaitingFor.HEALTH
-    waits = {
-        WaitingFor.INTERVAL: progress.pending and progress.wave and _interval_left(progress, fleet.spec, now) > 0,
-        WaitingFor.STATUS: progress.current and evidence.settles(progress, now),
-        WaitingFor.PROMOTION: _needs_promotion(progress, fleet),
-        WaitingFor.HEALTH: progress.unhealthy or evidence.unread,
-    }
-    return next((what for what, applies in waits.items() if applies), None)
+
+    between_waves = bool(progress.pending) and progress.position.wave > 0
+    if between_waves and _interval_left(progress, fleet.spec, now) > 0:
+        return WaitingFor.INTERVAL
+    if progress.position.current and evidence.settles(progress, now):
+        return WaitingFor.STATUS
+    if _needs_promotion(progress, fleet):
+        return WaitingFor.PROMOTION
+    return WaitingFor.HEALTH if progress.health.unhealthy or evidence.unread else None
 
 
 def _interval_left(progress: Progress, spec: Rollout, now: datetime) -> float:
-    return spec.interval - (now - (progress.healthy_since or now)).total_seconds()
+    return spec.interval - (now - (progress.position.healthy_since or now)).total_seconds()
 
 
 def _needs_promotion(progress: Progress, fleet: Fleet) -> bool:
     stage = fleet.stage_of(progress.pending)
-    return stage.manual and stage.name not in progress.promoted_stages
+    return stage.manual and stage.name not in progress.handled.promoted_stages
 
 
 def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
     """Whether the first wave of a new change starts at once. It needs no evidence if it has only canaries or changed units."""
-    wave = next(fleet.waves(progress.pending, progress.first, progress.overdue), frozenset())
-    unproven = progress.earlier - progress.first
-    spreads = bool(unproven) and not wave <= progress.changed | progress.first and fleet.rank(wave) >= fleet.rank(unproven)
-    return not (spreads or _needs_promotion(progress, fleet) or (requests.paused and progress.pending))
+    paused = requests.paused and bool(progress.pending)
+    if paused or _needs_promotion(progress, fleet):
+        return False
+
+    wave = _next_units(progress, fleet)
+    unproven = progress.position.earlier - progress.backlog.first
+    if not unproven or wave <= progress.changed | progress.backlog.first:
+        return True
+    return fleet.rank(wave) < fleet.rank(unproven)
+
+
+def _next_units(progress: Progress, fleet: Fleet) -> Units:
+    backlog = progress.backlog
+    return next(fleet.waves(backlog.pending, backlog.first, backlog.overdue), frozenset())
 
 
 def next_check(progress: Progress, spec: Rollout, evidence: Evidence, now: datetime) -> float | None:
     """Seconds until time alone changes the result of `advance`."""
     if progress.phase is not Phase.PROGRESSING:
         return None
-    waits = [spec.timeout - (now - since).total_seconds() for since in progress.unhealthy.values()]
-    waits += [_interval_left(progress, spec, now)] if progress.waiting_for == WaitingFor.INTERVAL else []
-    waits += evidence.settles(progress, now).values() if progress.waiting_for == WaitingFor.STATUS else ()
-    soon = progress.due or (progress.waiting_for == WaitingFor.STATUS and not waits)
-    return 0.0 if soon else max(min(waits), 0.0) if waits else None
+    if progress.due:
+        return 0.0
+
+    waits = [spec.timeout - (now - since).total_seconds() for since in progress.health.unhealthy.values()]
+    if progress.waiting_for == WaitingFor.INTERVAL:
+        waits.append(_interval_left(progress, spec, now))
+    elif progress.waiting_for == WaitingFor.STATUS:
+        waits.extend(evidence.settles(progress, now).values())
+        if not waits:
+            return 0.0
+    return max(min(waits), 0.0) if waits else None
 
 
 def within(progress: Progress, fleet: Fleet) -> Progress:
     """The progress without the units that have left the scope. A halt stays even if the units that caused it have left."""
-    lists = {name: getattr(progress, name) & fleet.units for name in UNIT_LISTS}
-    lists["failures"] |= progress.failures - progress.accepted if progress.is_lasting else frozenset()
-    return replace(progress, **lists)
+    units = fleet.units
+    position = progress.position
+    position = replace(position, current=position.current & units, earlier=position.earlier & units)
+
+    backlog = progress.backlog
+    backlog = replace(backlog, pending=backlog.pending & units, first=backlog.first & units, overdue=backlog.overdue & units)
+
+    health = progress.health
+    lasting = health.unaccepted if progress.is_lasting else frozenset()
+    health = replace(
+        health,
+        failures=(health.failures & units) | lasting,
+        accepted=health.accepted & units,
+        forbidden=health.forbidden & units,
+        recovering=health.recovering & units,
+    )
+    return replace(progress, position=position, backlog=backlog, health=health)
 
 
 def next_wave(progress: Progress, fleet: Fleet) -> Progress:
     """Start the next wave, or complete the rollout if no unit waits."""
-    waves = fleet.waves(progress.pending, progress.first, progress.overdue)
-    units = progress.pending if EVERY_STAGE in progress.promoted_stages else next(waves, frozenset())
+    units = progress.pending if progress.is_fully_promoted else _next_units(progress, fleet)
     if not units:
-        kept = {name: getattr(progress, name) for name in _KEPT_AT_THE_END}
-        return Progress(settled=progress.settled | progress.changing, **kept)
-    return replace(
-        progress,
-        wave=progress.wave + 1,
+        return _complete(progress)
+
+    position = Position(
+        wave=progress.position.wave + 1,
         stage=fleet.stage_of(units).name,
-        waiting_for="",
-        earlier=(progress.earlier | progress.current) - units,
         current=units,
-        pending=progress.pending - units,
-        recovering=progress.recovering & (progress.pending | units),
-        unhealthy={unit: since for unit, since in progress.unhealthy.items() if unit not in units},
-        first=progress.first - units,
-        unstarted=False,
-        applied_at=None,
-        healthy_since=None,
+        earlier=(progress.position.earlier | progress.position.current) - units,
+    )
+    backlog = replace(progress.backlog, pending=progress.pending - units, first=progress.backlog.first - units, unstarted=False)
+    health = replace(
+        progress.health,
+        recovering=progress.health.recovering & (progress.pending | units),
+        unhealthy={unit: since for unit, since in progress.health.unhealthy.items() if unit not in units},
+    )
+    return replace(progress, waiting_for="", position=position, backlog=backlog, health=health)
+
+
+def _complete(progress: Progress) -> Progress:
+    return Progress(
+        position=Position(wave=progress.position.wave),
+        health=replace(progress.health, recovering=frozenset(), unhealthy={}),
+        digests=replace(progress.digests, changing=frozenset(), settled=progress.digests.groups),
+        handled=replace(progress.handled, promoted_stages=frozenset()),
     )
 
 
 def counted(progress: Progress, fleet: Fleet) -> Progress:
     """The progress with the counts and the stage name that users see."""
-    behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.unhealthy)
-    return replace(
-        progress,
+    behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.health.unhealthy)
+    summary = Summary(
         total=len(fleet.units),
         updated=len(fleet.units) - len(behind),
-        waves=progress.wave + fleet.wave_count(progress.pending, progress.first),
+        waves=progress.position.wave + fleet.wave_count(progress.pending, progress.backlog.first),
         next_stage=fleet.stage_of(progress.pending).name,
     )
+    return replace(progress, summary=summary)

@@ -129,14 +129,16 @@ class Findings:
         changing = {
             path
             for path, digest in self._groups.items()
-            if digest not in before.settled
-            and (digest in before.changing or self._changes.get(path) or self._specs[path].policy.condition)
+            if digest not in before.digests.settled
+            and (digest in before.digests.changing or self._changes.get(path) or self._specs[path].policy.condition)
         }
         removing = {record.unit for record in self.withdrawn(before)} | (self._removing & before.pending)
         outdated = self.fleet.units & removing.union(*(self._changes.get(path, ()) for path in changing))
         if previous is not None and not _selects_more(self._intent, previous._intent):
             outdated &= previous.fleet.units
-        same = previous is not None and previous._digest == before.revision and outdated == before.pending & self.fleet.units
+        same = (
+            previous is not None and previous._digest == before.digests.revision and outdated == before.pending & self.fleet.units
+        )
         return Revision(
             self._digest,
             self._declared,
@@ -155,12 +157,12 @@ class Findings:
 
         If no group has changed, the cause is a change of their unit.
         """
-        changed = self._digest != before.revision and not (before.changing | before.settled) <= set(self._groups.values())
-        return self._unrendered if changed or not before.declared else []
+        changed = self._digest != before.digests.revision and not before.digests.groups <= set(self._groups.values())
+        return self._unrendered if changed or not before.digests.declared else []
 
     def changing(self, progress: Progress) -> frozenset[str]:
         """The groups that the rollout changes."""
-        return frozenset(path for path, digest in self._groups.items() if digest not in progress.settled)
+        return frozenset(path for path, digest in self._groups.items() if digest not in progress.digests.settled)
 
     def is_immediate(self, group: str) -> bool:
         """Whether this group has `policy.rollout: Immediate`."""
@@ -172,7 +174,7 @@ class Findings:
             return replace(progress, halt=progress.halt.within(self._rendered))
         if progress.phase is not Phase.HALTED:
             return progress
-        units = (progress.failures - progress.accepted) | {SHARED}
+        units = progress.health.unaccepted | {SHARED}
         failures = [Failure(None, group) for unit, group in problems if unit in units]
         for record in (one for key in records.of(sorted(units)) if not (one := records[key]).ok and counts(one)):
             own = (one for one in self._targets.get(record.unit, ()) if one.name == _name(record.key))
@@ -182,7 +184,10 @@ class Findings:
         # After an interrupted rollout, some changes wait only in other units.
         by_place = {one.place: unit for members in stages for unit in members for one in self._waiting_targets(progress, [unit])}
         halt = halt_of(
-            failures, self._waiting_targets(progress, samples | dict.fromkeys(by_place.values())), self._groups, progress.changing
+            failures,
+            self._waiting_targets(progress, samples | dict.fromkeys(by_place.values())),
+            self._groups,
+            progress.digests.changing,
         )
         return self.with_others(replace(progress, halt=replace(halt, lasting=bool(progress.pending))))
 

@@ -9,7 +9,7 @@ from apis.seen import MISSING_TARGET
 from policy.plan.failures import counted, some
 from policy.record_index import RecordIndex
 from policy.rollout.advance import SETTLE
-from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.steering import command
 
 MAX_NAMES = 10
@@ -24,12 +24,16 @@ _MISSING = (Reason.ROLLOUT_PENDING, MISSING_TARGET)
 def position(progress: Progress, parent: Parent) -> str:
     """The current wave, with its stage."""
     stage = f" (stage {name})" if (name := stage_name(progress, parent)) else ""
-    return f"wave {progress.wave} of {progress.waves}{stage}" if progress.wave else f"before wave 1 of {progress.waves}"
+    return (
+        f"wave {progress.position.wave} of {progress.summary.waves}{stage}"
+        if progress.position.wave
+        else f"before wave 1 of {progress.summary.waves}"
+    )
 
 
 def stage_name(progress: Progress, parent: Parent) -> str:
     """The current stage, if the parent has `spec.rollout.stages`."""
-    return progress.stage if ((parent.object.get("spec") or {}).get("rollout") or {}).get("stages") else ""
+    return progress.position.stage if ((parent.object.get("spec") or {}).get("rollout") or {}).get("stages") else ""
 
 
 def next_step(progress: Progress, parent: Parent) -> list[str]:
@@ -42,7 +46,10 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
         "a source has changed again, and its newest version follows the next overdue wave: "
         f"to start with it now, run `{command('pause', parent)}` and then `{command('resume', parent)}`"
     )
-    return [*filter(None, (waits.get(progress.waiting_for), newer if progress.superseded else "")), *user_step(progress, parent)]
+    return [
+        *filter(None, (waits.get(progress.waiting_for), newer if progress.backlog.superseded else "")),
+        *user_step(progress, parent),
+    ]
 
 
 def user_step(progress: Progress, parent: Parent) -> list[str]:
@@ -51,7 +58,7 @@ def user_step(progress: Progress, parent: Parent) -> list[str]:
         return [f"the rollout is paused: run `{command('resume', parent)}`, or remove the annotation {PAUSE_ROLLOUT}"]
     if progress.waiting_for == WaitingFor.PROMOTION:
         remedy = f"run `{command('promote', parent)}`, or set the annotation {PROMOTE_ROLLOUT}={progress.promotion}"
-        return [f"the stage {progress.next_stage} waits for its promotion: {remedy}"]
+        return [f"the stage {progress.summary.next_stage} waits for its promotion: {remedy}"]
     return []
 
 
@@ -60,7 +67,7 @@ def halt_remedy(progress: Progress) -> str:
     others = sorted(progress.halt.others) if progress.halt else []
     waiting = f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate; "
     remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={progress.token}"
-    if progress.failures - progress.accepted <= progress.forbidden:
+    if progress.health.unaccepted <= progress.health.forbidden:
         remedy = "the rollout continues when the permission is granted"
     return f"{waiting if others else ''}{remedy}"
 
@@ -76,18 +83,22 @@ def missing_targets(records: RecordIndex) -> str:
 
 def wave_event(progress: Progress, parent: Parent) -> Event:
     """The Event about a wave that has just started."""
-    return "Normal", Reason.WAVE_STARTED, f"{position(progress, parent)}: {some(sorted(progress.current))}"
+    return "Normal", Reason.WAVE_STARTED, f"{position(progress, parent)}: {some(sorted(progress.position.current))}"
 
 
 def events(before: Progress, after: Progress, requests: Requests, parent: Parent) -> Iterator[Event]:
     """The Events for one call of `advance`. The Event for a halt comes from the Ready condition instead."""
     unpaused = before.waiting_for == WaitingFor.RESUME and not requests.paused
     if unpaused or (before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING):
-        yield "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.wave}"
+        yield "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.position.wave}"
     if before.is_promoted_by(requests.promote):
-        stage = f"the stage {before.next_stage} may start" if before.waiting_for == WaitingFor.PROMOTION else "the interval ends"
-        yield "Normal", Reason.ROLLOUT_PROMOTED, "all waiting ends" if EVERY_STAGE in after.promoted_stages else stage
-    elif after.promoted != before.promoted:
+        stage = (
+            f"the stage {before.summary.next_stage} may start"
+            if before.waiting_for == WaitingFor.PROMOTION
+            else "the interval ends"
+        )
+        yield "Normal", Reason.ROLLOUT_PROMOTED, "all waiting ends" if after.is_fully_promoted else stage
+    elif after.handled.promoted != before.handled.promoted:
         note = f"{PROMOTE_ROLLOUT} is not for the present change and step: check the rollout, and promote it again"
         yield "Warning", Reason.PROMOTION_IGNORED, note
     for note in (

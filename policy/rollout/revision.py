@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 
 from policy.rollout.advance import counted, may_start, next_wave, within
 from policy.rollout.halt import Rendered
+from policy.rollout.parts import Position, UnitHealth
 from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
 from policy.rollout.waves import Fleet, Units
 
@@ -32,47 +33,77 @@ def is_deferred(before: Progress, found: Revision, requests: Requests) -> bool:
 
     A revert or an edit is never deferred. Neither is a version that arrives at a manual stage, so that the user promotes it.
     """
-    full = before.is_promoted_by(requests.promote) and requests.promote != before.promotion
-    urgent = full or found.declared != before.declared or (before.waiting_for == WaitingFor.PROMOTION and not before.superseded)
-    return is_starving(before, requests) and not urgent and found.digest != before.revision and before.overdue <= found.outdated
+    if not is_starving(before, requests) or found.digest == before.digests.revision:
+        return False
+
+    fully_promoted = before.is_promoted_by(requests.promote) and requests.promote != before.promotion
+    edited = found.declared != before.digests.declared
+    at_manual_stage = before.waiting_for == WaitingFor.PROMOTION and not before.backlog.superseded
+    urgent = fully_promoted or edited or at_manual_stage
+    return not urgent and before.backlog.overdue <= found.outdated
 
 
 def is_starving(progress: Progress, requests: Requests) -> bool:
     """Whether the sources change so often that some units would never be updated."""
     running = progress.phase is Phase.PROGRESSING and not requests.paused
-    return running and progress.restarts >= MAX_RESTARTS and bool(progress.overdue)
+    return running and progress.backlog.restarts >= MAX_RESTARTS and bool(progress.backlog.overdue)
 
 
-def begin(before: Progress, fleet: Fleet, found: Revision, requests: Requests) -> Progress:
-    """The rollout of this revision. The caller stores it before the first write."""
-    progress = replace(
-        within(before, fleet),
+def begin(before: Progress, fleet: Fleet, found: Revision, requests: Requests, *, superseded: bool = False) -> Progress:
+    """The rollout of this revision. The caller stores it before the first write. It is `superseded` if a newer one waits."""
+    progress = _with_revision(within(before, fleet), found, superseded=superseded)
+    same_groups = bool(before.digests.declared) and found.groups == before.digests.groups
+    if found.digest == before.digests.revision or same_groups:
+        return progress
+
+    fixed = _is_fixed(progress, before, found)
+    if fixed or not found.same_output:
+        progress = _as_new_change(progress)
+
+    reaches_more_units = before.phase is not Phase.HALTED and not found.outdated <= progress.pending
+    if fixed or reaches_more_units:
+        edited = found.declared != before.digests.declared
+        progress = _restart(progress, fleet, found, fixed=fixed, edited=edited)
+        if may_start(progress, fleet, requests):
+            progress = next_wave(progress, fleet)
+        return counted(progress, fleet)
+
+    pending = found.outdated | progress.backlog.first
+    overdue = progress.backlog.overdue & (pending | progress.due)
+    backlog = replace(progress.backlog, pending=pending, overdue=overdue)
+    return counted(replace(progress, backlog=backlog), fleet)
+
+
+def _with_revision(progress: Progress, found: Revision, *, superseded: bool) -> Progress:
+    digests = replace(
+        progress.digests,
         revision=found.digest,
         declared=found.declared,
         changing=found.changing,
         settled=found.groups - found.changing,
-        superseded=False,
-        halt=before.halt and before.halt.within(found.rendered),
     )
-    if found.digest == before.revision or (before.declared and found.groups == before.changing | before.settled):
-        return progress
-    edited, fixed = found.declared != before.declared, _is_fixed(progress, before, found)
-    if fixed or not found.same_output:
-        progress = replace(progress, rendered=found.digest, promoted_stages=frozenset(), unstarted=True)
-    if fixed or (before.phase is not Phase.HALTED and not found.outdated <= progress.pending):
-        progress = _restart(progress, fleet, found, fixed=fixed, edited=edited)
-        return counted(next_wave(progress, fleet) if may_start(progress, fleet, requests) else progress, fleet)
-    pending = found.outdated | progress.first
-    return counted(replace(progress, pending=pending, overdue=progress.overdue & (pending | progress.due)), fleet)
+    backlog = replace(progress.backlog, superseded=superseded)
+    halt = progress.halt and progress.halt.within(found.rendered)
+    return replace(progress, digests=digests, backlog=backlog, halt=halt)
+
+
+def _as_new_change(progress: Progress) -> Progress:
+    """Give the change a new ID. Earlier promotions are not valid for it."""
+    return replace(
+        progress,
+        digests=replace(progress.digests, rendered=progress.digests.revision),
+        handled=replace(progress.handled, promoted_stages=frozenset()),
+        backlog=replace(progress.backlog, unstarted=True),
+    )
 
 
 def _is_fixed(progress: Progress, before: Progress, found: Revision) -> bool:
-    failed = progress.failures - progress.accepted
+    failed = progress.health.unaccepted
     if before.phase is not Phase.HALTED:
         return False
     if before.halt is None:  # release 0.2.0 has stored it
         return not failed.isdisjoint(found.retried & found.unready)
-    return before.halt.is_fixed(found.rendered, edited=found.declared != before.declared, failing=failed <= found.unready)
+    return before.halt.is_fixed(found.rendered, edited=found.declared != before.digests.declared, failing=failed <= found.unready)
 
 
 def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Progress:
@@ -80,35 +111,43 @@ def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, 
 
     The health of units with the previous change still counts, unless it is fixed.
     """
-    unfinished = progress.phase is not Phase.COMPLETE
     first = _first_units(progress, fleet, found, fixed=fixed, edited=edited) & fleet.units
-    forgiven = first | (progress.failures & found.retried) if fixed or edited else progress.failures & found.retried
-    failures = (progress.failures & fleet.units) - forgiven if unfinished else frozenset()
-    earlier = frozenset() if fixed else (progress.earlier | progress.applied) - forgiven
-    overdue = frozenset() if fixed else (progress.overdue or progress.pending | progress.due) & found.outdated
-    # The wait was for a user, so the source did not cause it.
-    waited = progress.waiting_for in (WaitingFor.PROMOTION, WaitingFor.RESUME)
+    forgiven = progress.failures & found.retried
+    if fixed or edited:
+        forgiven |= first
+
+    failures = frozenset() if progress.phase is Phase.COMPLETE else (progress.failures & fleet.units) - forgiven
+    earlier = frozenset() if fixed else (progress.position.earlier | progress.applied) - forgiven
+    health = UnitHealth(
+        failures=failures,
+        accepted=progress.health.accepted & failures,
+        forbidden=progress.health.forbidden & failures,
+        recovering=found.recovering,
+        unhealthy={unit: since for unit, since in progress.health.unhealthy.items() if unit in earlier},
+    )
+
+    left_behind = progress.backlog.overdue or progress.pending | progress.due
+    overdue = frozenset() if fixed else left_behind & found.outdated
+    restarts = _count_restart(progress) if overdue and not edited else 0
+    backlog = replace(progress.backlog, pending=found.outdated | first, first=first, overdue=overdue, restarts=restarts)
+
     return replace(
         progress,
         phase=Phase.PROGRESSING,
-        wave=0,
-        stage="",
         waiting_for="",
-        earlier=earlier,
-        current=frozenset(),
-        pending=found.outdated | first,
-        failures=failures,
-        accepted=progress.accepted & failures,
-        forbidden=progress.forbidden & failures,
-        recovering=found.recovering,
-        unhealthy={unit: since for unit, since in progress.unhealthy.items() if unit in earlier},
-        first=first,
-        overdue=overdue,
-        restarts=progress.restarts + (0 if waited else 1) if overdue and not edited else 0,
         halt=None,
-        healthy_since=None,
-        promoted_stages=progress.promoted_stages - {EVERY_STAGE},
+        position=Position(earlier=earlier, applied_at=progress.position.applied_at),
+        backlog=backlog,
+        health=health,
+        handled=replace(progress.handled, promoted_stages=progress.handled.promoted_stages - {EVERY_STAGE}),
     )
+
+
+def _count_restart(progress: Progress) -> int:
+    """The new number of restarts. If the rollout has waited for a user, the source has not caused the delay."""
+    if progress.waiting_for in (WaitingFor.PROMOTION, WaitingFor.RESUME):
+        return progress.backlog.restarts
+    return progress.backlog.restarts + 1
 
 
 def _first_units(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Units:
@@ -118,9 +157,11 @@ def _first_units(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bo
     that is not healthy yet, so that unit must not block the edit.
     """
     if fixed:
-        return progress.current | (progress.failures - progress.accepted)
-    changed = (progress.earlier | progress.applied) - progress.failures
-    first = progress.first | (changed & found.unready & found.outdated if edited else frozenset())
+        return progress.position.current | progress.health.unaccepted
+
+    changed = (progress.position.earlier | progress.applied) - progress.failures
+    first = progress.backlog.first | (changed & found.unready & found.outdated if edited else frozenset())
+
     stage = fleet.stage_of(found.outdated)
     again = next(fleet.waves(changed & found.outdated & fleet.members[stage]), frozenset())
     if again:

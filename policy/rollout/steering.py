@@ -38,7 +38,9 @@ def is_current(parent: Parent) -> bool:
         progress.is_resumed_by(requests.resume)
         or progress.is_promoted_by(requests.promote)
         or (pausable and requests.paused != (progress.waiting_for == WaitingFor.RESUME))
-        or (pausable and not progress.wave and not progress.waiting_for)  # a new change that the controller has not checked yet
+        or (
+            pausable and not progress.position.wave and not progress.waiting_for
+        )  # a new change that the controller has not checked yet
     )
     return _is_observed(parent) and (not unanswered or bool(_obstacle(parent)))
 
@@ -46,9 +48,11 @@ def is_current(parent: Parent) -> bool:
 def promote(parent: Parent, *, full: bool = False, change: str | None = None) -> Action:
     """Start the waiting stage, or end the interval. `full` skips all waiting. `change` is the only change to promote."""
     progress, requests = _active_progress(parent), Requests.of(parent.annotations)
-    if change not in (None, progress.rendered):
+    if change not in (None, progress.digests.rendered):
         review = f"review it with `{command('status', parent)}`, and pass its ID"
-        raise _refusal(parent, f"nothing was promoted: the present change is {progress.rendered}, not {change!r}: {review}")
+        raise _refusal(
+            parent, f"nothing was promoted: the present change is {progress.digests.rendered}, not {change!r}: {review}"
+        )
     _check_not_halted(parent)
     if not progress.full_promotion:
         state = "the rollout is complete" if progress.phase is Phase.COMPLETE else "the last wave has started"
@@ -57,7 +61,7 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
             return Action(message)
         raise _refusal(parent, message)
     if full or requests.promote == progress.full_promotion:  # a plain promotion must not replace a pending full one
-        return Action(f"fully promoted the change {progress.rendered}", {PROMOTE_ROLLOUT: progress.full_promotion})
+        return Action(f"fully promoted the change {progress.digests.rendered}", {PROMOTE_ROLLOUT: progress.full_promotion})
     skip = f"add --full to update {_units(parent, len(progress.pending))} at once"
     if requests.paused:
         raise _refusal(parent, f"the rollout is paused: run `{command('resume', parent)}` first, or {skip}")
@@ -67,26 +71,26 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
         wait = f"follow them with `{command('status', parent)}` and promote later"
         raise _refusal(parent, f"the updated targets are not healthy yet: {wait}, or {skip}")
     did = "ended the interval for" if progress.waiting_for == WaitingFor.INTERVAL else "promoted"
-    return Action(f"{did} the change {progress.rendered}", {PROMOTE_ROLLOUT: progress.promotion})
+    return Action(f"{did} the change {progress.digests.rendered}", {PROMOTE_ROLLOUT: progress.promotion})
 
 
 def promotion_result(before: Parent, after: Parent, value: str) -> str:
     """Describe the effect of a promotion. `after` is the first version that has handled `value`, and `before` precedes it."""
     old, new = Progress.of(before.status), Progress.of(after.status)
-    if old.rendered != new.rendered or not old.is_promoted_by(value):
-        moved = f"the change ID has changed from {old.rendered} to {new.rendered}"
-        cause = moved if old.rendered != new.rendered else "the rollout has reached another change or step"
+    if old.digests.rendered != new.digests.rendered or not old.is_promoted_by(value):
+        moved = f"the change ID has changed from {old.digests.rendered} to {new.digests.rendered}"
+        cause = moved if old.digests.rendered != new.digests.rendered else "the rollout has reached another change or step"
         remedy = f"check `{command('status', after)}`, and run this command again"
         raise _refusal(after, f"nothing was promoted, because {cause}: {remedy}")
     _check_not_halted(after)
     if value == old.full_promotion:
         paused = "; the pause remains for the next change" if Requests.of(after.annotations).paused else ""
         return f"Copyhold updates {_units(after, len(old.pending))} at once{paused}"
-    if new.wave == old.wave:
+    if new.position.wave == old.position.wave:
         return _promotion_hint(after) or "the next wave starts when the earlier ones are healthy"
-    stage = f" of the stage {new.stage}" if new.stage else ""
+    stage = f" of the stage {new.position.stage}" if new.position.stage else ""
     rest = f", and {len(new.pending)} more will follow" if new.pending else ""
-    return f"wave {new.wave} starts with {_units(after, len(new.current))}{stage}{rest}"
+    return f"wave {new.position.wave} starts with {_units(after, len(new.position.current))}{stage}{rest}"
 
 
 def pause(parent: Parent) -> Action:
@@ -154,17 +158,17 @@ def _check_not_halted(parent: Parent) -> None:
 
 def _promotion_hint(parent: Parent) -> str:
     progress = Progress.of(parent.status)
-    hint = f"the stage {progress.next_stage} waits for its promotion: run `{command('promote', parent)}`"
+    hint = f"the stage {progress.summary.next_stage} waits for its promotion: run `{command('promote', parent)}`"
     return hint if progress.waiting_for == WaitingFor.PROMOTION else ""
 
 
 def _next_stage(progress: Progress) -> str:
-    return f", starting with the stage {progress.next_stage}" if progress.next_stage else ""
+    return f", starting with the stage {progress.summary.next_stage}" if progress.summary.next_stage else ""
 
 
 def _failed_units(parent: Parent) -> str:
     progress = Progress.of(parent.status)
-    names = sorted(progress.failures - progress.accepted)
+    names = sorted(progress.health.unaccepted)
     return f"{_units(parent, len(names), 'failed ')} ({some(names)})"
 
 

@@ -104,7 +104,7 @@ class Waiting:
         if self.groups.isdisjoint(group.path for group in desired.groups):
             return False
         if desired.unit == SHARED:
-            return self.progress.unstarted
+            return self.progress.backlog.unstarted
         has_new_tenant = record is not None and record.tenant not in ("", desired.tenant)
         return not has_new_tenant
 

@@ -1,6 +1,5 @@
 """What `copyhold rollout promote`, `pause` and `resume` do in each state of a parent."""
 
-from dataclasses import replace
 from functools import partial
 
 import pytest
@@ -11,15 +10,16 @@ from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from apis.problems import Blocked
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.steering import is_current, pause, promote, promotion_result, resume
+from tests.policy.rollout.world import edited
 
-COMPLETE = Progress(rendered="c1")
-RUNNING = replace(COMPLETE, phase=Phase.PROGRESSING, wave=1, current=frozenset("a"), pending=frozenset("bcd"))
+COMPLETE = edited(Progress(), rendered="c1")
+RUNNING = edited(COMPLETE, phase=Phase.PROGRESSING, wave=1, current=frozenset("a"), pending=frozenset("bcd"))
 HEALTH, STATUS, INTERVAL, STAGE, PAUSED = (
-    replace(RUNNING, waiting_for=what, stage="staging", next_stage="production")
+    edited(RUNNING, waiting_for=what, stage="staging", next_stage="production")
     for what in ("Health", "Status", "Interval", "Promotion", "Resume")
 )
-LAST = replace(HEALTH, pending=frozenset())
-HALTED = replace(RUNNING, phase=Phase.HALTED, failures=frozenset("az"), accepted=frozenset("z"))
+LAST = edited(HEALTH, pending=frozenset())
+HALTED = edited(RUNNING, phase=Phase.HALTED, failures=frozenset("az"), accepted=frozenset("z"))
 PAUSE = {PAUSE_ROLLOUT: "true"}
 full = partial(promote, full=True)
 
@@ -105,7 +105,7 @@ def test_a_command_that_cannot_act_names_the_remedy(commands, state, says):
         (parent(STAGE, generation=2), False),
         (parent(STAGE, PAUSE), False),
         (parent(PAUSED), False),
-        (parent(replace(RUNNING, wave=0)), False),
+        (parent(edited(RUNNING, wave=0)), False),
         (parent(PAUSED, PAUSE), True),
         (parent(LAST, PAUSE), True),
         (parent(HALTED, PAUSE), True),
@@ -120,14 +120,14 @@ def test_the_status_is_current_when_no_request_awaits_an_answer(state, current):
     assert is_current(state) is current
 
 
-NEXT = replace(HEALTH, wave=2, stage="production", current=frozenset("b"), pending=frozenset("cd"))
+NEXT = edited(HEALTH, wave=2, stage="production", current=frozenset("b"), pending=frozenset("cd"))
 
 
 @pytest.mark.parametrize(
     ("before", "after", "says"),
     [
         (STAGE, NEXT, "wave 2 starts with 1 namespace of the stage production, and 2 more will follow"),
-        (INTERVAL, replace(NEXT, stage="", pending=frozenset()), "wave 2 starts with 1 namespace"),
+        (INTERVAL, edited(NEXT, stage="", pending=frozenset()), "wave 2 starts with 1 namespace"),
         (INTERVAL, STAGE, "the stage production waits for its promotion: run `copyhold rollout promote app`"),
         (STAGE, HEALTH, "the next wave starts when the earlier ones are healthy"),
     ],
@@ -139,8 +139,8 @@ def test_a_promotion_reports_what_starts(before, after, says):
 @pytest.mark.parametrize(
     ("before", "after", "says"),
     [
-        (STAGE, replace(STAGE, rendered="c2"), "nothing was promoted.*from c1 to c2"),
-        (replace(STAGE, rendered="c2"), replace(STAGE, rendered="c2"), "nothing was promoted"),
+        (STAGE, edited(STAGE, rendered="c2"), "nothing was promoted.*from c1 to c2"),
+        (edited(STAGE, rendered="c2"), edited(STAGE, rendered="c2"), "nothing was promoted"),
         (HEALTH, HEALTH, "nothing was promoted"),
         (STAGE, HALTED, "is halted"),
     ],

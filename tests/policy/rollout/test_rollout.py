@@ -11,7 +11,7 @@ from apis.record import SHARED
 from policy.rollout.advance import SETTLE, Evidence, Unready, advance, next_check
 from policy.rollout.progress import Phase, Progress, Requests
 from policy.rollout.waves import Fleet
-from tests.policy.rollout.world import CANARY, LABELS, PLAIN, STAGED, START, World, selecting
+from tests.policy.rollout.world import CANARY, LABELS, PLAIN, STAGED, START, World, edited, selecting
 
 ALL = "".join(LABELS)
 
@@ -28,7 +28,7 @@ def step(before, seconds, *, failed="", awaited="", forbidden="", resume="", of=
     return advance(Progress.of({"rollout": before.stored()}), of or fleet(), evidence, Requests(resume), now)
 
 
-FIRST_WAVE = Progress(Phase.PROGRESSING, wave=1, current=frozenset("z"), pending=frozenset(ALL) - {"z"}, declared="1")
+FIRST_WAVE = edited(Progress(Phase.PROGRESSING), wave=1, current=frozenset("z"), pending=frozenset(ALL) - {"z"}, declared="1")
 
 
 def second_wave():
@@ -83,12 +83,12 @@ def test_a_wave_must_stay_healthy_for_the_whole_interval():
     healthy = step(FIRST_WAVE, 0)
     assert next_check(healthy, CANARY, Evidence(), START) == 30
     assert step(healthy, 29.9) == healthy
-    assert step(step(step(healthy, 10, awaited="z"), 20), 49).wave == 1
-    assert (second_wave().due, second_wave().updated, second_wave().waves) == ({"a", "b"}, 1, 5)
+    assert step(step(step(healthy, 10, awaited="z"), 20), 49).position.wave == 1
+    assert (second_wave().due, second_wave().updated, second_wave().summary.waves) == ({"a", "b"}, 1, 5)
 
 
 def test_the_last_wave_needs_no_interval():
-    done = step(replace(FIRST_WAVE, pending=frozenset()), 0)
+    done = step(edited(FIRST_WAVE, pending=frozenset()), 0)
     assert (done.phase, done.updated, done.changed, next_check(done, CANARY, Evidence(), START)) == (
         Phase.COMPLETE,
         8,
@@ -115,22 +115,26 @@ def test_a_scale_up_during_a_long_interval_has_the_whole_timeout():
 
 def test_an_unhealthy_earlier_wave_delays_the_next_one_and_then_halts():
     down = step(step(second_wave(), 30), 40, awaited="z")
-    assert (step(down, 639, awaited="z").wave, step(down, 60).wave) == (2, 3)
+    assert (step(down, 639, awaited="z").position.wave, step(down, 60).position.wave) == (2, 3)
     assert step(down, 640, awaited="z").failures == {"z"}
 
 
 def test_a_wave_waits_for_a_status_that_is_newer_than_the_apply():
-    for before, of in ((FIRST_WAVE, fleet(interval=5)), (replace(FIRST_WAVE, pending=frozenset()), fleet())):
+    for before, of in ((FIRST_WAVE, fleet(interval=5)), (edited(FIRST_WAVE, pending=frozenset()), fleet())):
         waiting = step(step(before, 0, of=of, unconfirmed={"z": START}), 5, of=of, unconfirmed={"z": START})
         assert (waiting.waiting_for, next_check(waiting, of.spec, Evidence({}, {"z": START}), START)) == ("Status", SETTLE)
-        assert "z" not in step(waiting, 6, of=of).current | step(waiting, SETTLE, of=of, unconfirmed={"z": START}).current
+        assert (
+            "z"
+            not in step(waiting, 6, of=of).position.current
+            | step(waiting, SETTLE, of=of, unconfirmed={"z": START}).position.current
+        )
 
 
 def test_a_failed_read_delays_the_next_wave_but_not_for_another_interval():
     """The evidence is not fresh, and does not show a failure either."""
     progress, now = World(CANARY).set(image=1).progress, START + timedelta(seconds=30)
     unread = advance(progress, fleet(), Evidence(unread=True), Requests(), now)
-    assert (unread.wave, advance(unread, fleet(), Evidence(), Requests(), now).wave) == (1, 2)
+    assert (unread.position.wave, advance(unread, fleet(), Evidence(), Requests(), now).position.wave) == (1, 2)
 
 
 def test_timeout_of_a_wave_stored_by_release_0_2_0_continues():
@@ -149,16 +153,16 @@ def test_only_units_that_have_the_change_can_fail(failed, counted):
 def test_failures_add_up_over_the_waves():
     lenient = fleet(max_failures=1, interval=0)
     second = step(step(FIRST_WAVE, 0, awaited="z", of=lenient), 600, awaited="z", of=lenient)
-    assert (second.wave, second.failures) == (2, {"z"})
+    assert (second.position.wave, second.failures) == (2, {"z"})
     assert step(second, 601, awaited="z", failed="a", of=lenient).phase is Phase.HALTED
-    assert step(second, 601, failed="a", of=lenient).wave == 3
+    assert step(second, 601, failed="a", of=lenient).position.wave == 3
 
 
 def test_a_halt_outlasts_a_recovery_until_it_is_resumed():
     stopped = step(step(step(second_wave(), 31, failed="a", resume="old"), 8000), 9000, resume="old")
     assert (stopped.phase, next_check(stopped, CANARY, Evidence(), START)) == (Phase.HALTED, None)
     resumed = step(stopped, 9001, failed="a", resume=stopped.token)
-    assert (resumed.phase, resumed.accepted) == (Phase.PROGRESSING, {"a"})
+    assert (resumed.phase, resumed.health.accepted) == (Phase.PROGRESSING, {"a"})
     again = step(step(resumed, 9002, failed="ab", resume=stopped.token), 9003, failed="ab", resume=stopped.token)
     assert again.phase is Phase.HALTED
     assert again.token != stopped.token
@@ -195,7 +199,7 @@ def test_a_source_that_changed_together_with_the_failed_image_is_no_fix(down):
 def test_a_halt_outlasts_the_failed_namespace_and_can_still_be_fixed(image, first):
     world = halted().set(units=set(ALL) - {"z"}).set(3600, secret=1).set(secret=0)
     assert (world.progress.phase, world.progress.failures, world.having(1)) == (Phase.HALTED, {"z"}, "")
-    assert world.set(image=image).progress.current == set(first)
+    assert world.set(image=image).progress.position.current == set(first)
 
 
 def test_image_that_is_pending_only_in_the_middle_of_a_stage_counts_as_failed():
@@ -232,7 +236,7 @@ def test_a_source_that_keeps_changing_is_deferred_for_one_wave():
         return World(CANARY).set(secret=1).set(secret=2).set(secret=3).set(10, secret=4)
 
     world = churning()
-    assert (world.progress.superseded, world.having(3, "pull")) == (True, "z")
+    assert (world.progress.backlog.superseded, world.having(3, "pull")) == (True, "z")
     assert (world.set(20).having(3, "pull"), world.having(4, "pull")) == ("ab", "z")
     assert churning().set(secret=0).having(0, "pull") == ALL
     assert churning().set(paused=True).set(paused=False).having(4, "pull") == "z"
@@ -246,7 +250,7 @@ def test_a_manual_stage_waits_for_the_promotion_of_this_change():
     assert world.set(3600).set(promote=interval).progress.waiting_for == "Promotion"
     seen = world.progress.promotion
     world.set(image=2).set(30).set(30).set(30).set(promote=seen)
-    assert (world.having(2), world.progress.next_stage) == ("stz", "production")
+    assert (world.having(2), world.progress.summary.next_stage) == ("stz", "production")
     assert world.set(spec=world.spec).set(promote=world.progress.promotion).having(2) == "abstz"
     assert world.set(promote=world.progress.promotion).having(2) == "abcdstz"
 

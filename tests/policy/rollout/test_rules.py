@@ -31,7 +31,11 @@ def happen(world, event, random):
         "nudge": {"spec": world.spec},
         "resume": {"resume": progress.token},
         "promote": {"promote": progress.promotion},
-        "stale": {"promote": next(each for each, *_ in world.waves[::-1] if each.rendered != progress.rendered).full_promotion},
+        "stale": {
+            "promote": next(
+                each for each, *_ in world.waves[::-1] if each.digests.rendered != progress.digests.rendered
+            ).full_promotion
+        },
         "full": {"promote": progress.full_promotion},
         "pause": {"paused": not world.requests.paused},
     }
@@ -52,10 +56,10 @@ class Rules:
         world, before = self.world, self.world.progress
         versions = {name: world.versions(name) for name in ("web", "pull")}
         writes, waves = len(world.writes), len(world.waves)
-        seen = {"web": world.image, "pull": world.kept if before.superseded else world.secret}
+        seen = {"web": world.image, "pull": world.kept if before.backlog.superseded else world.secret}
         self.full = seen if event == "full" and before.full_promotion else self.full
         self.promoted = seen if (event, before.waiting_for) == ("promote", "Promotion") else self.promoted
-        self.hurried = before.current if (event, before.waiting_for) == ("promote", "Interval") else self.hurried
+        self.hurried = before.position.current if (event, before.waiting_for) == ("promote", "Interval") else self.hurried
         happen(world, event, random)
         written = world.writes[writes:]
         self.down_since = {unit: self.down_since.get(unit, world.now) for unit in world.down}
@@ -79,13 +83,13 @@ class Rules:
         """Rule 2."""
         world, spec = self.world, self.world.spec
         for unit in after.failures - before.failures:
-            assert (world.now - self.down_since.get(unit, before.unhealthy[unit])).total_seconds() >= spec.timeout
-            self.met["an earlier wave fails" if unit in before.earlier else "the current wave fails"] += 1
-        if after.due and before.wave and EVERY_STAGE not in after.promoted_stages:
+            assert (world.now - self.down_since.get(unit, before.health.unhealthy[unit])).total_seconds() >= spec.timeout
+            self.met["an earlier wave fails" if unit in before.position.earlier else "the current wave fails"] += 1
+        if after.due and before.position.wave and EVERY_STAGE not in after.handled.promoted_stages:
             assert before.changed.intersection(updated) & world.down <= after.failures
             assert not world.requests.paused
-            if before.current != self.hurried:
-                applies = (applied_at[unit] for unit in before.current & applied_at.keys())
+            if before.position.current != self.hurried:
+                applies = (applied_at[unit] for unit in before.position.current & applied_at.keys())
                 assert all((world.now - at).total_seconds() >= spec.interval for at in applies)
             self.met["a wave passes"] += 1
 
@@ -114,7 +118,7 @@ def every_namespace_gets_its_turn(world, met):
         progress = world.progress
         promote = progress.promotion if progress.waiting_for == "Promotion" else ""
         world.set(down=(), paused=False, resume=progress.token, promote=promote).set(20, secret=world.secret + 1)
-        met["a version is deferred"] += world.progress.superseded
+        met["a version is deferred"] += world.progress.backlog.superseded
         if min(world.versions("pull").values()) >= version:
             break
     assert min(world.versions("pull").values()) >= version, world.status

@@ -39,6 +39,15 @@ CANARY = replace(PLAIN, canary=selecting("dev"))
 STAGED = replace(CANARY, stages=(Stage("staging", selecting("staging"), 1), Stage("production", selecting("prod"), "50%", True)))
 
 
+def edited(progress, **changes):
+    """The progress with other values, each in the part that has the field."""
+    for name in ("position", "backlog", "health", "digests", "handled", "summary"):
+        part = getattr(progress, name)
+        own = {field: changes.pop(field) for field in changes.keys() & part.__slots__}
+        changes[name] = replace(part, **own)
+    return replace(progress, **changes)
+
+
 def _key(kind, unit, name):
     return Ref("rbac.authorization.k8s.io" if kind == "RoleBinding" else "apps", "v1", kind, unit, name).key
 
@@ -101,9 +110,7 @@ class World:
             findings = self._survey(secret := self.kept)
         found = findings.revision(stored, self.findings)
         self.records.update({record.key: record for record in findings.withdrawn(stored)})
-        before = findings.with_others(
-            replace(begin(stored, findings.fleet, found, self.requests), superseded=secret != self.secret)
-        )
+        before = findings.with_others(begin(stored, findings.fleet, found, self.requests, superseded=secret != self.secret))
         waiting = Waiting(before, findings.fleet.units, {"solar"}, findings.changing(before), findings.current_groups)
         self._execute(self._planned(secret).plan, waiting)
         after = advance(before, findings.fleet, self._evidence(), self.requests, self.now)

@@ -1,0 +1,145 @@
+"""The parts of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under the same name."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, fields
+from datetime import datetime
+from typing import Any, TypeVar
+
+from pydantic.alias_generators import to_camel
+
+from apis.meta import Manifest
+from policy.kube.timestamps import parse_time
+from policy.rollout.waves import Units
+
+
+@dataclass(frozen=True, slots=True)
+class Position:
+    """The current wave, and the units of the earlier waves."""
+
+    wave: int = 0
+    stage: str = ""
+    current: Units = frozenset()
+    earlier: Units = frozenset()
+    applied_at: datetime | None = None
+    healthy_since: datetime | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Backlog:
+    """The units that wait for a wave, and the facts that determine their order."""
+
+    pending: Units = frozenset()
+    first: Units = frozenset()
+    overdue: Units = frozenset()
+    restarts: int = 0
+    superseded: bool = False
+    unstarted: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class UnitHealth:
+    """The units that have failed, or are not healthy yet."""
+
+    failures: Units = frozenset()
+    accepted: Units = frozenset()
+    forbidden: Units = frozenset()
+    recovering: Units = frozenset()
+    unhealthy: Mapping[str, datetime] = field(default_factory=dict)
+
+    @property
+    def unaccepted(self) -> Units:
+        """The failures that count against `maxFailures`."""
+        return self.failures - self.accepted
+
+
+@dataclass(frozen=True, slots=True)
+class Digests:
+    """Identifies the change that is rolled out."""
+
+    revision: str = ""
+    rendered: str = ""
+    declared: str = ""
+    changing: frozenset[str] = frozenset()
+    settled: frozenset[str] = frozenset()
+
+    @property
+    def groups(self) -> frozenset[str]:
+        """The digests of all groups that follow the waves."""
+        return self.changing | self.settled
+
+
+@dataclass(frozen=True, slots=True)
+class HandledRequests:
+    """The annotations that the controller has handled, and the stages that they have promoted."""
+
+    resumed: str = ""
+    promoted: str = ""
+    promoted_stages: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """The counts and the next stage, which are derived from the other parts."""
+
+    updated: int = 0
+    total: int = 0
+    waves: int = 0
+    next_stage: str = ""
+
+
+T = TypeVar("T")
+
+
+def read_part(part: type[T], stored: Manifest) -> T:
+    """Read one part from `status.rollout`."""
+    values = {name: _parse(name, stored[key]) for name, key in _KEYS[part].items() if stored.get(key)}
+    return part(**values)
+
+
+def stored_part(part: object) -> Manifest:
+    """The fields of one part for `status.rollout`, including the empty ones."""
+    return {key: _format(name, getattr(part, name)) for name, key in _KEYS[type(part)].items()}
+
+
+def _status_keys(part: type) -> dict[str, str]:
+    return {member.name: to_camel(member.name) for member in fields(part)}
+
+
+_KEYS: dict[type, dict[str, str]] = {
+    part: _status_keys(part) for part in (Position, Backlog, UnitHealth, Digests, HandledRequests, Summary)
+}
+
+
+def _parse(name: str, value: Any) -> Any:
+    if name == "unhealthy":
+        return _parse_unhealthy(value)
+    if name in ("applied_at", "healthy_since"):
+        return parse_time(value)
+    return frozenset(value) if isinstance(value, list | tuple) else value
+
+
+def _format(name: str, value: Any) -> Any:
+    if name == "unhealthy":
+        return _format_unhealthy(value)
+    if isinstance(value, datetime):
+        return _format_exact(value)
+    return sorted(value) if isinstance(value, frozenset | set) else value
+
+
+def _parse_unhealthy(entries: list[Manifest]) -> dict[str, datetime]:
+    unhealthy: dict[str, datetime] = {}
+    for entry in entries:
+        unhealthy |= dict.fromkeys(entry.get("units") or (), parse_time(entry["since"]))
+    return unhealthy
+
+
+def _format_unhealthy(unhealthy: Mapping[str, datetime]) -> list[Manifest]:
+    by_time: dict[datetime, list[str]] = {}
+    for unit, since in sorted(unhealthy.items()):
+        by_time.setdefault(since, []).append(unit)
+    return [{"since": _format_exact(since), "units": units} for since, units in by_time.items()]
+
+
+def _format_exact(at: datetime) -> str:
+    """A time with its fraction of a second, so that an interval never ends early."""
+    return at.isoformat().replace("+00:00", "Z")
