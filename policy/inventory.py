@@ -87,7 +87,8 @@ def unreadable(what: str) -> Blocked:
 
 
 def _item(record: Record, limit: int) -> Manifest:
-    ref, policy = record.ref, record.policy
+    ref = record.ref
+    policy = record.policy
     item = _non_empty(
         group=ref.group,
         version=ref.version,
@@ -133,7 +134,8 @@ def _decode_change(stored: Manifest) -> Change:
 
 
 def _record_of(item: Manifest) -> Record:
-    status, text = item["status"], item.get
+    status = item["status"]
+    text = item.get
     policy = status["policy"]
     immediate = policy.get("rollout") == Pace.IMMEDIATE
     record = Record(
@@ -195,7 +197,8 @@ def cut(message: str, limit: int) -> str:
     message = message.encode("utf-8", "replace").decode()
     if _json_size(message) <= limit:
         return message
-    low, high = 0, min(len(message), limit)
+    low = 0
+    high = min(len(message), limit)
     while low < high:
         middle = (low + high + 1) // 2
         low, high = (middle, high) if _json_size(message[:middle] + "…") <= limit else (low, middle - 1)
@@ -523,7 +526,8 @@ def plan_update(
     uid: str, before: StoredInventory, after: RecordIndex, changed: Collection[Key], *, inline: bool, room: int, expected: int = 0
 ) -> WritePlan | None:
     """The result of `plan_write`, computed only from the shards of the `changed` keys. None if the layout may have to change."""
-    layout, count = before.layout, max(len(after), expected)
+    layout = before.layout
+    count = max(len(after), expected)
     if len(after) <= INLINE or len(changed) > 2 * FULL or layout.shards != _shards_for(layout, count):
         return None
     if layout.by is ShardBy.NAME and (expected or not all(key in after for key in changed)):

@@ -65,7 +65,8 @@ class RecordIndex(Tracked[Key, Record]):
             del self.units[unit]
 
     def _count(self, key: Key, record: Record, step: int) -> None:
-        ref, exists = record.ref, bool(record.uid) and not record.gone and record.reason != Reason.TERMINATING
+        ref = record.ref
+        exists = bool(record.uid) and not record.gone and record.reason != Reason.TERMINATING
         tally = ref.group, ref.version, ref.kind, record.resource, record.cluster_scoped, record.ok, record.reason, exists
         _add(self.counts, tuple.__new__(Tally, tally), step)
         if record.message == UNJUDGED_NOTE:

@@ -31,7 +31,7 @@ KINDS = (globaltenantresource.KIND, tenantresource.KIND)
 async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
     """The parent that `[KIND/]NAME` and `-n` name. Raises Gone."""
     word, _, name = text.rpartition("/")
-    kind = next((one for one in KINDS if one.is_called(word or ("tr" if namespace else "gtr"))), None)
+    kind = next((candidate for candidate in KINDS if candidate.is_called(word or ("tr" if namespace else "gtr"))), None)
     if kind is None or not name:
         raise click.UsageError(f"{text!r} names no GlobalTenantResource or TenantResource: write NAME, gtr/NAME or tr/NAME")
     namespace = (namespace or cluster.client.endpoint.namespace or "default") if kind.namespaced else ""
@@ -44,7 +44,8 @@ async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
 
 def outcome(parent: Parent) -> tuple[int | None, str]:
     """The exit code, or None while the rollout is in progress, and the line to show."""
-    ready, progress = ready_of(parent.status), Progress.of(parent.status)
+    ready = ready_of(parent.status)
+    progress = Progress.of(parent.status)
     if parent.deleting:
         return 1, f"{parent} is being deleted"
     if parent.cordoned:
@@ -72,7 +73,8 @@ def _stage(parent: Parent, progress: Progress) -> str:
 
 def _step(parent: Parent) -> tuple[object, ...]:
     """The values whose change prints a new line. The Ready message is excluded, because it changes with every Pod."""
-    status, progress = parent.status, Progress.of(parent.status)
+    status = parent.status
+    progress = Progress.of(parent.status)
     if not is_current(parent):
         return ()
     position = (
@@ -87,13 +89,17 @@ def _step(parent: Parent) -> tuple[object, ...]:
 
 async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | None) -> int:
     """Show the progress until the rollout ends, and return the exit code. Raises Gone, Forbidden and Unavailable."""
-    console, latest, step, change = Console(highlight=False), parent, None, ""
+    console = Console(highlight=False)
+    latest = parent
+    step = None
+    change = ""
     live = Live(console=console, auto_refresh=False) if console.is_terminal else None
 
     def ended(version: Manifest) -> bool:
         nonlocal latest, step, change
         latest = Parent(parent.kind, version)
-        (code, line), progress = outcome(latest), Progress.of(latest.status)
+        (code, line) = outcome(latest)
+        progress = Progress.of(latest.status)
         if progress.full_promotion and progress.digests.rendered != change and is_current(latest):
             change = progress.digests.rendered
             console.print(Text(plain(f"change {change}")))

@@ -23,7 +23,8 @@ async def caught_up(cluster: ApiCluster, parent: Parent, seconds: float) -> Pare
 
 async def perform(cluster: ApiCluster, parent: Parent, action: Action, seconds: float) -> int:
     """Patch the annotation, print the result, and return the exit code. Raises Blocked, Stale and Unavailable."""
-    promotion, message = action.annotations.get(PROMOTE_ROLLOUT), action.message
+    promotion = action.annotations.get(PROMOTE_ROLLOUT)
+    message = action.message
 
     def is_answered(one: Parent) -> bool:
         return Progress.of(one.status).handled.promoted == promotion if promotion else is_current(one)

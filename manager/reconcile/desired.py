@@ -149,8 +149,8 @@ async def _render_pairs(
             found.append(next(shares))
         else:
             found.append(_prerendered_documents(group) if group.rendered else next(jobs))
-    rendered = iter(await plan_ctx.renderer.render([one for one in found if isinstance(one, Job)], now))
-    return [next(rendered) if isinstance(one, Job) else one for one in found]
+    rendered = iter(await plan_ctx.renderer.render([entry for entry in found if isinstance(entry, Job)], now))
+    return [next(rendered) if isinstance(entry, Job) else entry for entry in found]
 
 
 def _prerendered_documents(group: Group) -> list[Document]:

@@ -31,23 +31,20 @@ async def observe_targets(
     plan_ctx: PlanContext, inputs: Inputs, rendering: Rendering, records: RecordIndex, request: PlanRequest
 ) -> list[Item]:
     """One item for each target of the requested units."""
-    parent, live_reader = inputs.parent, _live_reader(plan_ctx, inputs.parent, inputs.actor)
+    parent = inputs.parent
+    live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
     if inputs.intent.instance is not None:
-        unknown = (item for item in staying if may_be_restored(item, parent))
-        read = {
-            item.key: item
-            for item in await gathered(_with_earlier_instance(live_reader, parent, item, request.now) for item in unknown)
-        }
-        staying = [read.get(item.key, item) for item in staying]
+        staying = await _with_earlier_instances(live_reader, parent, staying, request.now)
+
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
     known = partial(_is_known, rendering, inputs.intent, plan_ctx)
     leaving = (sparing_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return staying + await gathered(
-        _unrendered_item(live_reader, parent, one, known=known(one), request=request) for one in leaving
+        _unrendered_item(live_reader, parent, record, known=known(record), request=request) for record in leaving
     )
 
 
@@ -59,6 +56,13 @@ async def observe_records(
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(_unrendered_item(live_reader, parent, record, known=True, request=request) for record in wanted)
     return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
+
+
+async def _with_earlier_instances(live_reader: LiveReader, parent: Parent, items: list[Item], now: datetime) -> list[Item]:
+    candidates = (item for item in items if may_be_restored(item, parent))
+    found = await gathered(_with_earlier_instance(live_reader, parent, item, now) for item in candidates)
+    by_key = {item.key: item for item in found}
+    return [by_key.get(item.key, item) for item in items]
 
 
 async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: Item, now: datetime) -> Item:
@@ -109,15 +113,10 @@ async def _desired_items(
     conditional = [target for target in desired if target.policy.condition]
     found = await gathered(_body(live_reader, target) for target in conditional)
     bodies = dict(zip((target.key for target in conditional), found, strict=True))
-    asked = [(target.policy.condition or "", bodies[target.key]) for target in conditional]
-    readable = [(text, body) for text, body in asked if not isinstance(body, Problem)]
-    verdicts = iter(await plan_ctx.renderer.conditions(readable, request.now) if readable else [])
-    conditions: dict[Key, bool | Problem] = {}
-    for target in conditional:
-        body = bodies[target.key]
-        conditions[target.key] = body if isinstance(body, Problem) else _with_field_path(next(verdicts), target)
+    conditions = await _evaluate_conditions(plan_ctx, conditional, bodies, request.now)
     known = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
     known.update(observed)
+
     at_once: dict[Key, Item] = {}
     asked_for: list[Desired] = []
     async for target in paced(desired):
@@ -126,11 +125,26 @@ async def _desired_items(
             asked_for.append(target)
         else:
             at_once[key] = item
+
     read = await gathered(
         _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), known, request)
         for target in asked_for
     )
     return [*at_once.values(), *[await with_succession(plan_ctx, parent, item, request.now) for item in read]]
+
+
+async def _evaluate_conditions(
+    plan_ctx: PlanContext, targets: Sequence[Desired], bodies: Mapping[Key, Manifest | Problem | None], now: datetime
+) -> dict[Key, bool | Problem]:
+    asked = [(target.policy.condition or "", bodies[target.key]) for target in targets]
+    readable = [(text, body) for text, body in asked if not isinstance(body, Problem)]
+    verdicts = iter(await plan_ctx.renderer.conditions(readable, now) if readable else [])
+
+    conditions: dict[Key, bool | Problem] = {}
+    for target in targets:
+        body = bodies[target.key]
+        conditions[target.key] = body if isinstance(body, Problem) else _with_field_path(next(verdicts), target)
+    return conditions
 
 
 def _with_field_path(verdict: bool | Problem, target: Desired) -> bool | Problem:

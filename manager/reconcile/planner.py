@@ -156,7 +156,8 @@ async def _decide(
     plan_ctx: PlanContext, parent: Parent, owner: Owner, items: list[Item], now: datetime
 ) -> tuple[Plan, float | None]:
     """The plan, and the seconds until its first wait for a restore ends."""
-    world, endings = plan_ctx.tenancy, plan_ctx.index.ending
+    world = plan_ctx.tenancy
+    endings = plan_ctx.index.ending
     decided = [
         unless_cordoned(unless_cleaned_up(decide(item, owner), endings, world.namespaces), parent, world)
         async for item in paced(items)

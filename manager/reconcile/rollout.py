@@ -35,7 +35,9 @@ class Waves:
     """The `Strategy` of one reconcile. Without `spec.rollout`, it withholds nothing."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
-        self._ctx, self._state, self.reads = ctx, state, Reads()
+        self._ctx = ctx
+        self._state = state
+        self.reads = Reads()
         self._requests = Requests.of(state.parent.annotations)
         self._creates: set[tuple[str, str, str]] = set()
         self._waiting: Waiting | None = None
@@ -51,23 +53,36 @@ class Waves:
         await self._state.inventory.confirm()
         rollout.progress = progress = Progress.of(self._state.inventory.status)
         self.reads = dict(rollout.survey.kept) if progress.backlog.superseded else {}
-        now, patience = self._ctx.clock.now(), rollout.survey.fleet.spec.timeout - SOON
+        now = self._ctx.clock.now()
+        patience = rollout.survey.fleet.spec.timeout - SOON
         late = (unit for unit, since in progress.health.unhealthy.items() if (now - since).total_seconds() >= patience)
         return None if units is None else units.union(progress.due, late)
 
     async def start(self, intent: Intent) -> None:
         """Plan all units without writing, to find the current rollout. Raises the problems that block the parent."""
-        state, stored = self._state, Progress.of(self._state.inventory.status)
-        previous, state.rollout, self.reads = state.rollout.survey if state.rollout else None, None, {}
+        state = self._state
+        stored = Progress.of(self._state.inventory.status)
+        previous = state.rollout.survey if state.rollout else None
+        state.rollout = None
+        self.reads = {}
         if intent.rollout is None:
             return
+
         self._fresh = self._fresh or not stored.digests.revision
-        survey, superseded = await self._survey(intent, intent.rollout, self.reads), False
+        survey = await self._survey(intent, intent.rollout, self.reads)
+        superseded = False
         found = survey.revision(stored, previous)
-        if previous is not None and previous.kept and is_deferred(stored, found, self._requests):
-            earlier = await self._survey(intent, intent.rollout, reads := dict(previous.kept))
-            if (same := earlier.revision(stored, previous)).groups == stored.digests.groups:
-                survey, found, self.reads, superseded = earlier, same, reads, True
+        kept = previous.kept if previous else {}
+        if kept and is_deferred(stored, found, self._requests):
+            reads = dict(kept)
+            earlier = await self._survey(intent, intent.rollout, reads)
+            same = earlier.revision(stored, previous)
+            if same.groups == stored.digests.groups:
+                survey = earlier
+                found = same
+                self.reads = reads
+                superseded = True
+
         state.put_all({record.key: record for record in survey.withdrawn(stored)})
         progress = survey.with_others(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
         if is_starving(progress, self._requests):
@@ -85,16 +100,18 @@ class Waves:
             self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
     async def _survey(self, intent: Intent, spec: Rollout, reads: Reads) -> Survey:
-        ctx, state, survey = self._ctx, self._state, Survey(intent, spec)
+        ctx = self._ctx
+        state = self._state
+        survey = Survey(intent, spec)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
         size = batch_size(intent, state.records, state.inventory.layout)
         for at in range(0, len(units), size):
             request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
             proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
-            for each in proposal.problems:
-                if isinstance(each.problem, Unavailable):  # an outage must not look like a change
-                    raise each.problem
+            for failure in proposal.problems:
+                if isinstance(failure.problem, Unavailable):  # an outage must not look like a change
+                    raise failure.problem
             await survey.add(state.parent, proposal, reads)
         survey.conclude(state.records)
         return survey
@@ -108,7 +125,8 @@ class Waves:
         if (rollout := self._state.rollout) is None:
             self._waiting = None
             return
-        survey, tenants = rollout.survey, proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
+        survey = rollout.survey
+        tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         survey.follow(survey.planned(proposal), units)
         groups = survey.changing(rollout.progress)
         self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates)
@@ -122,12 +140,14 @@ class Waves:
         state = self._state
         if state.rollout is None or not state.rollout.progress.pending:
             return plan
-        decisions, restored = [], self._fresh and is_restored(state.parent)
+        decisions = []
+        restored = self._fresh and is_restored(state.parent)
         for decision in plan.decisions:
             if not self.postpones(decision):
                 decisions.append(decision)
                 continue
-            key, record = decision.key, decision.item.record
+            key = decision.key
+            record = decision.item.record
             state.put(key, pending_record(decision, plan.owner, restored=restored))
             state.health.pop(key, None)
             if record is None or not record.uid:
@@ -136,29 +156,38 @@ class Waves:
 
     async def report(self, save: Save) -> Result:
         """End a reconcile. A new wave is only saved here, and the next reconcile applies it."""
-        ctx, state, result = self._ctx, self._state, Result()
+        ctx = self._ctx
+        state = self._state
+        result = Result()
         if (rollout := state.rollout) is None:
             await save()
             return result
-        before, survey = rollout.progress, rollout.survey
-        after = advance(before, survey.fleet, evidence := self._evidence(rollout), self._requests, ctx.clock.now())
+
+        before = rollout.progress
+        survey = rollout.survey
+        evidence = self._evidence(rollout)
+        after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
         if passes(before, after):
             failures = await self._read_again(before)
             for unit, problem in failures.items():
                 result.merge(retry(state, unit, [problem]))
             evidence = replace(self._evidence(rollout), unread=bool(failures))
             after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
-        problems = ((each.unit, each.group.path) for each in self._problems(rollout))
+
+        problems = ((failure.unit, failure.group.path) for failure in self._problems(rollout))
         rollout.progress = after = survey.with_halt(after, state.records, problems)
         await save()
         for event in events(before, after, self._requests, state.parent):
             ctx.observer.event(state.parent, *event)
+
         if after.phase is Phase.COMPLETE:
             survey.finish()
         if not is_starving(after, self._requests):
             survey.kept = {}
             result.requeue_after(WHOLE, 0.0 if before.backlog.superseded else None)
-        if self._fresh and self._creates and after.pending:
+
+        may_be_restoring = self._fresh and bool(self._creates)
+        if may_be_restoring and after.pending:
             result.requeue_after(WHOLE, SOON)  # before their kind is watched, restored targets look absent
         result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
         result.merge(self._polls(after, evidence, ctx.clock.now()))
@@ -168,14 +197,15 @@ class Waves:
         """The render problems that affect the rollout. The problem of a pending unit is ignored until its wave starts."""
         waiting = rollout.progress.pending
         return [
-            each
-            for each in self._state.last_plan.all_problems()
-            if not rollout.survey.is_immediate(each.group.path)
-            and (each.unit not in waiting or each.unit in rollout.progress.failures)
+            failure
+            for failure in self._state.last_plan.all_problems()
+            if not rollout.survey.is_immediate(failure.group.path)
+            and (failure.unit not in waiting or failure.unit in rollout.progress.failures)
         ]
 
     def _evidence(self, rollout: RolloutState) -> Evidence:
-        state, progress = self._state, rollout.progress
+        state = self._state
+        progress = rollout.progress
 
         def is_outdated(key: Key) -> bool:
             return key in state.health and state.health[key].outdated
@@ -183,13 +213,14 @@ class Waves:
         def may_recover(record: Record) -> bool:
             return record.unit in progress.health.recovering or is_outdated(record.key)
 
-        problems = ((each.unit, each.problem.reason) for each in self._problems(rollout))
+        problems = ((failure.unit, failure.problem.reason) for failure in self._problems(rollout))
         unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), may_recover)
-        keys = filter(
-            is_outdated,
-            state.records.of((*progress.position.current, SHARED)) if state.health and progress.position.current else (),
-        )
-        applies = sorted((one.last_apply, one.unit) for key in keys if counts(one := state.records[key]) and one.last_apply)
+        current = progress.position.current
+        if not state.health or not current:
+            return Evidence(unready)
+
+        outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
+        applies = sorted((record.last_apply, record.unit) for record in outdated if counts(record) and record.last_apply)
         return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
 
     async def _read_again(self, progress: Progress) -> dict[str, Problem]:
@@ -214,7 +245,10 @@ class Waves:
 
 def progress_of(state: ParentState) -> Progress | None:
     """The progress of the rollout. A parent that is blocked or cordoned keeps its stored progress."""
-    parent, stored = state.parent, state.inventory.status
+    parent = state.parent
+    stored = state.inventory.status
     if parent.deleting or "rollout" not in (parent.object.get("spec") or {}):
         return None
-    return state.rollout.progress if state.rollout else Progress.of(stored) if "rollout" in stored else None
+    if state.rollout:
+        return state.rollout.progress
+    return Progress.of(stored) if "rollout" in stored else None

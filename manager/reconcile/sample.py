@@ -42,11 +42,14 @@ async def sample(
     plan_ctx: PlanContext, parent: Parent, intent: Intent, groups: Sequence[Group], keys: Set[Key], now: datetime
 ) -> Sample:
     """Render these groups as the parent's ServiceAccount, for the units that can have these targets."""
-    found, names = Sample(), {unit_for(intent, key) for key in keys}
+    found = Sample()
+    names = {unit_for(intent, key) for key in keys}
     if not groups or not keys:
         return found
     # The other groups are emptied instead of removed, because messages name a group by its position.
-    part = replace(intent, groups=tuple(one if one in groups else Group("", namespace_names=_NOWHERE) for one in intent.groups))
+    part = replace(
+        intent, groups=tuple(group if group in groups else Group("", namespace_names=_NOWHERE) for group in intent.groups)
+    )
     try:
         selected = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units
         units = [selected[name] for name in (selected if "" in names else sorted(names)) if name in selected]
@@ -63,7 +66,9 @@ async def sample(
 async def _render(
     plan_ctx: PlanContext, parent: Parent, intent: Intent, units: Sequence[Unit], keys: Set[Key], now: datetime, found: Sample
 ) -> dict[str, Problem]:
-    actor, reads, failed = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid), Reads(), dict[str, Problem]()
+    actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
+    reads = Reads()
+    failed = dict[str, Problem]()
     frozen = frozen_units(plan_ctx, parent, intent)
     for at in range(0, len(units), UNITS):
         inputs = Inputs(
@@ -72,5 +77,5 @@ async def _render(
         part = [unit for unit in units[at : at + UNITS] if unit.key not in frozen]
         rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), part, {}, now)
         found.desired |= {key: target for key, target in rendering.desired.items() if key in keys}
-        failed |= {each.unit: each.problem for each in rendering.problems}
+        failed |= {failure.unit: failure.problem for failure in rendering.problems}
     return failed

@@ -178,7 +178,7 @@ class Inputs:
         """The objects that were read, and those that the spec names for other units."""
         found = {
             Key(source.resource.group, source.resource.kind, item["metadata"].get("namespace", ""), item["metadata"]["name"]): use
-            for (source, use), items in sorted(self._uses.items(), key=lambda each: (each[0][1].shared, each[0][1].place))
+            for (source, use), items in sorted(self._uses.items(), key=lambda entry: (entry[0][1].shared, entry[0][1].place))
             for item in items
         }
         for index, group in enumerate(self.intent.groups):

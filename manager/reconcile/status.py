@@ -85,20 +85,29 @@ def report(status_input: StatusInput) -> Manifest:
         status["selectedTenants"] = list(status_input.tenants)
     if status_input.pruned:
         status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in status_input.pruned]
-    kept = indexed(status_input.records).with_reason(Reason.HANDOVER_PENDING)
+
     applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
     earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
     status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # earlier releases do not write it
+
     optional = {
         "expiredConfirmation": _expired_confirmation(status_input),
         "orphanGroups": status_input.orphan_groups,
         "renderFailures": _render_failures(status_input),
-        "heirs": sorted({uid for record in kept if record.change for uid in record.change.heirs}),
+        "heirs": _heirs(status_input),
     }
     status |= {name: value for name, value in optional.items() if value}
     if status_input.rollout is not None:
         status["rollout"] = status_input.rollout.stored()
     return status
+
+
+def _heirs(status_input: StatusInput) -> list[str]:
+    heirs: set[str] = set()
+    for record in indexed(status_input.records).with_reason(Reason.HANDOVER_PENDING):
+        if record.change:
+            heirs.update(record.change.heirs)
+    return sorted(heirs)
 
 
 def summary_field(parent: Parent, message: str) -> Manifest:
@@ -114,8 +123,11 @@ def _render_failures(status_input: StatusInput) -> list[Manifest]:
 
 def _expired_confirmation(status_input: StatusInput) -> str:
     """The confirmation that has expired. It expires when a reconcile ends with nothing left to remove."""
-    parent, blocked = status_input.parent, any(indexed(status_input.records).with_reason(Reason.RECREATE_BLOCKED))
-    if blocked or status_input.leaving or status_input.working or status_input.cordoned or status_input.hold is not None:
+    parent = status_input.parent
+    blocked = any(indexed(status_input.records).with_reason(Reason.RECREATE_BLOCKED))
+    unfinished = blocked or status_input.leaving or status_input.working
+    stopped = status_input.cordoned or status_input.hold is not None
+    if unfinished or stopped:
         return str(parent.status.get("expiredConfirmation", ""))
     return parent.annotations.get(CONFIRM_PRUNE, "")[:MAX_CONFIRMATION]
 
@@ -126,32 +138,38 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     ready, reason, message = _ready(status_input)
     stalled = (reason, message) if reason == Reason.ROLLOUT_HALTED else _stalled_cause(status_input)
     busy = status_input.working or (is_waiting(status_input) and status_input.hold is None and not status_input.cordoned)
-    warnings = dict(status_input.warnings)
-    for word, text in delays(status_input.parent, indexed(status_input.records)):
-        warnings[word] = f"{text}; {warnings[word]}" if word in warnings else text
-        message += "" if status_input.cordoned else f"; {text}"
-    if status_input.rollout and (missing := missing_targets(indexed(status_input.records))):
-        warnings[Reason.TARGETS_MISSING] = missing
-    if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):
-        message += "" if status_input.cordoned else f"; {closed}"
-    told: list[tuple[str, str, Reason, str]] = [
+    warnings, additions = _warnings(status_input)
+    if status_input.cordoned:
+        cordon = ("True", Reason.CORDONED, "is cordoned: nothing is applied or pruned")
+    else:
+        cordon = ("False", Reason.ACTIVE, "not cordoned")
+        message = "; ".join([message, *additions])
+
+    stall_reason, stall_message = stalled or (Reason.SUCCEEDED, "")
+    rows: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
         ("Reconciling", _condition_status(busy), Reason.PROGRESSING if busy else Reason.SUCCEEDED, ""),
-        (
-            "Stalled",
-            _condition_status(stalled is not None),
-            stalled[0] if stalled else Reason.SUCCEEDED,
-            stalled[1] if stalled else "",
-        ),
-        (
-            "Cordoned",
-            _condition_status(status_input.cordoned),
-            Reason.CORDONED if status_input.cordoned else Reason.ACTIVE,
-            "is cordoned: nothing is applied or pruned" if status_input.cordoned else "not cordoned",
-        ),
+        ("Stalled", _condition_status(stalled is not None), stall_reason, stall_message),
+        ("Cordoned", *cordon),
     ]
-    told += [(str(word), "True", word, text) for word, text in warnings.items()]
-    return [condition(status_input, known.get(row[0]), *row) for row in told]
+    rows += [(str(word), "True", word, text) for word, text in warnings.items()]
+    return [condition(status_input, known.get(row[0]), *row) for row in rows]
+
+
+def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
+    """The message of each warning condition, and the texts that the Ready message repeats."""
+    records = indexed(status_input.records)
+    warnings = dict(status_input.warnings)
+    repeated = []
+
+    for reason, text in delays(status_input.parent, records):
+        warnings[reason] = f"{text}; {warnings[reason]}" if reason in warnings else text
+        repeated.append(text)
+    if status_input.rollout and (missing := missing_targets(records)):
+        warnings[Reason.TARGETS_MISSING] = missing
+    if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):
+        repeated.append(closed)
+    return warnings, repeated
 
 
 def condition(
@@ -175,7 +193,9 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         return "False", Reason.ROLLOUT_HALTED, _halted_message(status_input, halted)
     if status_input.working and not _still_fails(status_input):
         return "Unknown", Reason.PROGRESSING, _waiting_message(status_input) if is_waiting(status_input) else "processing"
-    texts, unhealthy = _failures(status_input), _unhealthy_messages(status_input)
+
+    texts = _failures(status_input)
+    unhealthy = _unhealthy_messages(status_input)
     if texts or unhealthy:
         steps = user_step(status_input.rollout, status_input.parent) if status_input.rollout else []
         return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy + steps)
@@ -204,19 +224,21 @@ def _waiting_message(status_input: StatusInput) -> str:
 
 def _unhealthy_messages(status_input: StatusInput) -> list[str]:
     """The targets that report a failure, and those that a rollout has stopped waiting for."""
-    records, rollout = indexed(status_input.records), status_input.rollout
+    records = indexed(status_input.records)
+    rollout = status_input.rollout
     broken = list(records.with_reason(Reason.UNHEALTHY))
     failures = rollout.failures | {SHARED} if rollout and rollout.failures else frozenset()
     # In a unit with another failure, the timeout may not have passed.
-    failures -= {one.unit for one in records.failed.values() if not is_awaited(one)} if failures else set()
+    failures -= {record.unit for record in records.failed.values() if not is_awaited(record)} if failures else set()
     late = [records[key] for key in records.of(failures) if is_awaited(records[key])]
     heads = counted(len(broken), "unhealthy target"), f"{counted(len(late), 'target')} not healthy within spec.rollout.timeout"
     return [summarize(head, target_causes(found)) for head, found in zip(heads, (broken, late), strict=True) if found]
 
 
 def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
-    units, records = rollout.health.unaccepted, indexed(status_input.records)
-    problems = [each for each in status_input.problems if each.unit in units]
+    units = rollout.health.unaccepted
+    records = indexed(status_input.records)
+    problems = [failure for failure in status_input.problems if failure.unit in units]
     failed = replace(
         status_input, records=indexed({key: records[key] for key in records.of(units | {SHARED})}), problems=problems
     )
@@ -232,14 +254,15 @@ def _still_fails(status_input: StatusInput) -> bool:
     """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
     failures = Reason.FAILED, Reason.UNHEALTHY
-    told = any(one["type"] == "Ready" and one.get("reason") in failures for one in status.get("conditions") or ())
+    told = any(entry["type"] == "Ready" and entry.get("reason") in failures for entry in status.get("conditions") or ())
     unmended = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
     return told and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
 
 
 def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     """The Ready condition of a cordoned parent. It stays unchanged, but is not True for a spec that was never applied."""
-    ready, applied = ready_of(status_input.parent.status), _is_applied(status_input.parent)
+    ready = ready_of(status_input.parent.status)
+    applied = _is_applied(status_input.parent)
     if (ready.get("status") == "False" and ready["reason"] != Reason.CORDONED) or (ready.get("status") == "True" and applied):
         return ready["status"], Reason(ready["reason"]), ready["message"]
     if is_waiting(status_input):
@@ -268,7 +291,7 @@ def _unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:
 
 def _failures(status_input: StatusInput) -> list[str]:
     rendering = listing(unit_causes(_unit_failures(status_input), status_input.noun))
-    reported = {str(each.problem)[:MESSAGE_LIMIT] for each in status_input.problems}
+    reported = {str(failure.problem)[:MESSAGE_LIMIT] for failure in status_input.problems}
     failed = [
         record
         for record in indexed(status_input.records).failed.values()

@@ -38,9 +38,11 @@ def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units
     """The rows, the worst first. A namespace or a failed Tenant among the `units` has a row even without a target."""
     votes = Counter(column for record in records for column in _candidates(record))
     found: defaultdict[str, dict[Column, Cell]] = defaultdict(dict, {unit: {} for unit in units if unit and units_are_namespaces})
-    for record in sorted(records, key=lambda each: each.key):
+    for record in sorted(records, key=lambda candidate: candidate.key):
         cells = found[record.ref.namespace or _cluster_row(record)]
-        column = max((each for each in _candidates(record) if each not in cells), key=votes.__getitem__, default=None)
+        column = max(
+            (candidate for candidate in _candidates(record) if candidate not in cells), key=votes.__getitem__, default=None
+        )
         # RBAC names may contain `<`, so even the literal name can be taken. No name contains a slash.
         cells[column or Column(record.ref.kind, f"/{record.ref.name}", record.ref.group)] = Cell(record, *assess(record))
     rows = []

@@ -77,7 +77,8 @@ def assess(record: Record) -> tuple[State, str]:
 def parent_standing(parent: Parent) -> Standing:
     """The state of a parent. A Ready condition for an earlier generation does not count."""
     ready = ready_of(parent.status)
-    reason, message = ready.get("reason") or "", ready.get("message") or ""
+    reason = ready.get("reason") or ""
+    message = ready.get("message") or ""
     if parent.deleting:
         return Standing(State.WAITING, Reason.DELETING, message)
     if parent.cordoned:
@@ -100,13 +101,13 @@ def unit_standings(status: Manifest) -> dict[str, Standing]:
         **dict.fromkeys(progress.position.current, Standing(State.WAITING, "current wave")),
         **dict.fromkeys(progress.failures, Standing(State.FAILED, "rollout failed")),
         **{
-            unit: Standing(State.FAILED, "render failed", each["message"])
-            for each in reversed(status.get("renderFailures") or ())
-            for unit in each.get("units") or ("",)
+            unit: Standing(State.FAILED, "render failed", entry["message"])
+            for entry in reversed(status.get("renderFailures") or ())
+            for unit in entry.get("units") or ("",)
         },
         **{
-            unit: Standing(State.FAILED, each.get("reason") or Reason.FAILED, each.get("message") or "")
-            for unit, each in (status.get("deployedNamespaces") or {}).items()
-            if each.get("status") == Reason.FAILED
+            unit: Standing(State.FAILED, entry.get("reason") or Reason.FAILED, entry.get("message") or "")
+            for unit, entry in (status.get("deployedNamespaces") or {}).items()
+            if entry.get("status") == Reason.FAILED
         },
     }

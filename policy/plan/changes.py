@@ -26,22 +26,35 @@ _HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
 def numbered(plan: Plan, records: RecordIndex) -> Plan:
     """The plan with its number. The record of each withdrawn target gets the number, and the name of its replacement."""
     plan = replace(plan, number=records.latest + 1)
-    unrendered = [(each, record) for each in plan.decisions if each.item.desired is None and (record := each.item.record)]
+    unrendered = [
+        (decision, record) for decision in plan.decisions if decision.item.desired is None and (record := decision.item.record)
+    ]
     if not unrendered:
         return plan
-    wanted = {each.key: each for each in plan.decisions if each.item.desired is not None}
-    changing = {each.source.unit for each in wanted.values() if each.writes}
+
+    wanted = {decision.key: decision for decision in plan.decisions if decision.item.desired is not None}
+    changing = {decision.source.unit for decision in wanted.values() if decision.writes}
     withdrawn = {
-        each.key: withdrawal(record) or Change(plan.number)
-        for each, record in unrendered
-        if each.verb in PRUNES
-        or each.reason == Reason.NAMESPACE_CORDONED
-        # After a render error, it is not yet known whether this change has withdrawn the target.
-        or (each.reason == Reason.UNRESOLVED and record.change is None and record.unit in changing)
+        decision.key: withdrawal(record) or Change(plan.number)
+        for decision, record in unrendered
+        if _withdraws(decision, record, changing)
     }
-    names = _replacements([(record, withdrawn[each.key]) for each, record in unrendered if each.key in withdrawn], wanted)
+
+    names = _replacements(
+        [(record, withdrawn[decision.key]) for decision, record in unrendered if decision.key in withdrawn], wanted
+    )
     changes = {key: change._replace(replacement=names.get(key, "")) for key, change in withdrawn.items()}
-    return plan.having(with_change(each, changes[each.key]) if each.key in changes else each for each in plan.decisions)
+    return plan.having(
+        with_change(decision, changes[decision.key]) if decision.key in changes else decision for decision in plan.decisions
+    )
+
+
+def _withdraws(decision: Decision, record: Record, changing_units: set[str]) -> bool:
+    if decision.verb in PRUNES or decision.reason == Reason.NAMESPACE_CORDONED:
+        return True
+    # After a render error, it is not yet known whether this change has withdrawn the target.
+    newly_unresolved = decision.reason == Reason.UNRESOLVED and record.change is None
+    return newly_unresolved and record.unit in changing_units
 
 
 def withdrawal(record: Record | None) -> Change | None:
@@ -68,19 +81,13 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
     Targets with a condition are excluded, because they may contain generated data.
     """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
-    free: dict[tuple[str, ...], list[str]] = {}
-    for key, each in wanted.items():
-        before = each.item.record
-        if key not in taken and not each.source.policy.condition:
-            if before is None or withdrawal(before) or not (before.uid or before.change):
-                free.setdefault((*key[:3], each.source.unit), []).append(key.name)
-            elif before.ok and (
-                hashed := _HASHED.fullmatch(key.name)
-            ):  # a copied source is created before the old one is deleted
-                free.setdefault((*key[:3], each.source.unit, hashed[1]), []).append(key.name)
+    free = _free_names(wanted, taken)
+
     names: dict[Key, str] = {}
     for record, change in sorted(withdrawn, key=lambda pair: -pair[1].number):
-        key, earlier, hashed = record.key, record.key._replace(name=change.replacement), _HASHED.fullmatch(record.key.name)
+        key = record.key
+        earlier = record.key._replace(name=change.replacement)
+        hashed = _HASHED.fullmatch(record.key.name)
         if earlier in wanted or earlier in names:
             names[key] = names.get(earlier, earlier.name)
         elif is_stateless(key) and record.reason != Reason.CONDITION_NOT_MET:
@@ -90,9 +97,30 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
     return names
 
 
+def _free_names(wanted: Mapping[Key, Decision], taken: set[Key]) -> dict[tuple[str, ...], list[str]]:
+    """The names of the targets that can replace another, by kind, namespace and unit. A hashed name also needs its prefix."""
+    free: dict[tuple[str, ...], list[str]] = {}
+    for key, decision in wanted.items():
+        if key in taken or decision.source.policy.condition:
+            continue
+        before = decision.item.record
+        if before is None or _counts_as_new(before):
+            free.setdefault((*key[:3], decision.source.unit), []).append(key.name)
+        elif before.ok and (hashed := _HASHED.fullmatch(key.name)):
+            # A copied source is created before the old one is deleted.
+            free.setdefault((*key[:3], decision.source.unit, hashed[1]), []).append(key.name)
+    return free
+
+
+def _counts_as_new(record: Record) -> bool:
+    """Whether a rendered target had been withdrawn, or has never been tried."""
+    return not record.uid if record.change is None else withdrawal(record) is not None
+
+
 def stamped(decision: Decision, record: Record | None, plan: Plan) -> Record | None:
     """The record after an apply or a skip, with its change if that is unfinished. A change to Orphan needs no apply."""
-    desired, before = decision.item.desired, decision.item.record
+    desired = decision.item.desired
+    before = decision.item.record
     if not plan.number or desired is None or record is None:
         return record
     change = _change(decision, desired, plan) if not record.ok or needs_check(desired, record) else None
@@ -104,9 +132,11 @@ def stamped(decision: Decision, record: Record | None, plan: Plan) -> Record | N
 
 
 def _change(decision: Decision, desired: Desired, plan: Plan) -> Change | None:
-    before, live = decision.item.record, decision.item.live
+    before = decision.item.record
+    live = decision.item.live
     if before is None:
         return Change(plan.number, plan.number, desired.digest)
+
     earlier = None if withdrawal(before) else before.change
     generated = desired.policy.condition and not (decision.writes and before.uid)  # each rendering may differ
     if earlier is not None and (earlier.payload == desired.digest or generated):
@@ -115,6 +145,7 @@ def _change(decision: Decision, desired: Desired, plan: Plan) -> Change | None:
         return None
     if earlier is not None:
         return earlier._replace(number=plan.number, payload=desired.digest)
+
     mine = live.held_by(plan.owner.manager) if live is not None else None
     failed = bool(before.payload) and (not before.ok or mine is None or mine.fields != before.fields)
     return Change(plan.number, 0 if failed else plan.number, desired.digest)

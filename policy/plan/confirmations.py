@@ -46,7 +46,7 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
     if kept := list(records.with_reason(Reason.KEPT_SINCE_UPGRADE)):
         yield Reason.KEPT_SINCE_UPGRADE, f"kept until the next edit of spec: {some(target_causes(kept))}"
     if blocked := list(records.with_reason(Reason.RECREATE_BLOCKED)):
-        what = f"{counted(len(blocked), 'target')} that may contain data ({some(sorted(str(one.key) for one in blocked))})"
+        what = f"{counted(len(blocked), 'target')} that may contain data ({some(sorted(str(record.key) for record in blocked))})"
         remedy = f"revert the change, or to confirm exactly these deletions, {annotate}{_digest(parent, blocked)}"
         yield Reason.PRUNE_BLOCKED, f"policy.recreate would delete {what}: {remedy}"
 
@@ -61,4 +61,4 @@ def _digest(parent: Parent, records: list[Record]) -> str:
     Only kinds with a delete budget store the expired confirmation. The others use the generation.
     """
     epoch = parent.status.get("expiredConfirmation", "") if parent.kind.prune_budget else parent.generation
-    return digest_of([epoch, *sorted((*one.key, one.uid, one.reason) for one in records)])
+    return digest_of([epoch, *sorted((*record.key, record.uid, record.reason) for record in records)])

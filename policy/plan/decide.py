@@ -274,8 +274,8 @@ def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owne
 
     After a restore, only the object's origin annotation names that parent.
     """
-    others = (one for one in live.origins if one.parent != owner.parent and one.title != owner.title)
-    if item.held or any(one.is_about(item.key) for one in others):
+    others = (origin for origin in live.origins if origin.parent != owner.parent and origin.title != owner.title)
+    if item.held or any(origin.is_about(item.key) for origin in others):
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
     if desired.as_source is not None and desired.as_source.shared:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, foreign(desired, disposable=False))
@@ -360,7 +360,8 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. The version
     also limits a forced apply to the conflicts with Capsule during a hand-over, or with parents that agree.
     """
-    desired, live = decision.item.desired, decision.item.live
+    desired = decision.item.desired
+    live = decision.item.live
     assert desired is not None  # noqa: S101 - only desired targets are applied
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)

@@ -62,8 +62,10 @@ def in_apply_order(decisions: Iterable[Decision], *, temporary: bool = False) ->
     For `temporary` access, RBAC objects are applied last. All prunes come first, in one step, so that none waits for another.
     """
     if temporary:
-        return tuple(sorted(decisions, key=lambda each: (_temporary_step(each), each.key.group != RBAC, each.key)))
-    return tuple(sorted(decisions, key=lambda each: (_step(each), each.key)))
+        return tuple(
+            sorted(decisions, key=lambda decision: (_temporary_step(decision), decision.key.group != RBAC, decision.key))
+        )
+    return tuple(sorted(decisions, key=lambda decision: (_step(decision), decision.key)))
 
 
 def steps(decisions: Sequence[Decision], *, temporary: bool = False) -> list[list[Decision]]:
@@ -130,10 +132,10 @@ def _merge_renderings(several: Sequence[Desired]) -> Desired:
             nulls=tuple(dict.fromkeys(both.nulls + other.nulls)),
             write_options=write_options,
         )
-    if len({one.unit for one in several}) > 1:
-        tenant = both.tenant if len({one.tenant for one in several}) == 1 else ""
+    if len({rendering.unit for rendering in several}) > 1:
+        tenant = both.tenant if len({rendering.tenant for rendering in several}) == 1 else ""
         both = replace(both, unit=SHARED, tenant=tenant)
-    digests = sorted({one.digest for one in several})
+    digests = sorted({rendering.digest for rendering in several})
     return both if len(digests) == 1 else replace(both, digest=digest_of(digests))
 
 
@@ -157,7 +159,9 @@ def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
 
 
 def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:
-    here, there = ", ".join(first.sources), ", ".join(second.sources)
+    here = ", ".join(first.sources)
+    there = ", ".join(second.sources)
     if first.unit != second.unit:  # one source can be rendered twice, so name the units to tell the two apart
-        here, there = f"{here} for {first.unit}", f"{there} for {second.unit}"
+        here = f"{here} for {first.unit}"
+        there = f"{there} for {second.unit}"
     return f"{first.ref} is rendered by {here} and by {there}, which differ in {clash}: rename one, or make them equal"

@@ -56,14 +56,8 @@ def check_document(manifest: Manifest, source: str) -> Ref:
     what = f"{source}: {manifest['apiVersion']}/{manifest['kind']}"
     if not isinstance(metadata, dict):
         raise Invalid(Reason.INVALID, f"{what}: metadata is missing: set metadata.name")
-    if metadata.get("generateName"):
-        raise Invalid(Reason.INVALID, f"{what}: metadata.generateName is not supported: set metadata.name")
-    for field in ("name", "namespace"):
-        if field in metadata and metadata[field] is not None and not isinstance(metadata[field], str):
-            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a string: quote it")
-    for field in ("labels", "annotations"):
-        if not isinstance(metadata.get(field) or {}, dict):
-            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a map")
+
+    _check_metadata(metadata, what)
     _check_lists(metadata, what)
     for field in ("data", "stringData"):
         if manifest["kind"] == "Secret" and not isinstance(manifest.get(field) or {}, dict):
@@ -74,10 +68,21 @@ def check_document(manifest: Manifest, source: str) -> Ref:
     return Ref.of(manifest)
 
 
+def _check_metadata(metadata: Manifest, what: str) -> None:
+    if metadata.get("generateName"):
+        raise Invalid(Reason.INVALID, f"{what}: metadata.generateName is not supported: set metadata.name")
+    for field in ("name", "namespace"):
+        if metadata.get(field) is not None and not isinstance(metadata[field], str):
+            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a string: quote it")
+    for field in ("labels", "annotations"):
+        if not isinstance(metadata.get(field) or {}, dict):
+            raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a map")
+
+
 def _check_lists(metadata: Manifest, what: str) -> None:
     """Check the metadata lists that Copyhold appends to."""
     for field, item in (("ownerReferences", dict), ("finalizers", str)):
-        if (found := metadata.get(field)) and not (isinstance(found, list) and all(isinstance(one, item) for one in found)):
+        if (found := metadata.get(field)) and not (isinstance(found, list) and all(isinstance(entry, item) for entry in found)):
             raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a list of {'maps' if item is dict else 'strings'}")
 
 
@@ -111,6 +116,7 @@ def place(
         raise Blocked(Reason.KIND_UNKNOWN, f"{what}: {why}")
     if missing:
         raise Invalid(Reason.INVALID, f"{what}: the kind does not support {', '.join(sorted(missing))}, so it cannot be managed")
+
     namespace = _namespace(ref, served, where, what)
     own_unit = (ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace)
     if own_unit and where.policy.creation is Creation.TAKE_OVER:
@@ -118,12 +124,14 @@ def place(
         raise Invalid(Reason.INVALID, f"{what}: {why}: move this target to a group with creation: Merge")
     _check_plain(manifest, what)
     _check_merged(manifest, where.policy, what)
+
     clean = without_placeholders(ref, normalise(manifest, () if where.write_options.retain else nullable))
     if filled := required_placeholders(ref, clean):
         where = replace(where, write_options=replace(where.write_options, ignore=(*where.write_options.ignore, *filled)))
     clean["metadata"].pop("namespace", None)
     if namespace:
         clean["metadata"]["namespace"] = namespace
+
     gone = tuple(nulls(manifest)) if where.write_options.retain else ()
     return Desired(
         ref=Ref(intern(ref.group), intern(ref.version), intern(ref.kind), namespace, intern(ref.name)),  # records share them

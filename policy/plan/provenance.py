@@ -20,7 +20,8 @@ def restored_origin(item: Item, owner: Owner) -> Origin | None:
     Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor. On a
     recorded object only such an origin counts: a restore has written the saved metadata over it.
     """
-    live, record = item.live, item.record
+    live = item.live
+    record = item.record
     if item.restored is not None:
         return item.restored
     if live is None or not live.origins:

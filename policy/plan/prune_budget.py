@@ -57,10 +57,10 @@ def limit(
     replacement is applied.
     """
     valid = confirmed != expired and bool(confirmed)
-    recorded = {each.key: each.item.record for each in plan.removals if each.item.record is not None}
+    recorded = {decision.key: decision.item.record for decision in plan.removals if decision.item.record is not None}
     earlier = {key for key, record in recorded.items() if valid and record.seen == RemovalDigest(confirmed)}
     replaced = {key for key, record in recorded.items() if is_replaced(record) and not is_blocked(record)}
-    removals = [each for each in plan.removals if each.key not in earlier and each.key not in replaced]
+    removals = [decision for decision in plan.removals if decision.key not in earlier and decision.key not in replaced]
 
     # A target that was removed already must not count twice: as a recent removal, and in the total.
     total = sum(count for tally, count in indexed(records).counts.items() if tally.exists) - len(earlier)
@@ -68,13 +68,19 @@ def limit(
     verdict = budget(removals, total=total, recent=recent, confirmed=confirmed, now=now, expired=expired)
     if not verdict.digest:
         return LimitedPlan(plan)
+    return _with_verdict(plan, removals, recorded, verdict)
 
-    marked = {each.key: replace(recorded[each.key], seen=RemovalDigest(verdict.digest)) for each in removals}
-    changed = [replace(each, item=replace(each.item, record=marked[each.key])) for each in removals]
+
+def _with_verdict(
+    plan: Plan, removals: Sequence[Decision], recorded: Mapping[Key, Record], verdict: BudgetVerdict
+) -> LimitedPlan:
+    """Store the digest in the records of these removals, and block them unless they are confirmed."""
+    marked = {decision.key: replace(recorded[decision.key], seen=RemovalDigest(verdict.digest)) for decision in removals}
+    changed = [replace(decision, item=replace(decision.item, record=marked[decision.key])) for decision in removals]
     if not verdict.allowed:
         changed = list(held_back(changed, verdict.message))
-        marked = {each.key: settle(each, plan.owner) or marked[each.key] for each in changed}
-    others = (each for each in plan.decisions if each.key not in marked)
+        marked = {decision.key: settle(decision, plan.owner) or marked[decision.key] for decision in changed}
+    others = (decision for decision in plan.decisions if decision.key not in marked)
     return LimitedPlan(replace(plan, decisions=in_apply_order((*others, *changed))), verdict.message, marked)
 
 
@@ -90,7 +96,8 @@ def budget(
     left to remove. The digest depends on it, because released objects keep their UIDs and may be adopted and released again.
     """
     gone = sum(entry.count for entry in recent if now - entry.at < WINDOW)
-    planned, blocked = len(removals), sum(is_blocked(each.item.record) for each in removals)
+    planned = len(removals)
+    blocked = sum(is_blocked(each.item.record) for each in removals)
     exceeded = planned > 0 and gone + planned > max(FLOOR, SHARE * (total + gone))
     if not exceeded and not blocked:
         return BudgetVerdict(True)
@@ -122,5 +129,6 @@ def within_budget(
     """`limit` with the confirmation of this parent, if its kind has a budget."""
     if not parent.kind.prune_budget:
         return LimitedPlan(plan)
-    confirmed, expired = parent.annotations.get(CONFIRM_PRUNE, ""), parent.status.get("expiredConfirmation", "")
+    confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
+    expired = parent.status.get("expiredConfirmation", "")
     return limit(plan, records, recent=recent, confirmed=confirmed, expired=expired, now=now.timestamp())

@@ -40,7 +40,8 @@ def announce(decision: Decision, owner: Owner) -> Record | None:
 
     An earlier failure stays reported until the next attempt completes, unless it was about an object that has changed (`seen`).
     """
-    desired, record = decision.item.desired, decision.item.record
+    desired = decision.item.desired
+    record = decision.item.record
     if desired is None or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
         return None
     if decision.keeps_content and (live := decision.item.live):  # a pending record would mean an interrupted apply
@@ -136,12 +137,14 @@ def _never_created(record: Record, reading: bool | Problem) -> bool:
 
 
 def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
-    item, live = decision.item, decision.item.live
+    item = decision.item
+    live = decision.item.live
     record = item.record or first_record(desired)
     policy = desired.policy.kept
     settled = (desired.unit, desired.tenant, desired.group_id, policy, True, Reason.SUCCEEDED, "", "", False)
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
+
     placed = replace(record, unit=desired.unit, tenant=desired.tenant, group_id=desired.group_id)
     match decision.reason:
         case Reason.UNCHANGED:
@@ -154,40 +157,41 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
             # Without a payload, the manifest is applied as soon as the instance starts to sync.
             payload = "" if desired.write_options.once else desired.digest
             return replace(placed, uid=live.uid, payload=payload, pending=False, ok=True, reason=decision.reason, message="")
-        case Reason.CONDITION_NOT_MET if not owner.traits.in_controller and _has_applied(record, desired, live):
-            return replace(placed, policy=policy)  # after `object == null` has created it, the next call writes no status
         case Reason.CONDITION_NOT_MET:
-            mine = live.held_by(owner.manager) if live is not None else None
-            if live is not None and mine is not None and record.uid != live.uid:
-                # This parent wrote the object, but the response was lost. Complete the record from managedFields.
-                placed = replace(placed, uid=live.uid, fields=mine.fields, created=decision.created)
-            replaced = live is not None and not mine and record.uid != live.uid
-            return replace(
-                placed,
-                policy=policy if mine or not record.uid else record.policy,
-                created=False if replaced else placed.created,
-                pending=record.pending and live is None,
-                ok=True,
-                reason=decision.reason,
-                message=decision.message,
-            )
+            return _after_unmet_condition(decision, desired, placed, owner)
         case Reason.TERMINATING if item.namespace_terminating:
             return replace(placed, ok=True, reason=decision.reason, message="") if item.record and record.uid else None
         case Reason.FOREIGN | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
-            mark = conflict_basis(desired, live) if live is not None else ""
-            lost = decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER)
-            return replace(
-                placed,
-                uid="" if lost else record.uid,
-                created=False if lost else record.created,
-                pending=False if lost else record.pending,
-                seen=mark,
-                ok=False,
-                reason=decision.reason,
-                message=_cut(decision.message),
-            )
+            return _after_conflict(decision, desired, placed)
         case _:
             return replace(placed, ok=False, reason=decision.reason, message=_cut(decision.message))
+
+
+def _after_unmet_condition(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
+    live = decision.item.live
+    if not owner.traits.in_controller and _has_applied(record, desired, live):
+        # After `object == null` has created the object, the next call writes no status.
+        return replace(record, policy=desired.policy.kept)
+
+    mine = live.held_by(owner.manager) if live is not None else None
+    policy = desired.policy.kept if mine or not record.uid else record.policy
+    if live is not None and record.uid != live.uid:
+        if mine is None:
+            record = replace(record, created=False)
+        else:  # This parent wrote the object, but the response was lost. Complete the record from managedFields.
+            record = replace(record, uid=live.uid, fields=mine.fields, created=decision.created)
+
+    pending = record.pending and live is None
+    return replace(record, policy=policy, pending=pending, ok=True, reason=decision.reason, message=decision.message)
+
+
+def _after_conflict(decision: Decision, desired: Desired, record: Record) -> Record:
+    if decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
+        record = replace(record, uid="", created=False, pending=False)
+
+    live = decision.item.live
+    basis = conflict_basis(desired, live) if live is not None else ""
+    return replace(record, seen=basis, ok=False, reason=decision.reason, message=_cut(decision.message))
 
 
 def _has_applied(record: Record, desired: Desired, live: Live | None) -> bool:
@@ -207,7 +211,8 @@ def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record
 
 
 def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: Problem) -> Record:
-    record, live = decision.item.record or first_record(desired), decision.item.live
+    record = decision.item.record or first_record(desired)
+    live = decision.item.live
     refused = not isinstance(problem, Stale) or isinstance(problem, Conflict)
     return replace(
         record,

@@ -26,7 +26,7 @@ def is_unedited(parent: Parent) -> bool:
 def has_condition(parent: Parent, type_: str) -> bool:
     """Whether the status has this condition for the current spec."""
     conditions = parent.status.get("conditions") or ()
-    return any((each["type"], each.get("observedGeneration")) == (type_, parent.generation) for each in conditions)
+    return any((condition["type"], condition.get("observedGeneration")) == (type_, parent.generation) for condition in conditions)
 
 
 def is_of_first_release(parent: Parent) -> bool:

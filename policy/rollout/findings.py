@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import asdict, fields, replace
 from functools import lru_cache
+from itertools import chain
 from typing import NamedTuple
 
 from apis.intent import Engine, Group, Intent, Pace, Policy, Rollout
@@ -62,7 +63,9 @@ class Findings:
             self._note(decision, planned.plan.number)
 
     def _note(self, decision: Decision, number: int) -> None:
-        desired, record, unit = decision.item.desired, decision.item.record, decision.source.unit
+        desired = decision.item.desired
+        record = decision.item.record
+        unit = decision.source.unit
         if failing := record is not None and not record.ok and counts(record):
             self._unready.add(unit)
         if desired is None:
@@ -113,32 +116,31 @@ class Findings:
             return
         self._unclear = self._unclear.difference(units).union(unit for unit, _ in planned.problems)
         found: dict[str, list[Target]] = {unit: [] for unit in planned.served}
-        for each in planned.plan.decisions:
-            if ((unit := each.source.unit) in found or unit == SHARED) and each.source.policy.rollout is Pace.WAVES:
-                found.setdefault(unit, []).append(_target(each))
+        for decision in planned.plan.decisions:
+            unit = decision.source.unit
+            is_served = unit in found or unit == SHARED
+            if is_served and decision.source.policy.rollout is Pace.WAVES:
+                found.setdefault(unit, []).append(_target(decision))
+
         for unit in set(units) - {SHARED}:
             self._targets.pop(unit, None)
         self._targets |= found
 
     def finish(self) -> None:
         """Free the memory when the rollout is complete. The next one has findings of its own."""
-        self._targets, self._changes, self._retries, self._unrendered = {}, {}, {}, []
+        self._targets = {}
+        self._changes = {}
+        self._retries = {}
+        self._unrendered = []
 
     def revision(self, before: Progress, previous: "Findings | None" = None) -> Revision:
         """The revision that was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
-        changing = {
-            path
-            for path, digest in self._groups.items()
-            if digest not in before.digests.settled
-            and (digest in before.digests.changing or self._changes.get(path) or self._specs[path].policy.condition)
-        }
+        changing = {path for path in self._groups if self._is_changing(path, before)}
         removing = {record.unit for record in self.withdrawn(before)} | (self._removing & before.pending)
         outdated = self.fleet.units & removing.union(*(self._changes.get(path, ()) for path in changing))
         if previous is not None and not _selects_more(self._intent, previous._intent):
             outdated &= previous.fleet.units
-        same = (
-            previous is not None and previous._digest == before.digests.revision and outdated == before.pending & self.fleet.units
-        )
+
         return Revision(
             self._digest,
             self._declared,
@@ -149,16 +151,32 @@ class Findings:
             unready=self.fleet.units if SHARED in self._unready else frozenset(self._unready),
             retried=frozenset().union(*(self._retries.get(path, ()) for path in changing)),
             recovering=frozenset(self._recovering),
-            same_output=same and previous is not None and previous._wanted_digests(outdated) == self._wanted_digests(outdated),
+            same_output=self._has_same_output(before, previous, outdated),
         )
+
+    def _is_changing(self, path: str, before: Progress) -> bool:
+        """Whether some unit may not have received this version of a group."""
+        digest = self._groups[path]
+        if digest in before.digests.settled:
+            return False
+        if digest in before.digests.changing:
+            return True
+        return bool(self._changes.get(path) or self._specs[path].policy.condition)
+
+    def _has_same_output(self, before: Progress, previous: "Findings | None", outdated: frozenset[str]) -> bool:
+        if previous is None or previous._digest != before.digests.revision:
+            return False
+        same_units = outdated == before.pending & self.fleet.units
+        return same_units and previous._wanted_digests(outdated) == self._wanted_digests(outdated)
 
     def withdrawn(self, before: Progress) -> list[Record]:
         """The records of the targets that this revision withdraws.
 
         If no group has changed, the cause is a change of their unit.
         """
-        changed = self._digest != before.digests.revision and not before.digests.groups <= set(self._groups.values())
-        return self._unrendered if changed or not before.digests.declared else []
+        digests = before.digests
+        changed = self._digest != digests.revision and not digests.groups <= set(self._groups.values())
+        return self._unrendered if changed or not digests.declared else []
 
     def changing(self, progress: Progress) -> frozenset[str]:
         """The groups that the rollout changes."""
@@ -174,22 +192,36 @@ class Findings:
             return replace(progress, halt=progress.halt.within(self._rendered))
         if progress.phase is not Phase.HALTED:
             return progress
+
         units = progress.health.unaccepted | {SHARED}
         failures = [Failure(None, group) for unit, group in problems if unit in units]
-        for record in (one for key in records.of(sorted(units)) if not (one := records[key]).ok and counts(one)):
-            own = (one for one in self._targets.get(record.unit, ()) if one.name == _name(record.key))
-            failures += [Failure(one, refused=record.reason not in (Reason.PROGRESSING, Reason.UNHEALTHY)) for one in own]
+        for key in records.of(sorted(units)):
+            failures += self._failures_of(records[key])
+
+        waiting = self._waiting_targets(progress, self._sample_units(progress))
+        halt = halt_of(failures, waiting, self._groups, progress.digests.changing)
+        halt = replace(halt, lasting=bool(progress.pending))
+        return self.with_others(replace(progress, halt=halt))
+
+    def _failures_of(self, record: Record) -> list[Failure]:
+        if record.ok or not counts(record):
+            return []
+        name = _name(record.key)
+        refused = record.reason not in (Reason.PROGRESSING, Reason.UNHEALTHY)
+        return [Failure(target, refused=refused) for target in self._targets.get(record.unit, ()) if target.name == name]
+
+    def _sample_units(self, progress: Progress) -> list[str]:
+        """The last and the first waiting unit of each stage, and one unit for each waiting change."""
         stages = [sorted((members & progress.pending) - self._unclear) for members in self.fleet.members.values()]
-        samples = dict.fromkeys(unit for members in reversed(stages) for unit in members[-1:] + members[:1])
+        samples: list[str] = []
+        for units in reversed(stages):
+            samples += units[-1:] + units[:1]
+
         # After an interrupted rollout, some changes wait only in other units.
-        by_place = {one.place: unit for members in stages for unit in members for one in self._waiting_targets(progress, [unit])}
-        halt = halt_of(
-            failures,
-            self._waiting_targets(progress, samples | dict.fromkeys(by_place.values())),
-            self._groups,
-            progress.digests.changing,
-        )
-        return self.with_others(replace(progress, halt=replace(halt, lasting=bool(progress.pending))))
+        by_place: dict[str, str] = {}
+        for unit in chain.from_iterable(stages):
+            by_place |= {target.place: unit for target in self._waiting_targets(progress, [unit])}
+        return list(dict.fromkeys((*samples, *by_place.values())))
 
     def with_others(self, progress: Progress) -> Progress:
         """Add the names of the other changes that a halt blocks.
@@ -199,16 +231,19 @@ class Findings:
         if progress.halt is None:
             return progress
         waiting = self._waiting_targets(progress, progress.pending)
-        newer = {one.place for one in self._waiting_targets(progress, progress.pending & progress.changed)}
-        failed = {one.place for one in waiting if one.name in progress.halt.targets} - newer
-        return replace(progress, halt=progress.halt.naming(one.name for one in waiting if one.place not in failed))
+        newer = {target.place for target in self._waiting_targets(progress, progress.pending & progress.changed)}
+        failed = {target.place for target in waiting if target.name in progress.halt.targets} - newer
+        return replace(progress, halt=progress.halt.naming(target.name for target in waiting if target.place not in failed))
 
     def _waiting_targets(self, progress: Progress, units: Iterable[str]) -> list[Target]:
         groups = {"", *self.changing(progress)}
-        return [one for unit in units for one in self._targets.get(unit, ()) if one.is_new and one.group in groups]
+        return [target for target in self._targets_of(units) if target.is_new and target.group in groups]
 
     def _wanted_digests(self, units: Iterable[str]) -> set[str]:
-        return {one.whole for unit in (*units, SHARED) for one in self._targets.get(unit, ())}
+        return {target.whole for target in self._targets_of((*units, SHARED))}
+
+    def _targets_of(self, units: Iterable[str]) -> Iterable[Target]:
+        return chain.from_iterable(self._targets.get(unit, ()) for unit in units)
 
     @property
     def _rendered(self) -> Rendered:
@@ -231,12 +266,15 @@ def _name(key: Key) -> str:
 
 
 def _target(decision: Decision) -> Target:
-    desired, key, unit = decision.item.desired, decision.key, decision.source.unit
+    desired = decision.item.desired
+    key = decision.key
+    unit = decision.source.unit
     if desired is None:
         digest = f"{unit}/{digest_of(list(key))}"
         return Target(_name(key), key.kind, "", digest, digest, decision.writes)
     content = digest_of([list(key), desired.manifest | {"metadata": None}])
-    whole, source = digest_of([desired.digest, _policy(desired.policy)]), desired.sources[0]
+    whole = digest_of([desired.digest, _policy(desired.policy)])
+    source = desired.sources[0]
     return Target(
         _name(key), f"{key.kind} {source}", desired.groups[0].path, f"{unit}/{content}", f"{unit}/{whole}", is_change(decision)
     )

@@ -42,14 +42,14 @@ class Rendered:
     unclear: Container[str] = ()  # the units with a render error
 
     def __contains__(self, digest: str) -> bool:
-        unit = digest.rpartition("/")[0]
+        unit = _unit_of(digest)
         if not unit:
             return digest in self.groups
-        return unit in self.unclear or any(digest in (one.content, one.whole) for one in self.targets.get(unit, ()))
+        return unit in self.unclear or any(digest in (target.content, target.whole) for target in self.targets.get(unit, ()))
 
     def knows(self, digest: str) -> bool:
         """Whether the unit of a digest is still served."""
-        return digest.rpartition("/")[0] in self.targets or "/" not in digest
+        return _unit_of(digest) in self.targets or "/" not in digest
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,9 +77,12 @@ class Halt:
 
         A further edit of a failed target's policy or metadata can still be the fix.
         """
-        failed, related = (frozenset(one for one in digests if one in rendered) for digests in (self.failed, self.related))
-        samples = (one for digest in failed for one in rendered.targets.get(digest.rpartition("/")[0], ()))
-        return replace(self, failed=failed, related=related.union(one.whole for one in samples if one.content in failed))
+        failed = frozenset(digest for digest in self.failed if digest in rendered)
+        related = {digest for digest in self.related if digest in rendered}
+        for digest in failed:
+            targets = rendered.targets.get(_unit_of(digest), ())
+            related.update(target.whole for target in targets if target.content in failed)
+        return replace(self, failed=failed, related=frozenset(related))
 
     def naming(self, waiting: Iterable[str]) -> "Halt":
         """The halt with the names of the waiting changes that are not among its failed targets."""
@@ -94,10 +97,16 @@ class Halt:
         new_inputs = any(group not in rendered for group in self.groups)
         if not self.lasting:  # every unit has the failed change, so any change of its groups may be the fix
             return new_inputs or (edited and not self.groups)
-        gone, related = ([one not in rendered for one in each if rendered.knows(one)] for each in (self.failed, self.related))
-        if (edited or new_inputs) and any(gone) and (failing or all(gone)):
-            return True
-        return edited and (failing and any(related) if gone else new_inputs)
+
+        changed = [digest not in rendered for digest in self.failed if rendered.knows(digest)]
+        if not changed:  # no sampled unit is left to compare with
+            return edited and new_inputs
+        replaces_failure = any(changed) if failing else all(changed)
+        if replaces_failure:
+            return edited or new_inputs
+
+        related_changed = any(digest not in rendered for digest in self.related if rendered.knows(digest))
+        return edited and failing and related_changed
 
 
 _LISTS = ("targets", "others", "failed", "related", "groups")
@@ -108,23 +117,43 @@ def halt_of(failures: Sequence[Failure], waiting: Sequence[Target], groups: Mapp
 
     If no failing target has changed, the cause is unknown, and every waiting change counts as failed.
     """
+    blamed, related = _blame(failures, waiting)
+    unrendered = {groups[failure.group] for failure in failures if failure.target is None and failure.group in groups}
+    if not blamed and not unrendered:
+        blamed = {target.content: target for target in waiting}
+    related += [target.whole for target in waiting]
+
+    paths = {target.group for target in blamed.values()}
+    paths |= {failure.target.group for failure in failures if failure.target}
+    suspects = unrendered | {groups[path] for path in paths & groups.keys()}
+    if not blamed:
+        suspects.update(changing)
+
+    return Halt(
+        targets=_sample(target.name for target in blamed.values()),
+        failed=_sample((*sorted(unrendered), *blamed)),
+        related=_sample(related),
+        groups=frozenset(suspects),
+    )
+
+
+def _blame(failures: Sequence[Failure], waiting: Sequence[Target]) -> tuple[dict[str, Target], list[str]]:
+    """The waiting counterparts of the failed targets by digest, and the digests of failed targets whose edit may be a fix."""
     blamed: dict[str, Target] = {}
     related = []
-    for own, _, refused in failures:
-        if own is not None:
-            same = [one for one in waiting if one.name == own.name] or [one for one in waiting if one.place == own.place]
-            blamed |= {one.whole if refused else one.content: one for one in same}
-            related += [own.whole] if refused or not same else []
-    unrendered = {groups[each.group] for each in failures if each.target is None and each.group in groups}
-    if not blamed and not unrendered:
-        blamed = {one.content: one for one in waiting}
-    paths = {one.group for one in (*blamed.values(), *(each.target for each in failures if each.target))}
-    return Halt(
-        targets=_sample(one.name for one in blamed.values()),
-        failed=_sample((*sorted(unrendered), *blamed)),
-        related=_sample((*related, *(one.whole for one in waiting))),
-        groups=frozenset(unrendered).union((groups[path] for path in paths & groups.keys()), () if blamed else changing),
-    )
+    for failed, _, refused in failures:
+        if failed is None:
+            continue
+        same_name = [target for target in waiting if target.name == failed.name]
+        counterparts = same_name or [target for target in waiting if target.place == failed.place]
+        blamed |= {target.whole if refused else target.content: target for target in counterparts}
+        if refused or not counterparts:
+            related.append(failed.whole)
+    return blamed, related
+
+
+def _unit_of(digest: str) -> str:
+    return digest.rpartition("/")[0]
 
 
 def _sample(values: Iterable[str]) -> frozenset[str]:

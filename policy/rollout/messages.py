@@ -74,7 +74,7 @@ def halt_remedy(progress: Progress) -> str:
 
 def missing_targets(records: RecordIndex) -> str:
     """The message about the deleted targets that cannot be repaired before their wave, or "" if there are none."""
-    names = sorted(str(key) for key, one in records.failed.items() if (one.reason, one.seen) == _MISSING)
+    names = sorted(str(key) for key, record in records.failed.items() if (record.reason, record.seen) == _MISSING)
     remedy = "to create them sooner, revert the change, or resume or promote the rollout"
     return (
         f"{counted(len(names), 'target')} deleted while waiting for a wave ({some(names, MAX_NAMES)}): {remedy}" if names else ""
@@ -86,25 +86,32 @@ def wave_event(progress: Progress, parent: Parent) -> Event:
     return "Normal", Reason.WAVE_STARTED, f"{position(progress, parent)}: {some(sorted(progress.position.current))}"
 
 
+def _promotion_events(before: Progress, after: Progress, requests: Requests) -> Iterator[Event]:
+    if before.is_promoted_by(requests.promote):
+        if after.is_fully_promoted:
+            note = "all waiting ends"
+        elif before.waiting_for == WaitingFor.PROMOTION:
+            note = f"the stage {before.summary.next_stage} may start"
+        else:
+            note = "the interval ends"
+        yield "Normal", Reason.ROLLOUT_PROMOTED, note
+    elif after.handled.promoted != before.handled.promoted:
+        note = f"{PROMOTE_ROLLOUT} is not for the present change and step: check the rollout, and promote it again"
+        yield "Warning", Reason.PROMOTION_IGNORED, note
+
+
 def events(before: Progress, after: Progress, requests: Requests, parent: Parent) -> Iterator[Event]:
     """The Events for one call of `advance`. The Event for a halt comes from the Ready condition instead."""
     unpaused = before.waiting_for == WaitingFor.RESUME and not requests.paused
     if unpaused or (before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING):
         yield "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.position.wave}"
-    if before.is_promoted_by(requests.promote):
-        stage = (
-            f"the stage {before.summary.next_stage} may start"
-            if before.waiting_for == WaitingFor.PROMOTION
-            else "the interval ends"
-        )
-        yield "Normal", Reason.ROLLOUT_PROMOTED, "all waiting ends" if after.is_fully_promoted else stage
-    elif after.handled.promoted != before.handled.promoted:
-        note = f"{PROMOTE_ROLLOUT} is not for the present change and step: check the rollout, and promote it again"
-        yield "Warning", Reason.PROMOTION_IGNORED, note
-    for note in (
-        user_step(after, parent) if (after.waiting_for, after.promotion) != (before.waiting_for, before.promotion) else ()
-    ):
-        yield "Normal", Reason.ROLLOUT_PAUSED if after.waiting_for == WaitingFor.RESUME else Reason.PROMOTION_NEEDED, note
+
+    yield from _promotion_events(before, after, requests)
+    if (after.waiting_for, after.promotion) != (before.waiting_for, before.promotion):
+        reason = Reason.ROLLOUT_PAUSED if after.waiting_for == WaitingFor.RESUME else Reason.PROMOTION_NEEDED
+        for note in user_step(after, parent):
+            yield "Normal", reason, note
+
     if after.due:
         yield wave_event(after, parent)
     elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:

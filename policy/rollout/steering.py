@@ -32,7 +32,8 @@ def command(verb: str, parent: Parent) -> str:
 
 def is_current(parent: Parent) -> bool:
     """Whether the status reflects the spec, and all annotations on which the controller will act."""
-    progress, requests = Progress.of(parent.status), Requests.of(parent.annotations)
+    progress = Progress.of(parent.status)
+    requests = Requests.of(parent.annotations)
     pausable = progress.phase is Phase.PROGRESSING and bool(progress.pending)
     unanswered = (
         progress.is_resumed_by(requests.resume)
@@ -47,7 +48,8 @@ def is_current(parent: Parent) -> bool:
 
 def promote(parent: Parent, *, full: bool = False, change: str | None = None) -> Action:
     """Start the waiting stage, or end the interval. `full` skips all waiting. `change` is the only change to promote."""
-    progress, requests = _active_progress(parent), Requests.of(parent.annotations)
+    progress = _active_progress(parent)
+    requests = Requests.of(parent.annotations)
     if change not in (None, progress.digests.rendered):
         review = f"review it with `{command('status', parent)}`, and pass its ID"
         raise _refusal(
@@ -76,7 +78,8 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
 
 def promotion_result(before: Parent, after: Parent, value: str) -> str:
     """Describe the effect of a promotion. `after` is the first version that has handled `value`, and `before` precedes it."""
-    old, new = Progress.of(before.status), Progress.of(after.status)
+    old = Progress.of(before.status)
+    new = Progress.of(after.status)
     if old.digests.rendered != new.digests.rendered or not old.is_promoted_by(value):
         moved = f"the change ID has changed from {old.digests.rendered} to {new.digests.rendered}"
         cause = moved if old.digests.rendered != new.digests.rendered else "the rollout has reached another change or step"

@@ -17,6 +17,7 @@ from policy.plan.records import first_record
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
 from policy.rollout.progress import Progress
+from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
 _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING})
@@ -42,7 +43,8 @@ _TRANSIENT = dict.fromkeys(
 
 def is_change(decision: Decision) -> bool:
     """Whether the parent wants a manifest that it has neither applied nor attempted. A repair or a retry is not a change."""
-    desired, record = decision.item.desired, decision.item.record
+    desired = decision.item.desired
+    record = decision.item.record
     if desired is None or (record is not None and record.change is not None and record.change.payload == desired.digest):
         return False
     if decision.reason == Reason.CONDITION_NOT_MET:
@@ -125,14 +127,17 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
 
     A target that may have been restored gets a record. Otherwise it could not be pruned before its wave.
     """
-    desired, live, record = decision.item.desired, decision.item.live, decision.item.record
-    if record is None and desired is not None and (restored or decision.former):
-        record = replace(first_record(desired), account=owner.account, ok=True)
-    if record is None or desired is None:
+    desired = decision.item.desired
+    record = decision.item.record
+    if desired is None:
         return record
-    mine = live.held_by(owner.manager) if live is not None else None
+    if record is None:
+        if not restored and not decision.former:
+            return None
+        record = replace(first_record(desired), account=owner.account, ok=True)
+
     missing = bool(record.uid) and (decision.verb, decision.reason) == (Verb.CREATE, Reason.MISSING)
-    drifted = missing or (bool(record.uid) and live is not None and (mine is None or mine.fields != record.fields))
+    drifted = missing or _has_drifted(record, decision.item.live, owner)
     message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
@@ -142,6 +147,13 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
         message=f"{message} waits for its wave",
         seen=MISSING_TARGET if missing else "",
     )
+
+
+def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:
+    if live is None or not record.uid:
+        return False
+    mine = live.held_by(owner.manager)
+    return mine is None or mine.fields != record.fields
 
 
 def counts(record: Record) -> bool:
@@ -162,13 +174,20 @@ def unready_units(
     another parent. An Unhealthy target that `may_recover` fails only after the timeout.
     """
     done = _PRUNED | {Reason.HANDOVER_PENDING}
-    kept = (one for key in leaving if (one := records[key]).reason not in done and (counts(one) or key in delayed))
-    unready = {one.unit: Unready.NOT_YET for one in kept if one.unit != SHARED}
-    failed = (
-        (one.unit, Reason.PROGRESSING if one.reason == Reason.UNHEALTHY and may_recover(one) else one.reason)
-        for key, one in records.failed.items()
-        if key not in delayed and counts(one)
-    )
-    for unit, reason in (*failed, *problems):
+    unready: dict[str, Unready] = {}
+    for key in leaving:
+        record = records[key]
+        if record.reason in done or record.unit == SHARED:
+            continue
+        if counts(record) or key in delayed:
+            unready[record.unit] = Unready.NOT_YET
+
+    failed = list(problems)
+    for key, record in records.failed.items():
+        if key not in delayed and counts(record):
+            recovering = record.reason == Reason.UNHEALTHY and may_recover(record)
+            failed.append((record.unit, Reason.PROGRESSING if recovering else record.reason))
+
+    for unit, reason in failed:
         unready[unit] = max(unready.get(unit, Unready.NOT_YET), _TRANSIENT.get(reason, Unready.FAILED))
     return unready

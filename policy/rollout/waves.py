@@ -75,7 +75,8 @@ class Fleet:
 
     def _parts(self, pending: Units, first: Units) -> Iterator[tuple[Units, int]]:
         for stage, members in self.members.items():
-            waiting, size = members & pending, self.batch_size(stage)
+            waiting = members & pending
+            size = self.batch_size(stage)
             yield from ((waiting & first, size), (waiting - first, size))
 
 

@@ -193,7 +193,8 @@ def marks(
     labels = {MANAGED: "true", f"{PARENT_PREFIX}{parent}": "created" if created else "adopted"}
     annotations = {f"{ACCOUNT_PREFIX}{parent}": f"system:serviceaccount:{account.replace('/', ':')}"} if account else {}
     if title:
-        protection, orphan = desired.policy.protection, desired.policy.deletion == Deletion.ORPHAN
+        protection = desired.policy.protection
+        orphan = desired.policy.deletion == Deletion.ORPHAN
         amended = f"{ADDED_PREFIX}{parent}" in (desired.manifest["metadata"].get("annotations") or ())
         annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(
             desired.key, title, protection, created=created, orphan=orphan, amended=amended
