@@ -921,6 +921,10 @@ spec:
                     unit:
                       description: The namespace or tenant that the target was rendered for.
                       type: string
+                    resourceGroup:
+                      description: 'The entry of `spec.resources` that last rendered the target: its name, or a digest if
+                        it has no name. Present only with `spec.rollout`.'
+                      type: string
                     payload:
                       description: A digest of the applied manifest.
                       type: string
@@ -930,7 +934,8 @@ spec:
                     seen:
                       description: 'The payload digest and resourceVersion at the last conflict. The apply is retried when
                         they or `force` change. For a removal that exceeds the delete budget: the digest that confirms it.
-                        For a deleted target that waits for its wave: `Missing`.'
+                        For a deleted target that waits for its wave: `Missing`. For a target that is kept since an upgrade:
+                        the generation of the parent.'
                       type: string
                     change:
                       description: Present while a new manifest is not Ready, or while a target that is no longer rendered
