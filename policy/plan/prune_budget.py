@@ -97,7 +97,7 @@ def budget(
     """
     gone = sum(entry.count for entry in recent if now - entry.at < WINDOW)
     planned = len(removals)
-    blocked = sum(is_blocked(each.item.record) for each in removals)
+    blocked = sum(is_blocked(removal.item.record) for removal in removals)
     exceeded = planned > 0 and gone + planned > max(FLOOR, SHARE * (total + gone))
     if not exceeded and not blocked:
         return BudgetVerdict(True)

@@ -253,7 +253,7 @@ class Findings:
 def _selects_more(intent: Intent, earlier: Intent) -> bool:
     known = [(group.namespace_selector, group.namespace_names) for group in earlier.groups]
     return intent.scope != earlier.scope or any(
-        (one.namespace_selector, one.namespace_names) not in known for one in intent.groups
+        (group.namespace_selector, group.namespace_names) not in known for group in intent.groups
     )
 
 
