@@ -32,7 +32,7 @@ SOON = 1.0
 
 
 class Waves:
-    """The `Strategy` of one reconcile. Without `spec.rollout`, it withholds nothing."""
+    """The rollout during one reconcile. Without `spec.rollout`, it withholds nothing."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
         self._ctx = ctx

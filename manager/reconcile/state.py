@@ -1,11 +1,8 @@
 """The in-memory state of one parent on a replica. Everything that must survive a restart is in the inventory."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from itertools import chain
-from typing import Any, TypeVar
 
 from apis.intent import Identity
 from apis.kind import Parent
@@ -14,16 +11,14 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from apis.values import value_class
 from manager.reconcile.inventory import Inventory
+from manager.reconcile.last_plan import ALL_UNITS, AllExcept, LastPlan
 from manager.reconcile.packed import packed
-from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
-from manager.reconcile.rendered import RenderedInstance
+from manager.reconcile.retries import Retries
 from manager.reconcile.sources import Source
 from manager.reconcile.survey import Survey
 from policy.health.rules import Health
-from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
-from policy.plan.decide import Decision, Verb
-from policy.plan.hints import Finding, ScopeHints
+from policy.plan.hints import ScopeHints
 from policy.plan.order import Plan
 from policy.plan.prune_budget import WINDOW, LimitedPlan, Pruned
 from policy.record_index import RecordIndex, indexed
@@ -32,145 +27,7 @@ from policy.rollout.progress import Progress
 WHOLE = "*"
 """The unit name that means all units of a parent."""
 
-ALL_UNITS = frozenset({""})
-"""In `LastPlan.sources`: a change of the source concerns all units."""
-
-TIMER_SLACK = 0.01
-"""Seconds by which a timer may fire early."""
-
 MINUTE = 60.0
-
-T = TypeVar("T")
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class AllExcept(Set[Key]):
-    """The recorded targets, except the few that are no longer wanted. A set of all keys would be copied in each reconcile."""
-
-    records: Mapping[Key, Record]
-    unwanted: frozenset[Key]
-
-    def __contains__(self, key: object) -> bool:
-        return key in self.records and key not in self.unwanted
-
-    def __iter__(self) -> Iterator[Key]:
-        return (key for key in self.records if key not in self.unwanted)
-
-    def __len__(self) -> int:
-        return len(self.records) - len(self.records.keys() & self.unwanted)
-
-    @classmethod
-    def _from_iterable(cls, keys: Iterable[Any]) -> frozenset[Any]:
-        return frozenset(keys)
-
-
-@dataclass(frozen=True, slots=True)
-class LastPlan:
-    """The results of the most recent plans of a parent. Only the methods of `ParentState` replace it."""
-
-    problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
-    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
-    units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
-    tenants: tuple[str, ...] | None = None
-    identity: Identity | None = None
-    wanted: Set[Key] = frozenset()
-    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
-    blocked: str = ""  # the message of the delete budget, while it blocks removals
-    hints: ScopeHints = field(default_factory=ScopeHints)
-    findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
-    unmatched: Mapping[Key, str] = field(default_factory=dict)  # the targets whose group may have changed to Orphan
-    orphan_groups: str = ""  # the digest of the groups with Orphan, if all records are matched
-    covered: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
-    checked: int = 0  # the generation whose templates and conditions passed validation
-
-    def all_problems(self) -> Iterator[UnitProblem]:
-        """The problems of all units."""
-        return chain.from_iterable(self.problems.values())
-
-    def merged(self, proposal: Proposal, units: frozenset[str] | None, wanted: Set[Key]) -> "LastPlan":
-        """With the proposal in place of the earlier results for these units, or for all."""
-        if units is None:
-            kept = LastPlan()
-            selected = frozenset(proposal.selection.units)
-            planned = selected.union(self.instances)
-        else:
-            kept = self
-            selected = frozenset(unit for unit in units if unit in proposal.selection.units)
-            planned = units
-
-        problems = _without(kept.problems, planned)
-        for problem in proposal.problems:
-            problems[problem.unit] = (*problems.get(problem.unit, ()), problem)
-
-        sources = dict(kept.sources)
-        for source, readers in proposal.sources.items():
-            sources[source] = _union(sources.get(source), readers)
-
-        deselected = planned - selected
-        remaining = kept.units - deselected if kept.units and deselected else kept.units
-        return replace(
-            self,
-            problems=problems,
-            sources=sources,
-            wanted=wanted,
-            instances=_without(self.instances, planned - proposal.frozen) | dict(proposal.instances),
-            units=_union(remaining, selected),
-            tenants=proposal.selection.tenants,
-            identity=proposal.identity,
-            hints=proposal.hints,
-            findings=_without(kept.findings, planned) | dict(proposal.findings),
-        )
-
-
-@dataclass(slots=True)
-class Retries:
-    """The failure counts of units, and the throttles of targets. Times are monotonic seconds."""
-
-    attempts: dict[str, int] = field(default_factory=dict)
-    repairs: dict[Key, list[float]] = field(default_factory=dict)
-    unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
-
-    def failed(self, unit: str) -> int:
-        """Count a failure of a unit. Returns the number of earlier failures."""
-        self.attempts[unit] = self.attempts.get(unit, 0) + 1
-        return self.attempts[unit] - 1
-
-    def reset(self, unit: str) -> None:
-        """Forget the failures of a unit."""
-        self.attempts.pop(unit, None)
-
-    @contextmanager
-    def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
-        """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""
-        after_applies = dict(self.attempts)
-        self.attempts |= {unit: earlier[unit] for unit in units if unit in earlier}
-        yield
-        self.attempts |= after_applies
-
-    def keep(self, keys: Set[Key]) -> None:
-        """These targets no longer wait for their removal."""
-        for key in self.unwanted.keys() & keys:
-            del self.unwanted[key]
-
-    def postpone(self, keys: Iterable[Key], since: float) -> None:
-        """These targets have waited for their removal since this time."""
-        self.unwanted |= dict.fromkeys(keys, since)
-
-    def repaired(self, key: Key, now: float) -> None:
-        """Record a drift repair, and drop the repairs that no longer count."""
-        self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
-
-    def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
-        """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
-        since = self.unwanted.pop(decision.key, now)
-        # A target that waits for a handover has been delayed before.
-        offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
-        is_delayed = decision.verb == Verb.REMOVE and not offered
-        remaining = since + delay - now
-        if not is_delayed or remaining <= TIMER_SLACK:
-            return 0.0
-        self.unwanted[decision.key] = since
-        return remaining
 
 
 @value_class
@@ -408,17 +265,3 @@ def ready_of(parent: Parent) -> tuple[str, str]:
         if condition["type"] == "Ready":
             return condition["status"], condition["message"]
     return "", ""
-
-
-def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
-    rest = dict(by_unit)
-    for unit in units:
-        rest.pop(unit, None)
-    return rest
-
-
-def _union(known: frozenset[str] | None, units: frozenset[str]) -> frozenset[str]:
-    """The union. It is `known` itself if nothing is new, so that the triggers can compare by identity."""
-    if known is None:
-        return units
-    return known if units <= known else known | units

@@ -12,7 +12,7 @@ from apis.meta import FINALIZER, GROUP, ORIGIN_PREFIX
 from apis.problems import Expired, Problem, Unavailable
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.reconcile.state import TIMER_SLACK
+from manager.reconcile.retries import TIMER_SLACK
 from policy.inventory import Shard, decode
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController

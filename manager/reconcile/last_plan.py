@@ -1,0 +1,114 @@
+"""What the most recent plans of a parent have found. The triggers and the status read it."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from dataclasses import dataclass, field, replace
+from itertools import chain
+from typing import Any, TypeVar
+
+from apis.intent import Identity
+from apis.meta import Key
+from apis.record import Record
+from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.planner import Proposal
+from manager.reconcile.rendered import RenderedInstance
+from manager.reconcile.sources import Source
+from policy.plan.hints import Finding, ScopeHints
+
+ALL_UNITS = frozenset({""})
+"""In `LastPlan.sources`: a change of the source concerns all units."""
+
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class AllExcept(Set[Key]):
+    """The recorded targets, except the few that are no longer wanted. A set of all keys would be copied in each reconcile."""
+
+    records: Mapping[Key, Record]
+    unwanted: frozenset[Key]
+
+    def __contains__(self, key: object) -> bool:
+        return key in self.records and key not in self.unwanted
+
+    def __iter__(self) -> Iterator[Key]:
+        return (key for key in self.records if key not in self.unwanted)
+
+    def __len__(self) -> int:
+        return len(self.records) - len(self.records.keys() & self.unwanted)
+
+    @classmethod
+    def _from_iterable(cls, keys: Iterable[Any]) -> frozenset[Any]:
+        return frozenset(keys)
+
+
+@dataclass(frozen=True, slots=True)
+class LastPlan:
+    """The results of the most recent plans of a parent. Only the methods of `ParentState` replace it."""
+
+    problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
+    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
+    units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
+    tenants: tuple[str, ...] | None = None
+    identity: Identity | None = None
+    wanted: Set[Key] = frozenset()
+    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
+    blocked: str = ""  # the message of the delete budget, while it blocks removals
+    hints: ScopeHints = field(default_factory=ScopeHints)
+    findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
+    unmatched: Mapping[Key, str] = field(default_factory=dict)  # the targets whose group may have changed to Orphan
+    orphan_groups: str = ""  # the digest of the groups with Orphan, if all records are matched
+    covered: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
+    checked: int = 0  # the generation whose templates and conditions passed validation
+
+    def all_problems(self) -> Iterator[UnitProblem]:
+        """The problems of all units."""
+        return chain.from_iterable(self.problems.values())
+
+    def merged(self, proposal: Proposal, units: frozenset[str] | None, wanted: Set[Key]) -> "LastPlan":
+        """With the proposal in place of the earlier results for these units, or for all."""
+        if units is None:
+            kept = LastPlan()
+            selected = frozenset(proposal.selection.units)
+            planned = selected.union(self.instances)
+        else:
+            kept = self
+            selected = frozenset(unit for unit in units if unit in proposal.selection.units)
+            planned = units
+
+        problems = _without(kept.problems, planned)
+        for problem in proposal.problems:
+            problems[problem.unit] = (*problems.get(problem.unit, ()), problem)
+
+        sources = dict(kept.sources)
+        for source, readers in proposal.sources.items():
+            sources[source] = _union(sources.get(source), readers)
+
+        deselected = planned - selected
+        remaining = kept.units - deselected if kept.units and deselected else kept.units
+        return replace(
+            self,
+            problems=problems,
+            sources=sources,
+            wanted=wanted,
+            instances=_without(self.instances, planned - proposal.frozen) | dict(proposal.instances),
+            units=_union(remaining, selected),
+            tenants=proposal.selection.tenants,
+            identity=proposal.identity,
+            hints=proposal.hints,
+            findings=_without(kept.findings, planned) | dict(proposal.findings),
+        )
+
+
+def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
+    rest = dict(by_unit)
+    for unit in units:
+        rest.pop(unit, None)
+    return rest
+
+
+def _union(known: frozenset[str] | None, units: frozenset[str]) -> frozenset[str]:
+    """The union. It is `known` itself if nothing is new, so that the triggers can compare by identity."""
+    if known is None:
+        return units
+    return known if units <= known else known | units

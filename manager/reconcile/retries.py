@@ -1,0 +1,64 @@
+"""The failure counts and the throttles of one parent."""
+
+from collections.abc import Iterable, Iterator, Mapping, Set
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+from apis.meta import Key
+from apis.reasons import Reason
+from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
+from policy.plan.decide import Decision, Verb
+
+TIMER_SLACK = 0.01
+"""Seconds by which a timer may fire early."""
+
+
+@dataclass(slots=True)
+class Retries:
+    """The failure counts of units, and the throttles of targets. Times are monotonic seconds."""
+
+    attempts: dict[str, int] = field(default_factory=dict)
+    repairs: dict[Key, list[float]] = field(default_factory=dict)
+    unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
+
+    def failed(self, unit: str) -> int:
+        """Count a failure of a unit. Returns the number of earlier failures."""
+        self.attempts[unit] = self.attempts.get(unit, 0) + 1
+        return self.attempts[unit] - 1
+
+    def reset(self, unit: str) -> None:
+        """Forget the failures of a unit."""
+        self.attempts.pop(unit, None)
+
+    @contextmanager
+    def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
+        """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""
+        after_applies = dict(self.attempts)
+        self.attempts |= {unit: earlier[unit] for unit in units if unit in earlier}
+        yield
+        self.attempts |= after_applies
+
+    def keep(self, keys: Set[Key]) -> None:
+        """These targets no longer wait for their removal."""
+        for key in self.unwanted.keys() & keys:
+            del self.unwanted[key]
+
+    def postpone(self, keys: Iterable[Key], since: float) -> None:
+        """These targets have waited for their removal since this time."""
+        self.unwanted |= dict.fromkeys(keys, since)
+
+    def repaired(self, key: Key, now: float) -> None:
+        """Record a drift repair, and drop the repairs that no longer count."""
+        self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
+
+    def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
+        """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
+        since = self.unwanted.pop(decision.key, now)
+        # A target that waits for a handover has been delayed before.
+        offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
+        is_delayed = decision.verb == Verb.REMOVE and not offered
+        remaining = since + delay - now
+        if not is_delayed or remaining <= TIMER_SLACK:
+            return 0.0
+        self.unwanted[decision.key] = since
+        return remaining
