@@ -10,7 +10,8 @@ import structlog
 
 from apis.problems import Problem
 from manager.kube.interfaces import Event, Resource
-from manager.kube.watch import Outage, Replace, WatchState
+from manager.kube.watch import Outage, WatchState
+from manager.kube.watch_view import Replace
 
 log = structlog.get_logger("copyhold")
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from apis.meta import Key, older, split_api_version
 from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import places_of
+from manager.kube.watch_view import places_of
 from manager.reconcile.index import TargetIndex
 from policy.kube.jobs import JOB
 

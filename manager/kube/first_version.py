@@ -6,7 +6,8 @@ from collections.abc import Callable
 from apis.meta import Manifest
 from apis.problems import Problem
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.watch import Replace, WatchState, follow
+from manager.kube.watch import WatchState, follow
+from manager.kube.watch_view import Replace
 
 
 async def first_version(

@@ -17,7 +17,8 @@ from manager.kube.client import PAGE, ApiCluster
 from manager.kube.clock import ServerTime
 from manager.kube.interfaces import Event, Listing, Resource
 from manager.kube.resources import NAMESPACES
-from manager.kube.watch import Replace, WatchState, follow
+from manager.kube.watch import WatchState, follow
+from manager.kube.watch_view import Replace
 from manager.permit_client.client import MAX_NAMESPACES, PERMIT
 from manager.permit_client.session import HOME, Session
 from manager.transport.client import Client

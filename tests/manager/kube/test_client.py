@@ -16,7 +16,8 @@ from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, 
 from apis.reasons import Reason
 from manager.kube.client import RESTARTS, ApiCluster
 from manager.kube.interfaces import Actor, Event, Listing, Resource
-from manager.kube.watch import Replace, WatchState, follow
+from manager.kube.watch import WatchState, follow
+from manager.kube.watch_view import Replace
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint, Response
 from tests.realserver.access import Access

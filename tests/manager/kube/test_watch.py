@@ -12,7 +12,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Expired, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, Replace, WatchState, follow, places_of
+from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, WatchState, follow
+from manager.kube.watch_view import Replace, places_of
 from manager.transport.connections import Interrupted
 from policy.kube import history
 from tests.support.timeouts import scaled
