@@ -125,8 +125,8 @@ class ProcessedItem(Ruled):
     unit: str | None = None
     """The namespace or tenant that the target was rendered for."""
     resource_group: str | None = None
-    """The entry of `spec.resources` that last rendered the target: its name, or a digest if it has no name. Present only with
-    `spec.rollout`."""
+    """The entry of `spec.resources` that last rendered the target: its name, or a digest if it has no name. A digest is
+    present only with `spec.rollout`."""
     payload: str | None = None
     """A digest of the applied manifest."""
     fields: str | None = None

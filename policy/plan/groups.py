@@ -9,11 +9,20 @@ from policy.ssa.payload import digest_of
 
 
 def group_refs(intent: Intent) -> list[GroupRef]:
-    """A reference to each group. Only a rollout needs the IDs, so other parents neither compute nor store them."""
-    return [
-        GroupRef(_path(group, position), _id(group, position) if intent.rollout else "")
-        for position, group in enumerate(intent.groups)
-    ]
+    """A reference to each group. Only a rollout needs the IDs, but one edit can add a rollout and remove a target.
+
+    A name is therefore always recorded. A digest is not, because that edit would change it.
+    """
+    refs = []
+    for position, group in enumerate(intent.groups):
+        can_roll_out = group.instance is None and not group.rendered
+        has_id = intent.rollout or (can_roll_out and _is_named(group, position))
+        refs.append(GroupRef(_path(group, position), _id(group, position) if has_id else ""))
+    return refs
+
+
+def _is_named(group: Group, position: int) -> bool:
+    return group.name not in ("", f"resources[{position}]")
 
 
 def _path(group: Group, position: int) -> str:
@@ -25,7 +34,7 @@ def _path(group: Group, position: int) -> str:
 
 def _id(group: Group, position: int) -> str:
     """The name of a group. An unnamed group has a digest of the fields that determine which targets it renders."""
-    if group.name not in ("", f"resources[{position}]"):
+    if _is_named(group, position):
         return group.name
 
     filters = [asdict(part) for part in (group.namespace_selector, group.namespace_names) if part is not None]

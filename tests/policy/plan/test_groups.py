@@ -59,5 +59,7 @@ def test_a_target_of_two_groups_records_neither():
     assert [(len(target.groups), target.group_id) for target in merged.values()] == [(2, "")]
 
 
-def test_a_parent_without_a_rollout_records_no_group():
-    assert group_refs(replace(intent(NAMED), rollout=None)) == [GroupRef("spec.resources[0]")]
+def test_a_parent_without_a_rollout_records_only_the_names_of_groups():
+    of_library = Group("children", rendered=({},))
+    refs = group_refs(replace(intent(NAMED, UNNAMED, of_library), rollout=None))
+    assert [ref.id for ref in refs] == ["credentials", "", ""]

@@ -923,7 +923,7 @@ spec:
                       type: string
                     resourceGroup:
                       description: 'The entry of `spec.resources` that last rendered the target: its name, or a digest if
-                        it has no name. Present only with `spec.rollout`.'
+                        it has no name. A digest is present only with `spec.rollout`.'
                       type: string
                     payload:
                       description: A digest of the applied manifest.
