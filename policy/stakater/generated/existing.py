@@ -107,7 +107,8 @@ class LiveValues:
         if self._has_other_parent(live):
             raise Blocked(Reason.TAKEN_OVER, f"{key}: another parent manages it: give the Secret another name")
         command = f"kubectl annotate secret {key.name} --namespace {key.namespace} --overwrite {INSTANCE_REF}={self._instance}"
-        remedy = f"delete the Secret to replace its values, or let this instance keep and read them with: {command}"
+        keep = f"run `{command}`, and this instance keeps and reads its values, and deletes it when the instance is deleted"
+        remedy = f"{keep}; or delete the Secret, which loses its values"
         raise Blocked(Reason.FOREIGN, f"{key} is in another namespace, and has other values than the generated ones: {remedy}")
 
     @property
