@@ -27,6 +27,7 @@ from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
 from policy.plan.confirmations import confirmed_records
 from policy.plan.dependencies import check_dependencies
+from policy.plan.prune_budget import interrupted_removals
 
 
 class ResourceReconciler:
@@ -112,6 +113,7 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
 async def _give_way(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Result:
     """End an interrupted reconcile. The status records that no spec is applied completely."""
     state.note_interrupted()
+    state.put_all(interrupted_removals(state.parent, state.records))
     versions = (ctx.scheduler.latest(state.parent), state.inventory.after(state.parent))
     if not any(map(is_deleted, versions)):
         await save_status(ctx, state, hooks, working=True)

@@ -13,7 +13,7 @@ from policy.plan.changes import is_replaced
 from policy.plan.decide import Decision
 from policy.plan.order import Plan, held_back, in_apply_order
 from policy.plan.records import settle
-from policy.record_index import indexed
+from policy.record_index import RecordIndex, indexed
 from policy.ssa.payload import digest_of
 
 WINDOW = 3600.0  # seconds
@@ -111,6 +111,14 @@ def budget(
         why = ", including removals that the delete budget blocked earlier"
     remedy = f"to confirm exactly these removals, annotate the parent with {CONFIRM_PRUNE}={digest}"
     return BudgetVerdict(False, digest, f"{planned} of {total} targets would be removed{why}: {remedy}")
+
+
+def interrupted_removals(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
+    """The records of the confirmed removals that remain after an interruption. They must not ask for the confirmation again."""
+    digest = parent.annotations.get(CONFIRM_PRUNE)
+    message = "the removal is confirmed, but a change of the parent has interrupted it"
+    confirmed = (record for record in records.with_reason(Reason.PRUNE_BLOCKED) if record.seen == digest)
+    return {record.key: replace(record, message=message) for record in confirmed}
 
 
 def is_blocked(record: Record | None) -> bool:

@@ -88,3 +88,17 @@ def test_a_cordoned_parent_is_not_ready_with_the_targets_of_a_reverted_edit(stag
     stage.edit(parent, resources=[group(*(target | {"data": {"a": "2"}} for target in TARGETS))])
     stage.becomes(parent, lambda live: live["status"]["observedGeneration"] == 3)
     assert stage.condition(parent)["status"] != "True"
+
+
+def test_an_interrupted_removal_does_not_ask_for_its_confirmation_again(stage: Stage) -> None:
+    it = Interleaved(stage, lambda call: call.verb == "delete", lambda: it.edit(made.parent, cordoned=True))
+    it.start()
+    made = fleet(stage, it.manager, group(*TARGETS))
+    made.confirm(made.typo())
+    live = stage.becomes(made.parent, lambda live: live["status"]["observedGeneration"] == 3)
+    assert "annotate" not in str(live["status"]["conditions"])
+    assert made.managed() == 15
+
+    stage.edit(made.parent, cordoned=False)
+    stage.ready(made.parent)
+    assert made.managed() == 0
