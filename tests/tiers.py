@@ -34,6 +34,7 @@ AREAS = {
         "policy/election/test_leases.py",
     ),
     "model": ("model/*",),
+    "mutants": ("mutants/*",),
     "library": ("*/library/*",),
     "permits": ("*/permits/*", "manager/cli/permit/*", "manager/app/test_replica_permits.py"),
     "charts": ("manager/render/helm/*", "*/test_charts.py", "*_helm_charts.py"),

@@ -20,6 +20,7 @@ jobs:
         - oldest
         - leases
         - model
+        - mutants
         - library
         - permits
         - charts
