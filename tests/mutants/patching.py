@@ -23,7 +23,7 @@ def patched(functions: Iterable[Function]) -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         for function in functions:
             imported, compiled = _versions(function)
-            patch.setitem(imported.__globals__, "_reach", REACHED.add)
+            imported.__globals__["_reach"] = REACHED.add  # it stays, because a running coroutine keeps its probes
             for attribute in ("__code__", "__defaults__", "__kwdefaults__"):
                 patch.setattr(imported, attribute, getattr(compiled, attribute))
         yield

@@ -37,7 +37,7 @@ class Baseline:
         """A test is probably about a module if it reaches statements there that few other tests reach."""
         result = self.results[test]
         statements = (statement for statement in result.reached if statement.startswith(f"{module}:"))
-        return sum(1 / len(self._reaching[statement]) for statement in statements) / (CHEAP + result.cpu)
+        return sum(1 / len(self._reaching[statement]) for statement in statements) / (0.5 + result.seconds)
 
 
 def catches(worker: Worker, test: str, mutated: Function, seconds: float) -> bool:

@@ -1,17 +1,20 @@
 """A pytest process that runs single tests on request. It collects the tests and starts its embedded cluster only once."""
 
 import os
+import signal
 import subprocess
 import sys
 from collections.abc import Generator, Sequence
+from contextlib import ExitStack
+from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
-from math import inf
 from multiprocessing.connection import Connection, Pipe
 from pathlib import Path
 from time import process_time
 
 import pytest
+from structlog.dev import ConsoleRenderer, plain_traceback
 
 from tests.mutants.patching import REACHED, patched, with_probes
 from tests.mutants.scope import ROOT, Function, functions
@@ -26,7 +29,12 @@ class Request:
     test: str
     mutated: Function | None = None
     probes: bool = False
-    patience: float = inf  # the longest wait of `eventually`, in seconds
+    patience: float = scaled(20)  # the longest wait of `eventually`, in seconds
+
+    @property
+    def limit(self) -> float:
+        """The seconds after which the test is interrupted."""
+        return 2 * self.patience + 2
 
 
 @dataclass
@@ -46,6 +54,7 @@ class Worker:
     def __init__(self, arguments: Sequence[str], log: Path) -> None:
         self._arguments = arguments
         self._log = log
+        log.unlink(missing_ok=True)
         self._process: subprocess.Popen[bytes] | None = None
         self._tests: list[str] = []
 
@@ -58,7 +67,7 @@ class Worker:
         program = f"from {__name__} import main; main()"
         command = tethered(sys.executable, "-c", program, str(remote.fileno()), *self._arguments)
         environment = os.environ | {"PYTHONHASHSEED": "0"}
-        with remote, self._log.open("wb") as log:
+        with remote, self._log.open("ab") as log:
             self._process = subprocess.Popen(
                 command, cwd=ROOT, env=environment, stdout=log, stderr=log, pass_fds=[remote.fileno()]
             )
@@ -73,7 +82,7 @@ class Worker:
         self.start()
         self._connection.send(request)
         try:
-            if self._connection.poll(min(scaled(5 + request.patience), scaled(60))):
+            if self._connection.poll(request.limit + scaled(10)):
                 return self._connection.recv()
         except EOFError:
             pass  # the process has crashed
@@ -99,6 +108,8 @@ class Plugin:
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._result = Result()
+        self._limit = 0.0
+        self._patches = ExitStack()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
@@ -116,27 +127,42 @@ class Plugin:
 
     def _run(self, item: pytest.Function, request: Request) -> Result:
         self._result = Result(uses_server="server" in item.fixturenames)
+        self._limit = request.limit
         mutated = [request.mutated] if request.mutated else []
         REACHED.clear()
-        with patched(_probed() if request.probes else mutated), pytest.MonkeyPatch.context() as patch:
+        with self._patches, pytest.MonkeyPatch.context() as patch:
+            self._patches.enter_context(patched(_probed() if request.probes else mutated))
+            _copy_parameters(item, patch)
             patch.setattr("tests.support.api.scaled", lambda seconds: min(scaled(seconds), request.patience))
             item.ihook.pytest_runtest_protocol(item=item, nextitem=item.session)  # only the session's fixtures stay
         return self._result
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self) -> Generator[None, object, object]:
+        signal.signal(signal.SIGALRM, lambda *_: pytest.fail("the test takes too long"))
+        signal.setitimer(signal.ITIMER_REAL, self._limit)
         started = process_time()
         try:
             return (yield)
         finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
             self._result.cpu = process_time() - started
-            self._result.reached = sorted(REACHED)  # the cleanup of a stage prunes too, but asserts nothing
+            self._result.reached = sorted(REACHED)
+            self._patches.close()  # the cleanup of a stage prunes too, but asserts nothing
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if report.failed:
             self._result.passed = False
         if report.when == "call":
             self._result.seconds = report.duration
+
+
+def _copy_parameters(item: pytest.Function, patch: pytest.MonkeyPatch) -> None:
+    """A test may change a parameter of a class from its own file, and could then run only once."""
+    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    for name, value in parameters.items():
+        if type(value).__module__ == item.module.__name__:
+            patch.setitem(parameters, name, deepcopy(value))
 
 
 @cache
@@ -146,6 +172,9 @@ def _probed() -> list[Function]:
 
 def main() -> None:
     """Serve the connection whose file descriptor is the first argument. The other arguments are for pytest."""
+    # Many mutants make the controller log exceptions, and the default format needs seconds for each.
+    ConsoleRenderer.get_active().exception_formatter = plain_traceback
+
     descriptor, *arguments = sys.argv[1:]
     with Connection(int(descriptor)) as connection:
         pytest.main(arguments, plugins=[Plugin(connection)])
