@@ -1,0 +1,121 @@
+"""A permit's access ends despite missing permissions, finalizers and removed API versions."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.meta import RBAC
+from apis.problems import Gone, Stale, Unavailable
+from apis.reasons import Reason
+from manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
+from manager.reconcile.state import WHOLE
+from tests.support.build import ME, OTHER, OWNER, record, want
+from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, TERMINATING, Scene, permit, save_nothing
+
+RECORD = record(BINDING)
+
+
+@pytest.fixture
+def scene():
+    return Scene()
+
+
+async def remaining_after_revoke(scene, recorded=RECORD):
+    state = await scene.state(permit(ME), recorded)
+    result = await revoke(scene.ctx, state, save_nothing)
+    if state.records:
+        assert result.after[WHOLE] <= RECHECK_DELAY
+    return state.records.get(recorded.key)
+
+
+@pytest.mark.parametrize("user", [ACCOUNT, CONTROLLER])
+@pytest.mark.parametrize(
+    ("until", "recorded", "verb"),
+    [
+        pytest.param(LATER, True, "apply", id="a successor"),
+        pytest.param(LATER, False, "delete", id="forged managedFields"),
+        pytest.param(ENDED, True, "delete", id="an ended permit"),
+    ],
+)
+async def test_a_shared_binding_stays_only_for_a_successor(scene, user, until, recorded, verb):
+    scene.cluster.forbid(*{ACCOUNT} - {user})
+    scene.add_target(BINDING, permit(ME), scene.add_parent(permit(OTHER, until)))
+    if recorded:
+        scene.created.add((OTHER, BINDING.key))
+    assert await remaining_after_revoke(scene) is None
+    assert scene.cluster.sent == [(verb, user, ME)]
+    assert all(manager == permit(ME).manager for manager, _ in scene.cluster.applied)
+    warning = (ME, "Warning", Reason.REMOVED_BY_MANAGER)
+    assert [(about.uid, type_, reason) for about, type_, reason, _ in scene.events] == ([warning] if user == CONTROLLER else [])
+
+
+@pytest.mark.parametrize("verb", ["delete", "metadata"])
+async def test_a_binding_that_cannot_be_revoked_stays_recorded(scene, verb):
+    scene.add_target(BINDING, permit(ME))
+    scene.cluster.forbid(verb)
+    assert await remaining_after_revoke(scene)
+    assert scene.events == []
+
+
+async def test_the_controller_revokes_a_target_whose_recorded_version_is_not_served(scene, monkeypatch):
+    get = scene.cluster.get
+
+    async def get_only_v1(resource, *arguments, **options):
+        if resource.version == "v1beta1":
+            raise Gone("not served", what="kind")
+        return await get(resource, *arguments, **options)
+
+    monkeypatch.setattr(scene.cluster, "get", get_only_v1)
+    scene.add_target(BINDING, permit(ME))
+    scene.cluster.forbid(ACCOUNT)
+    await remaining_after_revoke(scene, replace(RECORD, ref=replace(BINDING.ref, version="v1beta1")))
+    assert scene.read(BINDING) is None
+
+
+@pytest.mark.parametrize(("forbidden", "user"), [(ACCOUNT, CONTROLLER), (CONTROLLER, ACCOUNT)])
+async def test_a_binding_that_a_finalizer_keeps_is_emptied(scene, forbidden, user):
+    scene.add_target(BINDING, permit(ME), finalizers=["example.com/keep"])
+    scene.cluster.forbid(forbidden)
+    assert (await remaining_after_revoke(scene)).reason == Reason.TERMINATING
+    assert scene.cluster.sent == [("delete", user, ME), ("patch", user, ME)]
+    assert scene.read(BINDING)["subjects"] == []
+
+
+@pytest.mark.parametrize(("problem", "reported"), [(Unavailable("no response"), True), (Stale("changed"), False)])
+async def test_a_binding_that_could_not_be_emptied_stays_recorded(scene, problem, reported):
+    scene.add_target(BINDING, permit(ME), **TERMINATING)
+    scene.cluster.problems["patch"] = problem
+    assert (str(problem) in (await remaining_after_revoke(scene)).message) is reported
+
+
+@pytest.mark.parametrize(
+    ("kind", "body", "field"),
+    [
+        ("Role", {"rules": [{}]}, "rules"),
+        ("ClusterRole", {"rules": [], "aggregationRule": {}}, "rules"),
+        ("ClusterRoleBinding", {"subjects": [{}]}, "subjects"),
+    ],
+)
+async def test_emptying_removes_all_that_grants_access_in_one_write(scene, kind, body, field):
+    target = want(kind=kind, api=f"{RBAC}/v1", body=body)
+    scene.add_target(target, **TERMINATING)
+    for _ in range(2):
+        await empty(scene.cluster, record(target), OWNER)
+    assert scene.read(target)[field] == []
+    assert "aggregationRule" not in scene.read(target)
+    assert len(scene.cluster.sent) == 1
+
+
+@pytest.mark.parametrize(("group", "uid"), [(RBAC, "u2"), ("example.com", "u1")])
+async def test_another_object_or_a_role_of_another_api_group_is_not_emptied(scene, group, uid):
+    target = want(kind="Role", api=f"{group}/v1", body={"rules": [{}]})
+    scene.add_target(target, uid=uid, **TERMINATING)
+    await empty(scene.cluster, record(target), OWNER)
+    assert scene.cluster.sent == []
+
+
+@pytest.mark.parametrize(("names", "more"), [("abc", ""), ("abcd", " and 1 more")])
+def test_the_status_names_three_remaining_targets(names, more):
+    records = [record(want("deleted"), gone=ENDED), *(record(want(name)) for name in names)]
+    shown = "; ".join(f"{want(name).key} (Succeeded)" for name in "abc")
+    assert describe_remaining({remaining.key: remaining for remaining in records}) == shown + more

@@ -1,0 +1,205 @@
+"""The requests that delete, release, orphan and recreate a target, and their preconditions."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.intent import WriteOptions
+from apis.meta import LISTS_PREFIX, PARENT_PREFIX
+from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
+from apis.reasons import Reason
+from apis.record import Change
+from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
+from manager.reconcile.actions.applying import _undo
+from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from manager.reconcile.actions.removing import orphan, release, remove
+from manager.reconcile.ssa import _resolve_rejection
+from policy.plan.decide import Decision, Verb
+from policy.ssa.ownership import observe
+from policy.ssa.payload import payload
+from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, parent, record, want
+from tests.support.pruning import ACCOUNT, CONTROLLER, MAP, NOW, TERMINATING, Scene
+
+VERBS = {remove: Verb.REMOVE, release: Verb.RELEASE, orphan: Verb.ORPHAN}
+TITLED = replace(OWNER, title="GlobalTenantResource//baseline")
+IMMUTABLE = Rejected("immutable", frozenset({"spec"}), immutable=True)
+
+users = pytest.mark.parametrize(("owner", "user"), [(OWNER, ACCOUNT), (replace(OWNER, itself=True), CONTROLLER)])
+
+
+@pytest.fixture
+def scene():
+    return Scene()
+
+
+async def perform(scene, action, planned, owner=OWNER, reason=Reason.NOT_WANTED, **facts):
+    decision = Decision(item(None, observe(planned), record(), **facts), VERBS[action], reason)
+    outcome = await action(ExecuteOptions(scene.cluster, lambda: NOW), owner, decision)
+    assert outcome.decision.key == decision.key
+    return outcome
+
+
+@users
+@pytest.mark.parametrize(("action", "verb"), [(remove, "delete"), (release, "apply"), (orphan, "patch")])
+async def test_an_action_sends_one_write_as_its_owner_and_drops_the_record(scene, action, verb, owner, user):
+    scene.cluster.forbid(*{ACCOUNT, CONTROLLER} - {user})
+    outcome = await perform(scene, action, scene.add_target(MAP, parent()), owner)
+    assert scene.cluster.sent == [(verb, user, ME)]
+    remaining = None if action is remove else observe(scene.read(MAP))
+    assert outcome == Outcome(outcome.decision, None, live=remaining, wrote=True)
+
+
+@pytest.mark.parametrize(
+    ("action", "owner", "change"),
+    [
+        (remove, OWNER, {}),
+        (release, OWNER, {}),
+        (orphan, OWNER, {"uid": "u2"}),
+        (orphan, INSTANCE, {"annotations": {DELETION_POLICY: "Orphan"}}),
+    ],
+)
+async def test_a_target_that_changed_after_the_plan_is_not_written(scene, action, owner, change):
+    planned = scene.add_target(MAP, parent())
+    scene.add_target(MAP, parent(), **change)
+    with pytest.raises(Stale):
+        await perform(scene, action, planned, owner)
+    assert scene.cluster.sent == []
+
+
+async def test_a_target_stays_recorded_while_a_finalizer_delays_its_deletion(scene):
+    outcome = await perform(scene, remove, scene.add_target(MAP, parent(), finalizers=["example.com/keep"]))
+    assert (outcome.record.reason, outcome.live.terminating, outcome.wrote) == (Reason.TERMINATING, True, True)
+
+
+@pytest.mark.parametrize(("metadata", "verbs"), [({}, ["delete", "patch"]), (TERMINATING, ["patch"])])
+async def test_an_instance_removes_its_finalizer_after_the_delete(scene, metadata, verbs):
+    scene.cluster.forbid(CONTROLLER)
+    planned = scene.add_target(MAP, parent(), **metadata | {"finalizers": [OUTPUT_FINALIZER]})
+    assert (await perform(scene, remove, planned, INSTANCE)).record is None
+    assert scene.cluster.sent == [(verb, ACCOUNT, ME) for verb in verbs]
+    assert scene.read(MAP) is None
+
+
+async def test_a_cleaned_up_job_stays_recorded(scene):
+    outcome = await perform(scene, remove, scene.add_target(MAP, parent()), reason=Reason.CLEANED_UP)
+    assert (outcome.record.reason, outcome.wrote) == (Reason.CLEANED_UP, True)
+
+
+async def test_a_release_applies_only_the_identity_and_needs_no_get(scene):
+    scene.cluster.forbid("get")
+    await perform(scene, release, scene.add_target(MAP, parent()))
+    [(manager, body)] = scene.cluster.applied
+    assert (manager, set(body)) == (OWNER.manager, {"apiVersion", "kind", "metadata"})
+
+
+async def test_a_key_without_an_owner_gets_one_before_its_map_is_released(scene):
+    planned = scene.add_target(MAP, parent())
+    planned["metadata"]["annotations"]["unowned"] = "stays"
+    await perform(scene, release, planned)
+    assert [request.verb for request in scene.cluster.sent] == ["patch", "apply"]
+    assert "f:unowned" in str(scene.read(MAP)["metadata"]["managedFields"])
+
+
+async def test_a_target_with_merged_lists_is_not_released_without_a_read(scene):
+    scene.cluster.forbid("get")
+    with pytest.raises(Forbidden):
+        await perform(scene, release, scene.add_target(MAP, parent(), annotations={f"{LISTS_PREFIX}{ME}": "{}"}))
+
+
+@pytest.mark.parametrize(("successor", "verb"), [(False, "patch"), (True, "delete")])
+async def test_an_invalid_release_deletes_only_the_target_that_a_permit_leaves_to_its_successor(scene, successor, verb):
+    scene.cluster.problems["apply"] = IMMUTABLE
+    await perform(scene, release, scene.add_target(MAP, parent()), successor=successor)
+    assert scene.cluster.sent == [(verb, ACCOUNT, ME)]
+
+
+async def test_a_restored_target_with_unknown_fields_is_not_released(scene):
+    with pytest.raises(Blocked, match="copyhold release ConfigMap settings") as raised:
+        await perform(scene, release, scene.add_target(MAP, parent()), reason=Reason.RESTORED)
+    assert raised.value.reason == Reason.UNRESOLVED
+
+
+async def test_orphaning_keeps_the_content_and_the_labels_of_other_parents(scene):
+    await perform(scene, orphan, scene.add_target(MAP, parent(), parent("other", uid=OTHER)))
+    found = scene.read(MAP)
+    assert found["data"] == MAP.manifest["data"]
+    assert [key for key in found["metadata"]["labels"] if key.startswith(PARENT_PREFIX)] == [f"{PARENT_PREFIX}{OTHER}"]
+
+
+@pytest.mark.parametrize("exists", [True, False])
+async def test_an_unlabelled_or_deleted_target_is_orphaned_without_a_write(scene, exists):
+    outcome = await perform(scene, orphan, (scene if exists else Scene()).add_target(MAP))
+    assert (outcome.record, outcome.wrote, scene.cluster.sent) == (None, False, [])
+
+
+@pytest.mark.parametrize("changed", [True, False])
+async def test_a_create_after_the_lease_is_undone_unless_the_target_has_changed(scene, changed):
+    created = observe(scene.add_target(MAP, parent()))
+    if changed:
+        scene.add_target(MAP, parent())
+    decision = Decision(item(MAP), Verb.CREATE, Reason.MISSING)
+    outcome = await _undo(ExecuteOptions(scene.cluster, lambda: NOW), OWNER, decision, created)
+    assert scene.cluster.sent == ([] if changed else [("late delete", ACCOUNT, ME)])
+    assert outcome.record.pending
+
+
+async def recreate(scene, desired, *, problem=IMMUTABLE, created=True, held=(), change=None, **metadata):
+    live = observe(scene.add_target(desired, parent(), **metadata))
+    target = item(desired, live, record(desired, change=change), held=held)
+    return await _resolve_rejection(scene.cluster, TITLED, Decision(target, Verb.APPLY, Reason.CHANGED, created=created), problem)
+
+
+async def test_recreate_deletes_after_a_dry_run_of_the_new_object(scene):
+    scene.cluster.forbid("get")
+    desired = want(recreate=True, write_options=WriteOptions(secret=True))
+    create = await recreate(scene, desired)
+    assert create == Decision(item(desired, None, record(desired)), Verb.CREATE, Reason.CHANGED, created=True)
+    assert scene.cluster.sent == [("dry run", ACCOUNT, ME), ("delete", ACCOUNT, ME)]
+    assert scene.cluster.checked == [(payload(desired, ME, ACCOUNT, created=True, title=TITLED.title), True)]
+
+
+@pytest.mark.parametrize(
+    ("desired", "facts"),
+    [
+        pytest.param(want(), {}, id="not requested"),
+        pytest.param(want(recreate=True), {"created": False}, id="adopted"),
+        pytest.param(want(recreate=True), {"held": (hold(OTHER),)}, id="shared"),
+        pytest.param(want("kube-root-ca.crt", recreate=True), {}, id="needed by the cluster"),
+        pytest.param(want(recreate=True), {"problem": Rejected("invalid", frozenset())}, id="not immutable"),
+    ],
+)
+async def test_recreate_keeps_the_target(scene, desired, facts):
+    assert await recreate(scene, desired, **facts) is None
+    assert scene.cluster.sent == []
+
+
+@pytest.mark.parametrize("refusal", [Forbidden("denied"), QuotaExceeded("quota", {"configmaps": ("1", "2", "1")})])
+async def test_recreate_keeps_the_target_if_the_new_object_would_be_refused(scene, refusal):
+    scene.cluster.problems["dry run"] = refusal
+    with pytest.raises(Forbidden):
+        await recreate(scene, want(recreate=True))
+    assert scene.read(MAP)
+
+
+async def test_recreate_counts_the_quota_that_the_old_object_frees(scene):
+    scene.cluster.problems["dry run"] = QuotaExceeded("quota", {"configmaps": ("1", "1", "1")})
+    assert await recreate(scene, want(recreate=True))
+
+
+async def test_recreate_waits_for_the_finalizers_of_the_old_object(scene):
+    with pytest.raises(Stale):
+        await recreate(scene, want(recreate=True), finalizers=["example.com/keep"])
+
+
+@pytest.mark.parametrize("change", [None, Change(1), Change(confirmed=Reason.REPLACEMENT_PENDING)])
+async def test_recreate_deletes_data_only_after_its_own_confirmation(scene, change):
+    claim = want(kind="PersistentVolumeClaim", recreate=True)
+    with pytest.raises(Invalid, match="spec cannot be changed") as raised:
+        await recreate(scene, claim, change=change)
+    assert raised.value.reason == Reason.RECREATE_BLOCKED
+    assert scene.read(claim)
+    assert await recreate(scene, claim, change=Change(confirmed=Reason.RECREATE_BLOCKED))
+
+
+async def test_a_stateful_set_that_keeps_its_claims_is_recreated_without_a_confirmation(scene):
+    assert await recreate(scene, want(kind="StatefulSet", api="apps/v1", recreate=True))
