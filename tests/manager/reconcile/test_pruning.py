@@ -2,17 +2,20 @@
 
 from dataclasses import replace
 from datetime import timedelta
+from unittest.mock import AsyncMock
 
 import pytest
 
-from apis.intent import Deletion, WriteOptions
+from apis.intent import Deletion, ScopeKind, WriteOptions
 from apis.meta import FINALIZER
-from apis.problems import Forbidden, Invalid, QuotaExceeded, Unavailable
+from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Unavailable
 from apis.reasons import Reason
+from apis.record import SHARED
 from manager.library.expiry import note_ends, prune_ended
 from manager.reconcile.desired import Rendering
 from manager.reconcile.finalize import finalize, give_up_without_account, prune_unguarded
 from manager.reconcile.hooks import NATIVE
+from manager.reconcile.observe import _is_known
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers, _can_join
 from manager.reconcile.prune import OUTDATED_DELAY, prune, prune_all, record_choices
@@ -21,6 +24,7 @@ from policy.plan.decide import decide
 from policy.plan.order import Plan
 from policy.plan.removal import SHORT_WAIT, Claim
 from policy.ssa.ownership import observe
+from tests.policy.test_tenancy import WORLD, intent
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
 from tests.support.pruning import ACCOUNT, ENDED, LATER, MAP, NOW, Scene, save_nothing
 from tests.support.stage import config_map, group
@@ -68,6 +72,30 @@ def removal(scene, *sharing):
 async def claims(scene, *sharing):
     found = await Peers(scene.plan_ctx, scene.add_parent(parent()), NOW).claims(removal(scene, *sharing))
     return found.get(MAP.key, [])
+
+
+@pytest.mark.parametrize(
+    ("scope", "tenants", "failed", "unit", "known"),
+    [
+        (ScopeKind.NAMESPACE, {}, {"solar-dev"}, "solar-dev", False),
+        (ScopeKind.NAMESPACE, {}, {"solar-prod"}, "solar-dev", True),
+        (ScopeKind.NAMESPACE, {}, {"solar-prod"}, SHARED, False),
+        (ScopeKind.NAMESPACE, {"unclear": {"solar"}}, set(), "solar-dev", False),
+        (ScopeKind.NONE, {"unclear": {"solar"}}, set(), "", True),
+        (ScopeKind.ALL_NAMESPACES, {"unknown": "forbidden"}, set(), SHARED, False),
+        (ScopeKind.ALL_NAMESPACES, {}, set(), SHARED, True),
+    ],
+)
+def test_a_target_is_not_unwanted_after_an_error_in_its_unit_or_in_a_tenant(scene, scope, tenants, failed, unit, known):
+    plan_ctx = replace(scene.plan_ctx, tenancy=replace(WORLD, **tenants))
+    assert _is_known(Rendering(unknown=failed), intent(scope), plan_ctx, record(unit=unit)) is known
+
+
+async def test_only_a_deleted_parent_prunes_without_the_list_of_the_other_parents(scene):
+    scene.cluster.resource = AsyncMock(side_effect=Blocked(Reason.KIND_UNKNOWN, "not served"))
+    assert await Peers(scene.plan_ctx, parent(**DELETING), NOW).claims(removal(scene)) == {}
+    with pytest.raises(Blocked):
+        await claims(scene)
 
 
 @pytest.mark.parametrize("cached", [True, False])
@@ -133,6 +161,15 @@ async def test_a_shared_target_is_compared_with_its_other_parents_after_a_change
     shared = item(MAP, live(hold()), record(**fields), held=(hold("deleted"), hold(OTHER)))
     _, found = await Peers(scene.plan_ctx, parent(), NOW).compare([item(want("unshared")), shared])
     assert found.desired.peers == (((peer.manager, ()),) if compared else ())
+
+
+async def test_a_parent_with_another_condition_does_not_count_as_agreeing(scene):
+    scene.add_parent(other(group(config_map("generated"), policy={"condition": "object == null"}), group(SETTINGS)))
+    shared = [
+        item(target, live(hold()), record(target, payload="old"), held=(hold(OTHER),)) for target in (want("generated"), MAP)
+    ]
+    compared = await Peers(scene.plan_ctx, parent(), NOW).compare(shared)
+    assert [bool(target.desired.peers) for target in compared] == [False, True]
 
 
 @pytest.mark.parametrize("few_homes", [0, 100])

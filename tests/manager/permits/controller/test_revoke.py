@@ -1,14 +1,17 @@
 """A permit's access ends despite missing permissions, finalizers and removed API versions."""
 
 from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from apis.meta import RBAC
 from apis.problems import Gone, Stale, Unavailable
 from apis.reasons import Reason
+from manager.permits.controller import reconciler
 from manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
 from manager.reconcile.state import WHOLE
+from policy.kube.conditions import ready_of
 from tests.support.build import ME, OTHER, OWNER, record, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, TERMINATING, Scene, permit, save_nothing
 
@@ -47,6 +50,16 @@ async def test_a_shared_binding_stays_only_for_a_successor(scene, user, until, r
     assert all(manager == permit(ME).manager for manager, _ in scene.cluster.applied)
     warning = (ME, "Warning", Reason.REMOVED_BY_MANAGER)
     assert [(about.uid, type_, reason) for about, type_, reason, _ in scene.events] == ([warning] if user == CONTROLLER else [])
+
+
+async def test_a_permit_that_fails_verification_is_revoked_before_its_end(scene, monkeypatch):
+    monkeypatch.setattr(reconciler, "verification_errors", AsyncMock(return_value="a signature is invalid"))
+    scene.add_target(BINDING, permit(ME))
+    state = await scene.state(permit(ME, LATER), RECORD)
+    await reconciler.reconcile(scene.ctx, state, Mock(notifier=None))
+    ready = ready_of(state.parent.status)
+    assert (ready["status"], ready["reason"]) == ("False", Reason.TRAIL_BROKEN)
+    assert scene.read(BINDING) is None
 
 
 @pytest.mark.parametrize("verb", ["delete", "metadata"])
