@@ -6,7 +6,6 @@ import subprocess
 import sys
 from collections.abc import Generator, Sequence
 from contextlib import ExitStack
-from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
 from multiprocessing.connection import Connection, Pipe
@@ -132,7 +131,6 @@ class Plugin:
         REACHED.clear()
         with self._patches, pytest.MonkeyPatch.context() as patch:
             self._patches.enter_context(patched(_probed() if request.probes else mutated))
-            _copy_parameters(item, patch)
             patch.setattr("tests.support.api.scaled", lambda seconds: min(scaled(seconds), request.patience))
             item.ihook.pytest_runtest_protocol(item=item, nextitem=item.session)  # only the session's fixtures stay
         return self._result
@@ -155,14 +153,6 @@ class Plugin:
             self._result.passed = False
         if report.when == "call":
             self._result.seconds = report.duration
-
-
-def _copy_parameters(item: pytest.Function, patch: pytest.MonkeyPatch) -> None:
-    """A test may change a parameter of a class from its own file, and could then run only once."""
-    parameters = item.callspec.params if hasattr(item, "callspec") else {}
-    for name, value in parameters.items():
-        if type(value).__module__ == item.module.__name__:
-            patch.setitem(parameters, name, deepcopy(value))
 
 
 @cache

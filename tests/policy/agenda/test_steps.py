@@ -1,5 +1,6 @@
 """The order of work, without a cluster."""
 
+from copy import deepcopy
 from dataclasses import replace
 from random import Random
 
@@ -193,7 +194,8 @@ ORDERS = {
 
 @pytest.mark.parametrize(("run", "log", "repeat"), ORDERS.values(), ids=ORDERS)
 def test_the_order_of_steps(run, log, repeat):
-    assert ", ".join(run.complete().log[1:]) == log
+    run = deepcopy(run).complete()
+    assert ", ".join(run.log[1:]) == log
     assert run.report == Report(repeat=repeat)
 
 
