@@ -88,6 +88,7 @@ class Policy:
     ready_expr: str | None = None
     rollout: Pace = Pace.WAVES
     until: str = ""  # when the targets of a library's group are pruned, in RFC 3339
+    confirm_deletion: bool = False
 
     @property
     def kept(self) -> "Policy":
@@ -95,7 +96,15 @@ class Policy:
         plain = self.condition is None and self.protection is Protection.OBJECT and not self.merge_lists and not self.recreate
         if plain and not self.wait:
             return self
-        return Policy(self.creation, self.protect, self.force, self.deletion, rollout=self.rollout, until=self.until)
+        return Policy(
+            self.creation,
+            self.protect,
+            self.force,
+            self.deletion,
+            rollout=self.rollout,
+            until=self.until,
+            confirm_deletion=self.confirm_deletion,
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,6 +226,7 @@ class GroupRef(NamedTuple):
 
     path: str  # in the current spec, such as "spec.resources[0]"
     id: str = ""  # independent of the group's position and policy, so that a record can store it
+    basis: str = ""  # `Record.basis`, once the sources have been read for a unit
 
 
 NO_GROUP = GroupRef("")

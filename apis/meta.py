@@ -18,6 +18,7 @@ GROUP = "copyhold.dev"
 # Copyhold's labels and annotations on a target (docs/reference/labels.md).
 MANAGED = f"{GROUP}/managed"
 PROTECTED = f"{GROUP}/protected"
+ORPHANED = f"{GROUP}/orphaned"
 PARENT_PREFIX = f"parent.{GROUP}/"
 ACTIVE_UNTIL_PREFIX = f"active-until.{GROUP}/"
 ACCOUNT_PREFIX = f"service-account.{GROUP}/"

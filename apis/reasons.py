@@ -34,6 +34,10 @@ class Reason(StrEnum):
     HANDOVER_PENDING = "HandoverPending"  # the deletion waits, because another parent renders the target
     ORPHAN_UNMATCHED = "OrphanUnmatched"  # the removal waits, because the target's group may have changed to Orphan
     RECREATE_BLOCKED = "RecreateBlocked"  # `policy.recreate` could lose data, and needs a confirmation
+    CONFIRMATION_PENDING = "ConfirmationPending"  # the deletion needs a confirmation, because of its policy or its contents
+    SOURCE_PENDING = "SourcePending"  # the removal of data waits, because its source may return
+    CONTENTS_PENDING = "ContentsPending"  # the deletion of a Namespace or CRD waits for the removal of targets in it
+    CONTAINS_ORPHAN = "ContainsOrphan"  # a Namespace or CRD is orphaned, because an object in it must never be deleted
     TAKE_OVER = "TakeOver"  # the parent takes the object from another tool (`creation: TakeOver`)
     CLEANED_UP = "CleanedUp"  # Kubernetes has deleted the finished Job, and its manifest is unchanged
 
@@ -122,6 +126,8 @@ class Reason(StrEnum):
     # Conditions of a parent.
     ROLLOUT_HALTED = "RolloutHalted"  # more namespaces have failed than `spec.rollout.maxFailures` allows
     TARGETS_MISSING = "TargetsMissing"  # another client deleted targets whose change waits for its wave
+    REVOCATION_PENDING = "RevocationPending"  # a user or a group still has access that the parent has withdrawn
+    SUBJECTS_REMOVED = "SubjectsRemoved"  # an Event: bindings that cannot be deleted or applied yet have lost withdrawn subjects
     SUCCEEDED = "Succeeded"
     FAILED = "Failed"
     PROGRESSING = "Progressing"
@@ -136,7 +142,15 @@ class Reason(StrEnum):
     TARGETS_LEFT_BEHIND = "TargetsLeftBehind"  # the ServiceAccount was deleted before it could prune the targets
 
 
-KEPT = frozenset({Reason.REPLACEMENT_PENDING, Reason.HANDOVER_PENDING, Reason.KEPT_SINCE_UPGRADE})
+KEPT = frozenset(
+    {
+        Reason.REPLACEMENT_PENDING,
+        Reason.HANDOVER_PENDING,
+        Reason.KEPT_SINCE_UPGRADE,
+        Reason.SOURCE_PENDING,
+        Reason.CONTENTS_PENDING,
+    }
+)
 """Reasons for which a withdrawn target stays in place. They do not count as a failure of that target."""
 
 AUTHOR = frozenset(

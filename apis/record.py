@@ -12,6 +12,9 @@ from apis.values import value_class
 SHARED = "*"
 """The unit of a target that several units render. Only a reconcile of all of them shows whether it is still desired."""
 
+SHARED_SOURCES = "shared"
+"""The basis of data whose group has sources, but none in the target's namespace. Other such targets record no basis."""
+
 MESSAGE_LIMIT = 1024
 """The maximum length of a target's message."""
 
@@ -27,6 +30,8 @@ class Change(NamedTuple):
     offered: str = ""  # when it began to wait for those parents
     confirmed: str = ""  # the reason that a user's confirmation overrides
     waves: bool = False  # a rollout has withdrawn it, so its removal waits for its wave
+    follows: bool = False  # only a change of an object in its own namespace has withdrawn it
+    missing: str = ""  # when it began to wait for the return of its source
 
 
 @value_class
@@ -54,6 +59,8 @@ class Record:
     generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
     change: Change | None = None
     group_id: str = ""  # `GroupRef.id` of the group that last rendered it
+    basis: str = ""  # if its group reads its namespace: a digest of the group's other inputs; otherwise SHARED_SOURCES or ""
+    generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else
 
     @property
     def key(self) -> Key:

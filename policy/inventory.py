@@ -100,6 +100,8 @@ def _item(record: Record, limit: int) -> Manifest:
         resource=record.resource,
         unit=record.unit,
         resourceGroup=record.group_id,
+        basis=record.basis,
+        generated=record.generated,
         payload=record.payload,
         fields=record.fields,
         seen=str(record.seen),
@@ -119,6 +121,8 @@ def _item(record: Record, limit: int) -> Manifest:
         "force": policy.force,
         "deletion": str(policy.deletion),
     } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
+    if policy.confirm_deletion:
+        item["status"]["policy"]["confirmDeletion"] = True
     if policy.until:
         item["status"]["policy"]["until"] = policy.until
     return item | {"change": _encode_change(record.change)} if record.change else item
@@ -138,13 +142,14 @@ def _record_of(item: Manifest) -> Record:
     text = item.get
     policy = status["policy"]
     immediate = policy.get("rollout") == Pace.IMMEDIATE
+    confirms = policy.get("confirmDeletion", False)
     record = Record(
         ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
         resource=intern(text("resource", "")),
         cluster_scoped=status.get("clusterScoped", False),
         unit=intern(text("unit", "")),
         tenant=intern(text("tenant", "")),
-        policy=_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], immediate),
+        policy=_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], immediate, confirms),
         account=intern(status.get("account", "")),
         uid=text("uid", ""),
         created=status.get("created", False),
@@ -159,6 +164,8 @@ def _record_of(item: Manifest) -> Record:
         gone=status.get("gone", ""),
         change=_decode_change(item["change"]) if "change" in item else None,
         group_id=intern(text("resourceGroup", "")),
+        basis=intern(text("basis", "")),
+        generated=text("generated", False),
     )
     return _with_until(record, policy["until"]) if "until" in policy else record
 
@@ -169,9 +176,10 @@ def _with_until(record: Record, until: str) -> Record:
 
 
 @cache
-def _policy(creation: str, protect: bool, force: bool, deletion: str, immediate: bool) -> Policy:
+def _policy(creation: str, protect: bool, force: bool, deletion: str, immediate: bool, confirms: bool) -> Policy:
     """A cached Policy, so that records share it. Their repeated strings are shared through `intern`."""
-    return Policy(Creation(creation), protect, force, Deletion(deletion), rollout=Pace.IMMEDIATE if immediate else Pace.WAVES)
+    pace = Pace.IMMEDIATE if immediate else Pace.WAVES
+    return Policy(Creation(creation), protect, force, Deletion(deletion), rollout=pace, confirm_deletion=confirms)
 
 
 def _non_empty(**values: str | bool) -> Manifest:
@@ -336,10 +344,12 @@ def encode(name: str, number: int, records: Records) -> Shard:
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
     group_ids = [record.group_id for record in ordered]
+    bases = [record.basis for record in ordered]
     rare = {  # earlier releases ignore them
         "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
         "groups": group_ids if any(group_ids) else [],
+        "bases": bases if any(bases) else [],
     }
     raw = orjson.dumps(
         {"format": FORMAT, "strings": list(table), "columns": columns} | {key: rare[key] for key in rare if rare[key]}
@@ -363,7 +373,8 @@ def decode(shard: Shard) -> dict[Key, Record]:
         strings = body["strings"]
         rows = list(zip(*body["columns"], strict=True))
         group_ids = body.get("groups") or [""] * len(rows)
-        records = [_record(row, strings, group_id) for row, group_id in zip(rows, group_ids, strict=True)]
+        bases = body.get("bases") or [""] * len(rows)
+        records = [_record(row, strings, group_id, basis) for row, group_id, basis in zip(rows, group_ids, bases, strict=True)]
         for at, change in body.get("changes", ()):
             records[at] = replace(records[at], change=_decode_change(change))
         for at, until in body.get("ends", ()):
@@ -388,10 +399,12 @@ def _flags(record: Record) -> int:
         | policy.protect << 4
         | policy.force << 5
         | (policy.rollout is Pace.IMMEDIATE) << 6
+        | policy.confirm_deletion << 7
+        | record.generated << 8
     )
 
 
-def _record(row: Row, strings: list[str], group_id: str) -> Record:
+def _record(row: Row, strings: list[str], group_id: str, basis: str) -> Record:
     group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = map(
         strings.__getitem__, row[:TABLED]
     )
@@ -402,7 +415,7 @@ def _record(row: Row, strings: list[str], group_id: str) -> Record:
         cluster_scoped=bool(flags & 1),
         unit=unit,
         tenant=tenant,
-        policy=_policy(creation, bool(flags & 16), bool(flags & 32), deletion, bool(flags & 64)),
+        policy=_policy(creation, bool(flags & 16), bool(flags & 32), deletion, bool(flags & 64), bool(flags & 128)),
         account=account,
         uid=uid,
         created=bool(flags & 2),
@@ -416,6 +429,8 @@ def _record(row: Row, strings: list[str], group_id: str) -> Record:
         message=message,
         gone=gone,
         group_id=intern(group_id),
+        basis=intern(basis),
+        generated=bool(flags & 256),
     )
 
 

@@ -25,6 +25,12 @@ class Tally(NamedTuple):
     ok: bool
     reason: Reason
     exists: bool  # the target was created, and has not been removed yet
+    generated: bool = False
+
+    @property
+    def key(self) -> Key:
+        """The key of the kind, without a namespace and a name."""
+        return Key(self.group, self.kind, "", "")
 
 
 class RecordIndex(Tracked[Key, Record]):
@@ -67,7 +73,17 @@ class RecordIndex(Tracked[Key, Record]):
     def _count(self, key: Key, record: Record, step: int) -> None:
         ref = record.ref
         exists = bool(record.uid) and not record.gone and record.reason != Reason.TERMINATING
-        tally = ref.group, ref.version, ref.kind, record.resource, record.cluster_scoped, record.ok, record.reason, exists
+        tally = (
+            ref.group,
+            ref.version,
+            ref.kind,
+            record.resource,
+            record.cluster_scoped,
+            record.ok,
+            record.reason,
+            exists,
+            record.generated,
+        )
         _add(self.counts, tuple.__new__(Tally, tally), step)
         if record.message == UNJUDGED_NOTE:
             _add(self.unjudged, ref.kind, step)

@@ -120,6 +120,13 @@ class PermitTemplateSpec(Ruled):
             "FieldValueForbidden",
         ),
         Rule(
+            "self.resources.all(one, !has(one.policy.confirmDeletion) || !one.policy.confirmDeletion)",
+            "a permit template cannot use confirmDeletion, because a revocation never waits: remove it, or set deletion: Orphan",
+            lambda self: not any(group.policy.confirm_deletion for group in self.resources),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
             "self.resources.all(one, (!has(one.policy.protection) || one.policy.protection == 'Object')"
             " && (!has(one.policy.recreate) || !one.policy.recreate) && !has(one.policy.mergeLists)"
             " && (!has(one.policy.wait) || !one.policy.wait) && !has(one.policy.readyExpr))",

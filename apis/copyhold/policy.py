@@ -53,6 +53,9 @@ class ResourcePolicy(Ruled):
     deletion: Deletion = Deletion.REMOVE
     """What happens to a target that is no longer desired. `Remove`: a created target is deleted, and the fields of an adopted one
     are released. `Orphan`: the content is kept, and Copyhold's labels and annotations are removed."""
+    confirm_deletion: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
+    """Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`, also when this
+    resource is deleted. It never blocks the deletion of a namespace. Defaults to false. A permit template cannot use it."""
     condition: Annotated[str, Field(max_length=4096)] | None = None
     """A CEL expression that can use `object` (the live target, or null) and `now`. The target is written only while it is true.
     For example, `object == null` creates the target and never updates it. If omitted, the target is always applied."""
@@ -77,4 +80,10 @@ class ResourcePolicy(Ruled):
         """Convert to the planner's Policy."""
         lists = tuple(sorted(set(self.merge_lists or ())))
         applying = self.creation, self.protect, self.force, self.deletion, self.condition, self.protection, lists, self.recreate
-        return Policy(*applying, wait=self.wait or self.ready_expr is not None, ready_expr=self.ready_expr, rollout=self.rollout)
+        return Policy(
+            *applying,
+            wait=self.wait or self.ready_expr is not None,
+            ready_expr=self.ready_expr,
+            rollout=self.rollout,
+            confirm_deletion=self.confirm_deletion,
+        )

@@ -59,6 +59,8 @@ class AppliedPolicy(Ruled):
     """`Remove` or `Orphan`."""
     rollout: str | None = None
     """`Immediate` if the target does not wait for waves."""
+    confirm_deletion: bool | None = None
+    """True if the deletion of the target needs a confirmation."""
 
 
 class ItemStatus(Ruled):
@@ -127,6 +129,10 @@ class ProcessedItem(Ruled):
     resource_group: str | None = None
     """The entry of `spec.resources` that last rendered the target: its name, or a digest if it has no name. A digest is
     present only with `spec.rollout`."""
+    basis: str | None = None
+    """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
+    generated: bool | None = None
+    """True for a Secret or ConfigMap with a condition. It counts as data, because it may have generated values."""
     payload: str | None = None
     """A digest of the applied manifest."""
     fields: str | None = None
@@ -173,6 +179,8 @@ class PrunedCount(Ruled):
     """The time of the removal, in seconds since the Unix epoch."""
     count: int
     """The number of targets that were removed."""
+    data: int | None = None
+    """How many of them were deleted and may have contained data."""
 
 
 class RenderFailure(Ruled):

@@ -277,6 +277,14 @@ spec:
                       description: 'The entry of `spec.resources` that last rendered the target: its name, or a digest if
                         it has no name. A digest is present only with `spec.rollout`.'
                       type: string
+                    basis:
+                      description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
+                        inputs outside its namespace.'
+                      type: string
+                    generated:
+                      description: True for a Secret or ConfigMap with a condition. It counts as data, because it may have
+                        generated values.
+                      type: boolean
                     payload:
                       description: A digest of the applied manifest.
                       type: string
@@ -360,6 +368,9 @@ spec:
                             rollout:
                               description: '`Immediate` if the target does not wait for waves.'
                               type: string
+                            confirmDeletion:
+                              description: True if the deletion of the target needs a confirmation.
+                              type: boolean
                         account:
                           description: The ServiceAccount that was last used for the target, as `namespace/name`.
                           type: string
@@ -419,6 +430,10 @@ spec:
                       format: int64
                     count:
                       description: The number of targets that were removed.
+                      type: integer
+                      format: int64
+                    data:
+                      description: How many of them were deleted and may have contained data.
                       type: integer
                       format: int64
               expiredConfirmation:
@@ -769,6 +784,9 @@ spec:
                             rollout:
                               description: '`Immediate` if the target does not wait for waves.'
                               type: string
+                            confirmDeletion:
+                              description: True if the deletion of the target needs a confirmation.
+                              type: boolean
                             condition:
                               description: The CEL expression that must be true for a target to be written.
                               type: string

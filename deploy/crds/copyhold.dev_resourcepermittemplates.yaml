@@ -369,6 +369,11 @@ spec:
                           - Remove
                           - Orphan
                           default: Remove
+                        confirmDeletion:
+                          description: Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`,
+                            also when this resource is deleted. It never blocks the deletion of a namespace. Defaults to false.
+                            A permit template cannot use it.
+                          type: boolean
                         condition:
                           description: A CEL expression that can use `object` (the live target, or null) and `now`. The target
                             is written only while it is true. For example, `object == null` creates the target and never updates
@@ -853,6 +858,11 @@ spec:
               message: 'a permit template cannot use namespacedItems: read the objects in context, and render them as targets'
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.namespacedItems))
+            - fieldPath: .resources
+              message: 'a permit template cannot use confirmDeletion, because a revocation never waits: remove it, or set
+                deletion: Orphan'
+              reason: FieldValueForbidden
+              rule: self.resources.all(one, !has(one.policy.confirmDeletion) || !one.policy.confirmDeletion)
             - fieldPath: .resources
               message: 'a permit template cannot use protection: Fields, recreate or mergeLists, nor wait or readyExpr: remove
                 them'

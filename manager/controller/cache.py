@@ -94,9 +94,9 @@ class Cache:
             found |= self._by_home.find(world.members(name))
         return found
 
-    def reaching(self, namespaces: set[str]) -> list[Parent]:
+    def reaching(self, namespaces: set[str], world: Tenancy | None = None) -> list[Parent]:
         """The parents that may have targets in these namespaces. "" stands for cluster-scoped targets."""
-        selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), self.tenancy))
+        selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), world or self.tenancy))
         return [*selecting, *self._parents_referring_to("cluster-scoped" if "" in namespaces else "any namespace")]
 
     def awaiting(self, heir: Parent) -> Iterator[Parent]:

@@ -96,6 +96,7 @@ class Options:
     keeps: bool = True  # whether this process also reconciles Templates and Tenants
     account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
     tenants: TenantSource = TenantSource.COPYHOLD
+    confirm_data_deletion: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,7 +145,16 @@ class Controller:
             cluster, cache, self.index, self.triggers, *limits, keep_policies, observer.interrupted, options.families
         )
         self.scheduler = ReplicaScheduler(
-            cluster, renderer, schemas, options.accounts, extensions.instances, elector, observer, self.triggers, self.informers
+            cluster,
+            renderer,
+            schemas,
+            options.accounts,
+            extensions.instances,
+            elector,
+            observer,
+            self.triggers,
+            self.informers,
+            options.confirm_data_deletion,
         )
         self.ctx = ReconcileContext(
             cluster, Clock(now), self.scheduler, observer, options.width, options.patience, options.account_grace

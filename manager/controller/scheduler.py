@@ -1,11 +1,13 @@
 """Gives a running reconcile access to the controller's cache, queue, watches and Leases."""
 
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Set
+from dataclasses import dataclass, replace
+from functools import partial
 
 from apis.kind import Parent
 from apis.meta import older
 from apis.reasons import Reason
+from manager.controller.current_tenancy import current_tenancy
 from manager.controller.informers import Informers
 from manager.controller.inventories import Inventories
 from manager.controller.triggers import Triggers
@@ -35,6 +37,7 @@ class ReplicaScheduler:
     observer: Observer
     triggers: Triggers
     informers: Informers
+    confirms_data: bool = False
 
     def plan_context(self, parent: Parent | None = None) -> PlanContext:
         def note(text: str) -> None:
@@ -58,7 +61,14 @@ class ReplicaScheduler:
             reaching=cache.reaching,
             records_of=others.of,
             check_create=self.cluster.check_create,
+            refresh=self._refresh,
+            confirms_data=self.confirms_data,
         )
+
+    async def _refresh(self, namespaces: Set[str] | None, *, all_tenants: bool) -> PlanContext:
+        cache = self.triggers.cache
+        world = await current_tenancy(self.cluster, cache, namespaces, all_tenants=all_tenants)
+        return replace(self.plan_context(), tenancy=world, reaching=partial(cache.reaching, world=world))
 
     def _parent_of(self, uid: str) -> Parent | None:
         """The cached parent, or the response to this replica's last write if that is newer."""

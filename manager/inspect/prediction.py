@@ -15,6 +15,8 @@ from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.planner import Proposal
+from manager.reconcile.stakes import protect_data, with_stakes
+from policy.kube.contents import is_binding
 from policy.plan.changes import stamped
 from policy.plan.confirmations import confirmed_records, delays
 from policy.plan.decide import PRUNES, Decision
@@ -22,6 +24,7 @@ from policy.plan.departure import departures
 from policy.plan.order import Plan
 from policy.plan.records import settle
 from policy.plan.removal import Facts, judge
+from policy.plan.subjects import Replacements
 from policy.record_index import RecordIndex
 
 
@@ -54,9 +57,15 @@ class Prediction:
         facts = replace(self.facts, records=_after(targets, plan), units=proposal.selection.units)
         if proposal.rendered:
             facts = replace(facts, has_left=departures(parent.intent(), plan_ctx.tenancy, plan_ctx.reserved))
+        refused = (target.decision.item.desired for target in targets if target.decision.key in facts.records.failed)
+        replacements = Replacements((desired for desired in refused if desired and is_binding(desired.key)), facts.records)
+        facts = await with_stakes(plan_ctx, plan, replace(facts, replacements=replacements))
         removals = judge(plan.having(plan.removals), facts)
         if plan.owner.traits.hands_over:
             removals = judge(removals, replace(facts, claims=await Peers(plan_ctx, parent, facts.now).claims(removals)))
+        absent = {decision.key for decision in plan.decisions if decision.reason in (Reason.ABSENT, Reason.REPLACED)}
+        existing = {key: record for key, record in self.records.items() if key not in absent}
+        removals = await protect_data(plan_ctx, parent, removals, existing, existing.keys() - proposal.wanted, facts.now)
         targets += await gathered(map(preview, removals.decisions))
         after = _after(targets, plan)
         if confirmed := confirmed_records(parent, after):  # the files have the annotation together with the change

@@ -37,6 +37,8 @@ class Policy:
     """Reports Ready only while the targets are healthy. Until then, `Result.requeue_after` says when to call again."""
     ready_expr: str | None = None
     """A CEL expression over `object` and `now` that is true if a target is healthy. It implies `wait`."""
+    confirm_deletion: bool = False
+    """Makes every deletion wait for the annotation `copyhold.dev/confirm-prune` on the owner. It does not delay `until`."""
 
     def __post_init__(self) -> None:
         if isinstance(self.merge_lists, Iterable) and not isinstance(self.merge_lists, str):

@@ -35,6 +35,8 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent, groups: Seque
     """Only reads. `groups` includes the ended ones. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
     inventory, intent = await Inventory.load(cluster, parent), parent.intent()
     namespaces = {key.namespace for key in (*inventory.records, *stated_keys(groups))} - {""}
+    if parent.deleting and parent.namespace:
+        namespaces.add(parent.namespace)
     # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
     inventory.any_count = not is_large(stated_keys(intent.groups)) and "records" not in parent.status
     plan_ctx = PlanContext(

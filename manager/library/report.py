@@ -14,7 +14,6 @@ from manager.reconcile.status import StatusInput, conditions, listing
 from policy.kube.timestamps import parse_time
 from policy.owner_status import ready_in
 from policy.plan.backoff import backoff
-from policy.plan.failures import counted
 
 NAMESPACE_DELETED = "its namespace is being deleted: create the namespace again afterwards, or remove the target"
 
@@ -34,15 +33,13 @@ def with_skipped(records: Mapping[Key, Record], wanted: Mapping[Key, Ref]) -> di
 
 
 def ready_condition(facts: StatusInput) -> Manifest:
-    """The Ready condition as for a parent, except that nothing is rendered and a deleted owner is never Ready."""
+    """The Ready condition as for a parent, except that nothing is rendered."""
     before = ready_in(facts.parent.status)
     hold = facts.hold
     if unnamed := [str(each.problem) for each in facts.problems if each.ref is None]:  # the others have a record
         hold = Invalid(Reason.INVALID, listing(unnamed))
-    if hold is None and facts.parent.deleting and all(record.ok for record in facts.records.values()):
-        left = [str(key) for key in sorted(facts.records)]
-        waiting = f"waiting for the deletion of {counted(len(left), 'target')}: {listing(left)}"
-        hold = Blocked(Reason.DELETING, waiting if left else finalized_message(facts.hints))
+    if hold is None and facts.parent.deleting and not facts.records:
+        hold = Blocked(Reason.DELETING, finalized_message(facts.hints))
     status = facts.parent.status | {"observedGeneration": (before or {}).get("observedGeneration")}
     parent = Parent(facts.parent.kind, facts.parent.object | {"status": status})
     return conditions(replace(facts, parent=parent, hold=hold, problems=()), [before] if before else [])[0]
@@ -74,6 +71,9 @@ def poll_delay(attempt: int) -> float | None:
 
 def requeue_after(result: Result, records: Iterable[Record], attempt: int) -> float | None:
     """Seconds until the next call. Where the controller would wait for a watch event, the caller must poll."""
-    unsettled = (each.reason == Reason.TERMINATING or (not each.ok and each.reason not in AUTHOR) for each in records)
+    unsettled = (
+        each.reason in (Reason.TERMINATING, Reason.CONTENTS_PENDING) or (not each.ok and each.reason not in AUTHOR)
+        for each in records
+    )
     poll = poll_delay(attempt) if any(unsettled) else None
     return min([*result.after.values(), *([] if poll is None else [poll])], default=None)

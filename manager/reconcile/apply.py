@@ -27,10 +27,11 @@ from manager.reconcile.planner import Proposal, plan_units
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.backoff import STALE_STEP, backoff, repair_delay
-from policy.plan.changes import is_replaced, stamped
+from policy.plan.changes import is_harmless, stamped
 from policy.plan.contest import contested, is_repair
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
+from policy.plan.prune_budget import deletes_data
 from policy.plan.records import announce
 
 MAX_ATTEMPTS = 3
@@ -155,14 +156,16 @@ class _Tally:
     stale: set[Key] = field(default_factory=set)  # the targets to plan again
     failed: dict[str, list[Problem]] = field(default_factory=dict)  # by unit
     pruned: int = 0
+    data: int = 0  # the deletions of data among `pruned`
     result: Result = field(default_factory=Result)
 
     def count(self, outcome: Outcome, *, last: bool) -> None:
         decision = outcome.decision
         self.unsent.discard(decision.key)
         has_pruned = outcome.wrote and decision.verb in PRUNES
-        if has_pruned and not is_replaced(decision.item.record):
+        if has_pruned and not is_harmless(decision.item.record):
             self.pruned += 1
+            self.data += deletes_data(decision)
 
         if outcome.stale and not last:
             self.stale.add(decision.key)
@@ -194,7 +197,7 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
 
-    state.count_pruned(tally.pruned, ctx.clock.now().timestamp())
+    state.count_pruned(tally.pruned, ctx.clock.now().timestamp(), tally.data)
     for unit, problem in await checks.run():
         tally.failed.setdefault(unit, []).append(problem)
     for unit in {unit_of(decision) for decision in plan.decisions} - tally.failed.keys():
@@ -269,7 +272,7 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
 
     if isinstance(outcome.problem, Conflict):
         ctx.observer.conflict(state.parent)
-    if outcome.wrote and decision.reason == Reason.INVALID_DELETION_POLICY:
+    if outcome.wrote and decision.verb == Verb.ORPHAN and decision.message:  # orphaned in spite of its policy
         ctx.observer.event(state.parent, "Warning", decision.reason, f"{decision.key}: {decision.message}")
     ctx.scheduler.settled(state, outcome)
     ctx.observer.settled(state, outcome)

@@ -76,6 +76,7 @@ async def render(
             _record_instance(result, unit, answer, group_ref)
         else:
             _report_findings(inputs, unit, group, group_ref, answer)
+            group_ref = inputs.bases.with_basis(unit, group, group_ref)
 
         for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
             where = Place(

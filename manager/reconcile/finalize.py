@@ -18,9 +18,10 @@ from manager.reconcile.hooks import Hooks, Prune
 from manager.reconcile.logs import logger
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import propose_nothing
-from manager.reconcile.prune import record_choices
+from manager.reconcile.prune import poll_removals, record_choices
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time
+from policy.plan.confirmations import confirmed_records
 from policy.plan.cordon import cordon
 from policy.plan.deletion import ORPHANING
 from policy.plan.denials import SEE_RBAC
@@ -45,6 +46,9 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
         return Result(finished=True)
     result = await hooks.finalize(ctx, state, partial(save, working=True))
     result.merge(await give_up_without_account(ctx, state))
+    result.merge(poll_removals(ctx, state))
+    if confirmed_records(state.parent, state.records):  # the annotation came before the deletion
+        result.requeue_after(WHOLE, 0.0)
     if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
         await save(hold=problem)
         return result

@@ -1,7 +1,7 @@
 """Provides the live state of targets: from the index if possible, and otherwise from the API server."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import lru_cache
 
@@ -9,7 +9,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.kube.interfaces import Actor, ClusterReader, Pager, Resource
 from manager.kube.resources import NAMESPACES
 from manager.reconcile.denials import Denials
 from manager.reconcile.index import TargetIndex
@@ -133,6 +133,23 @@ async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, act
         return await reader.get(resource, key.namespace, key.name, metadata=True)
     except Forbidden:
         return await reader.get(resource, key.namespace, key.name, metadata=True, actor=actor)
+
+
+async def listed(
+    reader: ClusterReader, resource: Resource, namespace: str, labels: str, actor: Actor | None, *, metadata: bool
+) -> AsyncIterator[Manifest]:
+    """List as the controller, with one page in memory at a time, and as the ServiceAccount if that is not allowed."""
+    try:
+        if isinstance(reader, Pager):
+            async for page in reader.pages(resource, namespace, labels=labels, fields="", metadata=metadata):
+                for item in page.items:
+                    yield item
+            return
+        listing = await reader.list(resource, namespace, labels=labels, metadata=metadata)
+    except Forbidden:
+        listing = await reader.list(resource, namespace, labels=labels, metadata=metadata, actor=actor)
+    for item in listing.items:
+        yield item
 
 
 _resource = lru_cache(maxsize=256)(Resource)  # it is needed several times for each target

@@ -79,7 +79,7 @@ class Peers:
         if not deleted:
             return claims
 
-        for other in await self._candidates({key.namespace for key in deleted}):
+        for other in filter(_may_take_over, await self.reaching({key.namespace for key in deleted})):
             for key, claim in (await self._claims_of(other, plan.owner, deleted)).items():
                 claims.setdefault(key, []).append(claim)
         return claims
@@ -94,7 +94,7 @@ class Peers:
             barred.append(Claim(other.uid, str(other), tenant=True, permitted=False))
         return barred
 
-    async def _candidates(self, namespaces: set[str]) -> list[Parent]:
+    async def reaching(self, namespaces: set[str]) -> list[Parent]:
         """The parents that may have targets in these namespaces. The cache is compared with a list, because a watch may lag."""
         plan_ctx = self._plan_ctx
         world = plan_ctx.tenancy
@@ -107,7 +107,7 @@ class Peers:
         cached = {other.uid: plan_ctx.parent_of(other.uid) or other for other in plan_ctx.reaching(namespaces)}
 
         others = (other for other in (cached | newer).values() if other.uid != self._parent.uid)
-        return sorted(filter(_may_take_over, others), key=str)
+        return sorted(others, key=str)
 
     async def _newer_than_cache(self, kind: Kind, namespaces: list[str]) -> dict[str, Parent]:
         """The parents whose current generation is not cached yet, by UID."""

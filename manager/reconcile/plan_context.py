@@ -1,6 +1,6 @@
 """The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
 
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol
@@ -47,6 +47,13 @@ class InstanceSource(Protocol):
         """Whether the targets may be frozen after this rendering."""
 
 
+class Refresh(Protocol):
+    """Corrects the cached tenancy with consistent reads."""
+
+    async def __call__(self, namespaces: Set[str] | None, *, all_tenants: bool) -> "PlanContext":
+        """The context in which these namespaces (None means all) and their Tenants are current."""
+
+
 @dataclass(frozen=True, slots=True)
 class PlanContext:
     """Everything that the planner reads besides the parent. The controller and `copyhold plan` both build one."""
@@ -67,6 +74,8 @@ class PlanContext:
     reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents with possible targets there
     records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
     check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
+    refresh: Refresh | None = None  # None if `tenancy` is not from a cache
+    confirms_data: bool = False  # the flag --confirm-data-deletion
 
     @property
     def reserved(self) -> frozenset[str]:

@@ -25,7 +25,7 @@ from policy.plan.batching import as_shared, concerns_others
 from policy.plan.changes import numbered
 from policy.plan.cleaned_up import unless_cleaned_up
 from policy.plan.cordon import cordon, unless_cordoned
-from policy.plan.decide import Item, Owner, decide
+from policy.plan.decide import Decision, Item, Owner, decide
 from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
@@ -35,7 +35,7 @@ from policy.plan.prune_budget import within_budget
 from policy.plan.restore import await_restore, is_restored, origin_title
 from policy.plan.upgrade import closed_namespaces, kept_departures, stays_closed
 from policy.record_index import RecordIndex, indexed
-from policy.tenancy import Selection, Tenancy, Unit, select
+from policy.tenancy import Selection, Tenancy, Unit, select, terminating
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""
@@ -112,7 +112,7 @@ async def plan_units(
     items = await Peers(plan_ctx, parent, request.now).compare(items)
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
-        plan=plan if owner.traits.all_or_nothing else numbered(plan, records),
+        plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.current),
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),
@@ -193,12 +193,20 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
     """The plan that prunes every target. It needs only the inventory: no template, source, condition or discovery."""
     identity = _last_account(parent, records, plan_ctx.accounts)
     items = await observe_records(plan_ctx, parent, Actor(identity or CALLER, parent.uid), records, request)
-    plan, _ = await _decide(plan_ctx, parent, owner_of(parent, identity, plan_ctx.accounts), items, request.now)
+    owner = owner_of(parent, identity, plan_ctx.accounts)
+    if parent.deleting and parent.traits.has_groups:
+        owner = replace(owner, blocks_namespace=terminating(plan_ctx.tenancy.namespaces.get(parent.namespace)))
+    plan, _ = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(plan, identity)
 
 
-async def propose_outside(plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
-    """The plan for a blocked parent. It only prunes the targets of namespaces and Tenants that have left the scope."""
+async def propose_outside(
+    plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, others: Sequence[Decision] = ()
+) -> Proposal:
+    """The plan for a blocked parent. It prunes the targets of namespaces and Tenants that have left the scope.
+
+    It also has the `others`, so that the delete budget has one verdict on both.
+    """
     try:
         intent = parent.intent()
     except Invalid:  # the caller reports it; without a scope, no target is known to be outside
@@ -207,7 +215,9 @@ async def propose_outside(plan_ctx: PlanContext, parent: Parent, records: Mappin
     kept = kept_departures(parent, intent, records, plan_ctx.tenancy, has_left)
     outside = frozenset(key for key, record in records.items() if intent.instance is None and has_left(record)).difference(kept)
     proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
-    return budgeted(replace(proposal, noted=kept), parent, records, request)
+    inside = (removal for removal in others if removal.key not in outside and removal.key not in kept)
+    plan = proposal.plan.having((*proposal.plan.decisions, *inside))
+    return budgeted(replace(proposal, plan=plan, noted=kept), parent, records, request)
 
 
 def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accounts) -> Identity | None:

@@ -6,6 +6,7 @@ from functools import partial
 from apis.intent import Intent
 from apis.kind import Parent
 from apis.problems import Problem
+from apis.reasons import Reason
 from manager.reconcile.apply import retry
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import finalize
@@ -13,10 +14,12 @@ from manager.reconcile.health import poll_delay
 from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.loop import Loop
+from manager.reconcile.outlook import look_ahead, prune_people, report_cordoned_access, revoke_ahead, revoking_if_slow
 from manager.reconcile.plan_context import Dependencies, PlanContext, PlanRequest
 from manager.reconcile.planner import check_templates, propose_outside
-from manager.reconcile.prune import prune, record_choices
+from manager.reconcile.prune import poll_removals, prune, record_choices, remaining_bindings
 from manager.reconcile.report import save_status
+from manager.reconcile.revocation import revoke
 from manager.reconcile.rollout import Waves
 from manager.reconcile.selection import requested_units
 from manager.reconcile.state import WHOLE, ParentState
@@ -25,6 +28,7 @@ from policy.account import account
 from policy.agenda.interruption import is_deleted
 from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
+from policy.kube.contents import is_binding
 from policy.plan.confirmations import confirmed_records
 from policy.plan.dependencies import check_dependencies
 from policy.plan.prune_budget import interrupted_removals
@@ -63,8 +67,9 @@ async def reconcile(
         return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks))
     if parent.cordoned:
         state.note_completed()
+        result = await report_cordoned_access(ctx, state)
         await save_status(ctx, state, hooks, cordoned=True)
-        return Result()
+        return result
     return await _run_steps(ctx, state, hooks, waves, units)
 
 
@@ -82,11 +87,16 @@ async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, wa
 
     steps = Steps(ctx, state, intent, waves, save, requested_units(state, units))
     extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
-    report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
+    async with revoking_if_slow(ctx, state, save, interruption.is_due) as revoked:
+        report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
+    steps.result.merge(revoked)
     state.inventory.expected = 0
 
     match report.stop:
         case None:
+            if report.repeat and any(map(is_binding, state.leaving)):  # the next reconcile may not reach its pruning either
+                steps.result.merge(await revoke_ahead(ctx, state, save, interruption.is_due))
+            await steps.revoke()
             steps.result.requeue_after(WHOLE, 0.0 if report.repeat else None)
             return await _report_completed(ctx, state, hooks, waves, steps.result)
         case Failed(error):
@@ -101,6 +111,7 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
     if confirmed_records(state.parent, state.records):  # the annotation came together with the change
         result.requeue_after(WHOLE, 0.0)
     result.requeue_after(WHOLE, poll_delay(ctx, state))
+    result.merge(poll_removals(ctx, state))
 
     unfinished = bool(state.retries.unwanted) or result.after.get(WHOLE) == 0.0
     result.merge(await waves.report(partial(save_status, ctx, state, hooks, working=unfinished)))
@@ -143,18 +154,30 @@ async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> I
 async def _report_blocked(
     ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem, interruption: Interruption
 ) -> Result:
-    """Report a problem that blocks the whole parent. Targets in namespaces that have left the scope are still pruned."""
+    """Report a problem that blocks the whole parent.
+
+    Targets in namespaces that have left the scope are still pruned. A dependency does not delay withdrawn access either.
+    """
+    outlook = await look_ahead(ctx, state, can_render=problem.reason in (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE))
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
-    proposal = await propose_outside(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    proposal = await propose_outside(plan_ctx, state.parent, state.records, request, outlook.removals)
     state.accept_blocked(proposal)
 
-    outside = frozenset(decision.key for decision in proposal.plan.decisions)
-    save = partial(save_status, ctx, state, hooks, hold=problem, outside=outside)
+    outside, inside = outlook.split(proposal.plan)
+    keys = frozenset(decision.key for decision in outside.decisions)
+    save = partial(save_status, ctx, state, hooks, hold=problem, outside=keys)
     result = retry(state, WHOLE, [problem])
-    result.merge(await prune(ctx, state, proposal.plan, save, stopped=interruption.is_due))
+    unfinished, requeues = await prune_people(ctx, state, outlook, inside, save, interruption.is_due)
+    result.merge(requeues)
+    result.merge(await prune(ctx, state, outside, save, stopped=interruption.is_due, planned=plan_ctx.tenancy))
     if interruption.is_due():
         return await _give_way(ctx, state, hooks)
 
+    waiting, requeues = await revoke(ctx, state, outside.owner, [*unfinished, *remaining_bindings(state, outside)])
+    result.merge(requeues)
+    result.merge(poll_removals(ctx, state))
+    state.note_revocations(waiting)
     state.note_completed()
     await save()
     return result

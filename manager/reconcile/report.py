@@ -13,6 +13,7 @@ from manager.reconcile.rollout import progress_of
 from manager.reconcile.state import ParentState
 from manager.reconcile.status import StatusInput, is_waiting, listing
 from policy.kube.timestamps import format_time
+from policy.plan.access import describe_revocations
 from policy.plan.denials import SEE_RBAC
 from policy.plan.hints import health_hints, source_hints
 from policy.plan.upgrade import closed_namespaces, stays_closed
@@ -69,6 +70,8 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
     # If the last plan could not decide about the blocked targets, only their records have the message.
     blocked = next(state.records.with_reason(Reason.PRUNE_BLOCKED), None)
     found = [(Reason.PRUNE_BLOCKED, state.last_plan.blocked or blocked.message)] if blocked else []
+    if state.revocations:
+        found.append((Reason.REVOCATION_PENDING, describe_revocations(state.revocations)))
     if left_out := state.last_plan.hints.left_out:
         found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it

@@ -12,6 +12,11 @@ from policy.plan.decide import Decision, Verb
 TIMER_SLACK = 0.01
 """Seconds by which a timer may fire early."""
 
+POLL_CAP = 30.0
+
+_AFTER_DELAY = (Reason.HANDOVER_PENDING, Reason.CONFIRMATION_PENDING, Reason.CONTENTS_PENDING)
+"""The reasons that a removal gets only after its delay."""
+
 
 @dataclass(slots=True)
 class Retries:
@@ -20,6 +25,16 @@ class Retries:
     attempts: dict[str, int] = field(default_factory=dict)
     repairs: dict[Key, list[float]] = field(default_factory=dict)
     unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
+    polling_since: float | None = None
+
+    def poll_delay(self, now: float, *, waiting: bool) -> float | None:
+        """Seconds until the next check of a wait that no event ends. They double while the parent is `waiting`."""
+        if not waiting:
+            self.polling_since = None
+            return None
+        if self.polling_since is None:
+            self.polling_since = now
+        return min(max(now - self.polling_since, 1.0), POLL_CAP)
 
     def failed(self, unit: str) -> int:
         """Count a failure of a unit. Returns the number of earlier failures."""
@@ -33,7 +48,7 @@ class Retries:
     @contextmanager
     def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
         """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""
-        after_applies = dict(self.attempts)
+        after_applies = {unit: count for unit, count in self.attempts.items() if count > earlier.get(unit, 0)}
         self.attempts |= {unit: earlier[unit] for unit in units if unit in earlier}
         yield
         self.attempts |= after_applies
@@ -54,9 +69,8 @@ class Retries:
     def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
         """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
         since = self.unwanted.pop(decision.key, now)
-        # A target that waits for a handover has been delayed before.
-        offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING
-        is_delayed = decision.verb == Verb.REMOVE and not offered
+        has_waited = decision.item.record is not None and decision.item.record.reason in _AFTER_DELAY
+        is_delayed = decision.verb == Verb.REMOVE and not has_waited
         remaining = since + delay - now
         if not is_delayed or remaining <= TIMER_SLACK:
             return 0.0

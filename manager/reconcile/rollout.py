@@ -1,5 +1,6 @@
 """Plugs `spec.rollout` into a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave."""
 
+from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
 
@@ -17,6 +18,7 @@ from manager.reconcile.state import WHOLE, ParentState, RolloutState
 from manager.reconcile.survey import Survey
 from policy.kube.timestamps import parse_time
 from policy.plan.batching import batch_size
+from policy.plan.changes import with_record
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
 from policy.plan.restore import is_restored
@@ -88,6 +90,23 @@ class Waves:
         if is_starving(progress, self._requests):
             survey.kept = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
+
+    async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
+        """Whether a decision would wait for a wave. It starts no rollout, so a wave that is not stored counts as waiting."""
+        if intent.rollout is None:
+            return lambda _decision: False
+        stored = Progress.of(self._state.inventory.status)
+        survey = await self._survey(intent, intent.rollout, reads)
+        progress = begin(stored, survey.fleet, survey.revision(stored), self._requests)
+        if progress.digests.revision != stored.digests.revision:
+            backlog = replace(progress.backlog, pending=progress.pending | progress.due, unstarted=True)
+            progress = replace(progress, backlog=backlog)
+
+        plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)
+        tenants = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).tenants or plan_ctx.tenancy.tenants
+        waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups)
+        withdrawn = {record.key: record for record in survey.withdrawn(stored)}
+        return lambda decision: waits(with_record(decision, withdrawn[decision.key]) if decision.key in withdrawn else decision)
 
     async def store(self, save: Save) -> None:
         """Store a rollout that `start` has begun, before its first write."""

@@ -26,7 +26,7 @@ async def divide(plan_ctx: PlanContext, state: ParentState, intent: Intent, unit
     if not has_separate_units or state.has_duplicate:
         return Selected(units)
 
-    divided = _all_units(plan_ctx, state, intent) if units is None else units
+    divided = all_units(plan_ctx, state, intent) if units is None else units
     size = batch_size(intent, state.records, state.inventory.layout)
     if len(divided) <= LANES * size:
         return Selected(units)
@@ -36,7 +36,7 @@ async def divide(plan_ctx: PlanContext, state: ParentState, intent: Intent, unit
     return Selected(units, divided, new=divided - recorded, drifted=frozenset(drifted), batch_size=size)
 
 
-def _all_units(plan_ctx: PlanContext, state: ParentState, intent: Intent) -> frozenset[str]:
+def all_units(plan_ctx: PlanContext, state: ParentState, intent: Intent) -> frozenset[str]:
     """The selected units, and those that were selected before."""
     selected = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units
     return frozenset(selected).union(state.records.units, state.last_plan.units or ()) - {SHARED}

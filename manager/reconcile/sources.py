@@ -13,6 +13,7 @@ from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.common.pacing import gathered
 from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.reconcile.bases import Bases
 from manager.reconcile.denials import Denials
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
@@ -69,6 +70,7 @@ class Inputs:
     common: Reads | None = None  # the sources of all units, if several batches share them
     readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
     records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
+    bases: Bases = field(default_factory=Bases)
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""
@@ -147,6 +149,7 @@ class Inputs:
             self.readers.setdefault(source, set()).add(SourceReader(unit.key, ref))
         with _with_field_path(place):
             items = await self.read(source, unit.key if follows else "", watched, newest=newest)
+        self.bases.note(unit, ref, namespace, items)
 
         if query.name and not items:
             self._report_missing(query, namespace, place, copied=copied)

@@ -18,6 +18,7 @@ from manager.reconcile.retries import Retries
 from manager.reconcile.sources import Source
 from manager.reconcile.survey import Survey
 from policy.health.rules import Health
+from policy.plan.access import Revocation
 from policy.plan.hints import ScopeHints
 from policy.plan.order import Plan
 from policy.plan.prune_budget import WINDOW, LimitedPlan, Pruned
@@ -84,6 +85,7 @@ class ParentState:
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
     was_interrupted: bool = False
+    revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
@@ -148,6 +150,11 @@ class ParentState:
     def note_missing_accounts(self, accounts: Iterable[str], now: datetime) -> None:
         """Exactly these ServiceAccounts are missing now."""
         self.missing_accounts = {name: self.missing_accounts.get(name, now) for name in accounts}
+
+    def note_revocations(self, waiting: Mapping[Key, Revocation], unchecked: Set[Key] = frozenset()) -> None:
+        """This withdrawn access remains. The earlier results still apply to the `unchecked` bindings."""
+        earlier = {key: self.revocations[key] for key in unchecked if key in self.records}
+        self.revocations = {**earlier, **waiting}
 
     def note_unguarded(self, last: Parent) -> None:
         """The parent was deleted in this version, while it had no finalizer."""
@@ -238,13 +245,13 @@ class ParentState:
         if not keep_generation or latest.generation == self.parent.generation:
             self.parent = latest
 
-    def count_pruned(self, count: int, now: float) -> None:
+    def count_pruned(self, count: int, now: float, data: int = 0) -> None:
         """Record removals, and drop those that are older than the window of the delete budget."""
         recent = [entry for entry in self.pruned if now - entry.at < WINDOW]
         if count and recent and now - recent[-1].at < MINUTE:  # at most one entry a minute keeps the status small
-            recent[-1] = Pruned(recent[-1].at, recent[-1].count + count)
+            recent[-1] = Pruned(recent[-1].at, recent[-1].count + count, recent[-1].data + data)
         elif count:
-            recent.append(Pruned(now, count))
+            recent.append(Pruned(now, count, data))
         self.pruned = tuple(recent)
 
     def note_ready(self, status: str, message: str) -> bool:
@@ -256,7 +263,8 @@ class ParentState:
 
 def pruned_of(parent: Parent) -> tuple[Pruned, ...]:
     """The removals of the last hour, from the parent's status."""
-    return tuple(Pruned(float(entry["at"]), int(entry["count"])) for entry in parent.status.get("pruned") or ())
+    entries = parent.status.get("pruned") or ()
+    return tuple(Pruned(float(entry["at"]), int(entry["count"]), int(entry.get("data", 0))) for entry in entries)
 
 
 def ready_of(parent: Parent) -> tuple[str, str]:

@@ -84,7 +84,7 @@ def report(status_input: StatusInput) -> Manifest:
     if status_input.tenants is not None and not status_input.parent.kind.namespaced:
         status["selectedTenants"] = list(status_input.tenants)
     if status_input.pruned:
-        status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in status_input.pruned]
+        status["pruned"] = list(map(_pruned_count, status_input.pruned))
 
     applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
     earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
@@ -100,6 +100,10 @@ def report(status_input: StatusInput) -> Manifest:
     if status_input.rollout is not None:
         status["rollout"] = status_input.rollout.stored()
     return status
+
+
+def _pruned_count(entry: Pruned) -> Manifest:
+    return {"at": int(entry.at), "count": entry.count} | ({"data": entry.data} if entry.data else {})
 
 
 def _heirs(status_input: StatusInput) -> list[str]:
@@ -169,6 +173,8 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
         warnings[Reason.TARGETS_MISSING] = missing
     if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):
         repeated.append(closed)
+    if Reason.REVOCATION_PENDING in warnings and not status_input.parent.traits.in_controller:  # it has no other condition
+        repeated.insert(0, warnings[Reason.REVOCATION_PENDING])
     return warnings, repeated
 
 
@@ -189,6 +195,8 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         return "False", status_input.hold.reason, "; ".join([str(status_input.hold), *_failure_messages("prune", kept)])
     if status_input.cordoned:
         return _cordoned_ready(status_input)
+    if status_input.parent.deleting and status_input.records:
+        return _deleting_ready(status_input)
     if halted := status_input.rollout_in(Phase.HALTED):
         return "False", Reason.ROLLOUT_HALTED, _halted_message(status_input, halted)
     if status_input.working and not _still_fails(status_input):
@@ -199,11 +207,23 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if texts or unhealthy:
         steps = user_step(status_input.rollout, status_input.parent) if status_input.rollout else []
         return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy + steps)
+    if any(indexed(status_input.records).with_reason(Reason.CONFIRMATION_PENDING)):
+        return "False", Reason.PRUNE_BLOCKED, "a deletion needs a confirmation"
     if is_waiting(status_input):
         return "Unknown", Reason.PROGRESSING, _waiting_message(status_input)
     done = f"reconciled {counted(len(status_input.records), 'target')}"
     hints = status_input.hints + status_input.rollout_hints
     return "True", Reason.SUCCEEDED, f"{done}; {listing(hints)}" if hints else done
+
+
+def _deleting_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
+    if failures := _failures(replace(status_input, problems=())):
+        return "False", Reason.FAILED, "; ".join(failures)
+    records = indexed(status_input.records)
+    message = summarize(f"waiting for the deletion of {counted(len(records), 'target')}", list(map(str, sorted(records))))
+    if any(records.with_reason(Reason.TERMINATING)):
+        message += "; if a target stays terminating, check its finalizers"
+    return "False", Reason.DELETING, message
 
 
 def is_waiting(status_input: StatusInput) -> bool:
@@ -296,7 +316,7 @@ def _failures(status_input: StatusInput) -> list[str]:
         record
         for record in indexed(status_input.records).failed.values()
         if record.message not in reported
-        and record.reason not in (Reason.UNHEALTHY, Reason.ROLLOUT_PENDING)
+        and record.reason not in (Reason.UNHEALTHY, Reason.ROLLOUT_PENDING, Reason.CONFIRMATION_PENDING)
         and not is_awaited(record)
     ]
     pruning = [record for record in failed if record.key in status_input.leaving]

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Collection
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from apis.intent import Intent
@@ -14,7 +14,8 @@ from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, retry, 
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.plan_context import NO_UNIT, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, owner_of, plan_units
-from manager.reconcile.prune import prune
+from manager.reconcile.prune import prune, remaining_bindings
+from manager.reconcile.revocation import open_bindings, replacements_in, revoke
 from manager.reconcile.rollout import Waves
 from manager.reconcile.selection import divide
 from manager.reconcile.state import WHOLE, ParentState
@@ -32,12 +33,15 @@ from policy.agenda.results import (
 )
 from policy.agenda.state import Extent
 from policy.agenda.steps import CheckBudget, CompleteRendering, PlanBatch, Prune, Widen, Work, Write
+from policy.kube.contents import is_binding
+from policy.plan.access import Unfinished, is_unapplied
 from policy.plan.batching import batch_size, concerns_budget, is_independent
 from policy.plan.decide import PRUNES, Decision
 from policy.plan.departure import departures
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
 from policy.plan.removal import Facts
+from policy.tenancy import Tenancy
 
 
 @dataclass(slots=True)
@@ -53,10 +57,15 @@ class Steps:
     result: Result = field(default_factory=Result)
     _turns: Turns = field(init=False)
     _earlier_failures: dict[str, int] = field(init=False)  # by unit, before this reconcile
+    _tenancy: Tenancy = field(init=False)  # no plan is older
+    _bindings: dict[Key, Unfinished] = field(default_factory=dict)  # those that are neither applied nor removed
+    _unplanned: set[Key] = field(init=False)  # the bindings with withdrawn access that no batch has planned
 
     def __post_init__(self) -> None:
         self._turns = Turns(writers=asyncio.Semaphore(self.ctx.width))
         self._earlier_failures = dict(self.state.retries.attempts)
+        self._tenancy = self._plan_ctx.tenancy
+        self._unplanned = set(self.state.revocations)
 
     @property
     def _plan_ctx(self) -> PlanContext:
@@ -75,6 +84,13 @@ class Steps:
                 return self._check_budget(step.removals)
             case Prune():
                 return await self._prune(step.rendering, stopped)
+
+    async def revoke(self) -> None:
+        """After the last step, end or report the withdrawn access in the bindings that remain."""
+        if self._bindings or self.state.revocations:
+            waiting, retries = await revoke(self.ctx, self.state, self._removal_plan(()).owner, list(self._bindings.values()))
+            self.state.note_revocations(waiting, self._unplanned)
+            self.result.merge(retries)
 
     async def _widen(self, extent: Extent) -> Selected | ParentBlocked:
         if extent is not Extent.REQUESTED:
@@ -136,6 +152,13 @@ class Steps:
         self.waves.accept(proposal, units)
         self.ctx.scheduler.watch(proposal)
 
+        if self._bindings or self._unplanned:
+            for key in self.state.records.of(units):
+                self._bindings.pop(key, None)
+                self._unplanned.discard(key)
+        unrendered = (decision for decision in open_bindings(proposal) if decision.item.desired is None)
+        self._bindings |= {decision.key: Unfinished(decision, decision.reason) for decision in unrendered}
+
     async def _write(self, step: Write, stopped: Stopped) -> Written:
         state = self.state
         plan = step.planned.plan
@@ -148,9 +171,19 @@ class Steps:
         turns = Turns(self._turns.recording) if step.batch.urgent else self._turns
         hooks = ApplyHooks(self.save, partial(self._plan_again, step.planned), turns=turns, stopped=stopped)
         self.result.merge(await apply_plan(self.ctx, state, plan, hooks))
+        self._note_unapplied(step.planned.plan)
         for unit, problem in step.planned.problems:
             self.result.merge(retry(state, unit, [problem]))
         return Written(step.batch, batch_size(self.intent, state.records, state.inventory.layout))
+
+    def _note_unapplied(self, written: Plan) -> None:
+        for decision in written.decisions:
+            record = self.state.records.get(decision.key) if is_binding(decision.key) else None
+            if record is None or not is_unapplied(decision):
+                continue
+            is_applied = record.last_apply and record.reason in (Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY)
+            if not is_applied:
+                self._bindings[decision.key] = Unfinished(decision, record.reason)
 
     def _expect_records(self, step: Write) -> None:
         """Estimate the size of the inventory after a fan-out, so that it is divided into TargetRecords only once."""
@@ -183,9 +216,13 @@ class Steps:
         has_left = departures(self.intent, self._plan_ctx.tenancy, self._plan_ctx.reserved)
         selected = state.last_plan.units or ()
         facts = Facts(state.parent, state.records, self.ctx.clock.now(), selected, has_left, self.waves.postpones)
+        facts = replace(facts, replacements=replacements_in(state, self._bindings.values()))
 
         with state.retries.counting_from(self._earlier_failures, map(unit_of, plan.decisions)):
-            self.result.merge(await prune(self.ctx, state, plan, self.save, facts=facts, stopped=stopped))
+            self.result.merge(await prune(self.ctx, state, plan, self.save, facts=facts, stopped=stopped, planned=self._tenancy))
+        still_leaving = state.leaving  # an urgent batch may have rendered one again
+        remaining = (binding for binding in remaining_bindings(state, plan) if binding.decision.key in still_leaving)
+        self._bindings |= {binding.decision.key: binding for binding in remaining}
 
         # The server may have refused a target as invalid because of a pruned object. Such a refusal is not retried otherwise.
         pruned_units = {unit_of(removal) for removal in plan.removals if state.is_gone(removal.key)}

@@ -1,6 +1,7 @@
 """Lists which kinds contain data that a deletion would lose, and which kinds grant access."""
 
 from apis.meta import Key, Manifest, text_at
+from apis.record import Record
 
 _DECLARED_GROUPS = frozenset(
     {"", "apps", "autoscaling", "batch", "policy"}
@@ -24,6 +25,16 @@ def is_stateless(key: Key) -> bool:
     return key.group in _DECLARED_GROUPS and key.kind not in _STATEFUL
 
 
+def has_values(key: Key) -> bool:
+    """Whether the object is a Secret or a ConfigMap."""
+    return not key.group and key.kind in ("ConfigMap", "Secret")
+
+
+def has_data(record: Record | None) -> bool:
+    """Whether the deletion of a target may lose something that its manifest cannot bring back."""
+    return record is not None and (record.generated or not is_stateless(record.key))
+
+
 def keeps_claims(live: Manifest) -> bool:
     """Whether the object is a StatefulSet whose claims outlive it. A new one of the same name uses them again."""
     retention = text_at(live, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted")
@@ -33,3 +44,8 @@ def keeps_claims(live: Manifest) -> bool:
 def grants_access(key: Key) -> bool:
     """Whether the object is a role or a binding."""
     return key.group == "rbac.authorization.k8s.io"
+
+
+def is_binding(key: Key) -> bool:
+    """Whether the object is a RoleBinding or a ClusterRoleBinding."""
+    return grants_access(key) and key.kind.endswith("Binding")

@@ -5,7 +5,7 @@ that first tried its manifest. A failure with a lower number than a removal exis
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 
 from apis.intent import Deletion
@@ -13,7 +13,7 @@ from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Change, Record
 from policy.health.rules import needs_check
-from policy.kube.contents import is_stateless
+from policy.kube.contents import has_data
 from policy.plan.decide import PRUNES, Decision
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
@@ -23,8 +23,11 @@ _HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
 """A name with a hash of the content, as kustomize generates it."""
 
 
-def numbered(plan: Plan, records: RecordIndex) -> Plan:
-    """The plan with its number. The record of each withdrawn target gets the number, and the name of its replacement."""
+def numbered(plan: Plan, records: RecordIndex, bases: Container[tuple[str, str]] = ()) -> Plan:
+    """The plan with its number. The record of each withdrawn target gets the number, its replacement and its cause.
+
+    `bases` has the unit and the `Record.basis` of each rendered group that reads its unit's namespace.
+    """
     plan = replace(plan, number=records.latest + 1)
     unrendered = [
         (decision, record) for decision in plan.decisions if decision.item.desired is None and (record := decision.item.record)
@@ -35,7 +38,7 @@ def numbered(plan: Plan, records: RecordIndex) -> Plan:
     wanted = {decision.key: decision for decision in plan.decisions if decision.item.desired is not None}
     changing = {decision.source.unit for decision in wanted.values() if decision.writes}
     withdrawn = {
-        decision.key: withdrawal(record) or Change(plan.number)
+        decision.key: _numbered_withdrawal(record, plan.number)
         for decision, record in unrendered
         if _withdraws(decision, record, changing)
     }
@@ -43,10 +46,29 @@ def numbered(plan: Plan, records: RecordIndex) -> Plan:
     names = _replacements(
         [(record, withdrawn[decision.key]) for decision, record in unrendered if decision.key in withdrawn], wanted
     )
-    changes = {key: change._replace(replacement=names.get(key, "")) for key, change in withdrawn.items()}
-    return plan.having(
-        with_change(decision, changes[decision.key]) if decision.key in changes else decision for decision in plan.decisions
-    )
+    group_ids = _edited_groups(wanted)
+    changed = {}
+    for decision, record in unrendered:
+        if (change := withdrawn.get(decision.key)) is not None:
+            change = change._replace(replacement=names.get(decision.key, ""), follows=(record.unit, record.basis) in bases)
+            record = replace(record, change=change, group_id=group_ids.get(record.group_id, record.group_id))
+            changed[decision.key] = with_record(decision, record)
+    return plan.having(changed.get(decision.key, decision) for decision in plan.decisions)
+
+
+def _numbered_withdrawal(record: Record, number: int) -> Change:
+    """A withdrawal that a blocked parent has recorded has no number yet."""
+    change = withdrawal(record) or Change()
+    return change if change.number else change._replace(number=number)
+
+
+def _edited_groups(wanted: Mapping[Key, Decision]) -> dict[str, str]:
+    """The present ID of each recorded group, if its remaining targets agree. An edit changes the ID of an unnamed group."""
+    found: dict[str, set[str]] = {}
+    for decision in wanted.values():
+        if (record := decision.item.record) and record.group_id:
+            found.setdefault(record.group_id, set()).add(decision.source.group_id)
+    return {recorded: present.pop() for recorded, present in found.items() if len(present) == 1}
 
 
 def _withdraws(decision: Decision, record: Record, changing_units: set[str]) -> bool:
@@ -63,8 +85,14 @@ def withdrawal(record: Record | None) -> Change | None:
 
 
 def is_replaced(record: Record | None) -> bool:
-    """Whether a withdrawn target is stateless and has a replacement, so that its removal is no loss."""
+    """Whether a withdrawn target has a replacement under another name."""
     return bool(record and record.change and record.change.replacement)
+
+
+def is_harmless(record: Record | None) -> bool:
+    """Whether the removal of a withdrawn target is no loss: it has no data, and is replaced or follows another object."""
+    change = withdrawal(record)
+    return change is not None and bool(change.replacement or change.follows) and not has_data(record)
 
 
 def with_change(decision: Decision, change: Change) -> Decision:
@@ -72,7 +100,12 @@ def with_change(decision: Decision, change: Change) -> Decision:
     record = decision.item.record
     if record is None or record.change == change:
         return decision
-    return replace(decision, item=replace(decision.item, record=replace(record, change=change)))
+    return with_record(decision, replace(record, change=change))
+
+
+def with_record(decision: Decision, record: Record) -> Decision:
+    """The decision with another record."""
+    return replace(decision, item=replace(decision.item, record=record))
 
 
 def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
@@ -90,7 +123,7 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
         hashed = _HASHED.fullmatch(record.key.name)
         if earlier in wanted or earlier in names:
             names[key] = names.get(earlier, earlier.name)
-        elif is_stateless(key) and record.reason != Reason.CONDITION_NOT_MET:
+        elif record.reason != Reason.CONDITION_NOT_MET:
             place = *key[:3], record.unit
             if found := free.get(place) or (hashed and free.get((*place, hashed[1]))):
                 names[key] = found.pop()

@@ -8,18 +8,36 @@ from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Change, Record
 from apis.seen import RemovalDigest
+from policy.plan.changes import withdrawal
 from policy.plan.failures import counted, some, target_causes
 from policy.record_index import RecordIndex
 from policy.ssa.payload import digest_of
 
+_CHECKS = (Reason.PRUNE_BLOCKED, Reason.REPLACEMENT_PENDING, Reason.CONFIRMATION_PENDING)
+"""The checks that a removal passes, in order. A confirmation of one also covers those before it."""
+
+
+def is_confirmed(record: Record | None, check: Reason) -> bool:
+    """Whether a user has confirmed the removal of a target for this check."""
+    change = withdrawal(record)
+    return change is not None and change.confirmed in _CHECKS[_CHECKS.index(check) :]
+
+
+def confirm(record: Record, check: Reason) -> Record:
+    """The record with a user's confirmation."""
+    if check in _CHECKS and is_confirmed(record, check):
+        return record
+    change = withdrawal(record) if check in _CHECKS else record.change
+    return replace(record, change=(change or Change())._replace(confirmed=check))
+
 
 def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
-    """The records that the parent's annotation newly confirms. Their field `seen` also confirms them for the delete budget."""
+    """The records that the parent's annotation newly confirms."""
     given = parent.annotations.get(CONFIRM_PRUNE)
     if not given:
         return {}
 
-    for reason in (Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED):
+    for reason in (Reason.REPLACEMENT_PENDING, Reason.CONFIRMATION_PENDING, Reason.RECREATE_BLOCKED):
         waiting = list(records.with_reason(reason))
         if given == _digest(parent, waiting):
             return _confirm(waiting, reason, RemovalDigest(given))
@@ -29,7 +47,7 @@ def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]
 def _confirm(waiting: list[Record], reason: Reason, digest: RemovalDigest) -> dict[Key, Record]:
     confirmed = {}
     for record in waiting:
-        change = (record.change or Change())._replace(confirmed=reason)
+        change = confirm(record, reason).change
         if change != record.change:
             confirmed[record.key] = replace(record, seen=digest, change=change)
     return confirmed
@@ -38,8 +56,12 @@ def _confirm(waiting: list[Record], reason: Reason, digest: RemovalDigest) -> di
 def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]:
     """The type and the message of a condition for each cause that delays a deletion."""
     annotate = f"annotate the parent with {CONFIRM_PRUNE}="
-    if kept := list(records.with_reason(Reason.HANDOVER_PENDING)):
-        yield Reason.HANDOVER_PENDING, _keeping_message(kept)
+    for reason in (Reason.HANDOVER_PENDING, Reason.SOURCE_PENDING, Reason.CONTENTS_PENDING):
+        if kept := list(records.with_reason(reason)):
+            yield reason, _keeping_message(kept)
+    if kept := list(records.with_reason(Reason.CONFIRMATION_PENDING)):
+        remedy = f"to confirm exactly these deletions, and lose any data in them, {annotate}{_digest(parent, kept)}"
+        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; to keep them, render them with deletion: Orphan; {remedy}"
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{_digest(parent, kept)}"
         yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"

@@ -50,6 +50,7 @@ class Owner:
     blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
     predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
     native: bool = True  # its kind is not one of Template Operator
+    blocks_namespace: bool = False  # the parent and its namespace are being deleted, so it must not wait for anything
     traits: Traits = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -98,6 +99,7 @@ class Decision:
     created: bool = False
     remark: bool = False  # skipped by its condition, but Copyhold's labels and annotations must still be updated
     former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
+    labels_orphan: bool = False  # the orphaned object gets a label, which keeps its Namespace or CRD from being deleted
 
     @property
     def key(self) -> Key:
@@ -110,6 +112,10 @@ class Decision:
         source = self.item.desired or self.item.record
         assert source is not None  # noqa: S101 - an item is desired, recorded or both
         return source
+
+    def postponed(self, reason: Reason, message: str = "") -> "Decision":
+        """The Skip that takes the place of this decision while it waits."""
+        return Decision(self.item, Verb.SKIP, reason, message, self.created)
 
     @property
     def joins(self) -> bool:

@@ -7,6 +7,11 @@ ORPHANING = "orphan"
 """The finalizer that the API server adds for `kubectl delete --cascade=orphan`."""
 
 
+def orphans_all(parent: Parent) -> bool:
+    """Whether the parent was deleted with `--cascade=orphan`."""
+    return parent.deleting and ORPHANING in parent.finalizers
+
+
 def lacks_finalizer(parent: Parent) -> bool:
     """Whether a parent has an inventory but no finalizer, as after `kubectl replace`, and can still get one."""
     return bool(parent.status.get("size")) and not parent.deleting and parent.kind.finalizer not in parent.finalizers

@@ -33,10 +33,11 @@ def _path(group: Group, position: int) -> str:
 
 
 def _id(group: Group, position: int) -> str:
-    """The name of a group. An unnamed group has a digest of the fields that determine which targets it renders."""
-    if _is_named(group, position):
-        return group.name
+    return group.name if _is_named(group, position) else content_digest(group)
 
+
+def content_digest(group: Group) -> str:
+    """A digest of the fields that determine which targets a group renders."""
     filters = [asdict(part) for part in (group.namespace_selector, group.namespace_names) if part is not None]
     queries = [asdict(query) for query in (*group.context, *group.copies)]
     names = [(text_at(target, "kind"), text_at(target, "metadata", "name")) for target in group.targets]

@@ -16,7 +16,11 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_SETTLED = attrgetter("unit", "tenant", "group_id", "policy", "ok", "reason", "message", "seen", "pending")
+_RENDERING = ("unit", "tenant", "group_id", "basis", "generated")
+"""The fields that a record takes from each rendering, even without an apply."""
+
+_RENDERED = attrgetter(*_RENDERING)
+_SETTLED = attrgetter(*_RENDERING, "policy", "ok", "reason", "message", "seen", "pending")
 
 
 def first_record(desired: Desired, *, account: str = "", pending: bool = False, reason: Reason = Reason.WAITING) -> Record:
@@ -28,6 +32,8 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         unit=desired.unit,
         tenant=desired.tenant,
         group_id=desired.group_id,
+        basis=desired.basis,
+        generated=desired.generated,
         policy=desired.policy.kept,
         account=account,
         pending=pending,
@@ -80,6 +86,8 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         unit=desired.unit,
         tenant=desired.tenant,
         group_id=desired.group_id,
+        basis=desired.basis,
+        generated=desired.generated,
         policy=desired.policy.kept,
         account=owner.account,
         uid=live.uid,
@@ -118,8 +126,8 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
             return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
         return record
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
-    if waits and decision.key in owner.blocks:
-        return None  # otherwise the parent and the target would wait for each other
+    if waits and (owner.blocks_namespace or decision.key in owner.blocks):
+        return None  # otherwise the parent would delay the deletion of its namespace, or of that very target
     postponed = decision.reason == Reason.ROLLOUT_PENDING and (record.ok or record.reason == Reason.PRUNE_BLOCKED)
     return replace(
         record, ok=waits or postponed or decision.reason in KEPT, reason=decision.reason, message=_cut(decision.message)
@@ -141,11 +149,12 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
     live = decision.item.live
     record = item.record or first_record(desired)
     policy = desired.policy.kept
-    settled = (desired.unit, desired.tenant, desired.group_id, policy, True, Reason.SUCCEEDED, "", "", False)
+    rendered = _RENDERED(desired)
+    settled = (*rendered, policy, True, Reason.SUCCEEDED, "", "", False)
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
 
-    placed = replace(record, unit=desired.unit, tenant=desired.tenant, group_id=desired.group_id)
+    placed = replace(record, **dict(zip(_RENDERING, rendered, strict=True)))
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
@@ -182,7 +191,7 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
             record = replace(record, uid=live.uid, fields=mine.fields, created=decision.created)
 
     pending = record.pending and live is None
-    return replace(record, policy=policy, pending=pending, ok=True, reason=decision.reason, message=decision.message)
+    return replace(record, policy=policy, pending=pending, seen="", ok=True, reason=decision.reason, message=decision.message)
 
 
 def _after_conflict(decision: Decision, desired: Desired, record: Record) -> Record:

@@ -1,11 +1,12 @@
-"""The rule through which every delete and release passes. docs/concepts/deletion.md shows it as a table.
+"""The rule through which every delete and release passes. docs/concepts/deletion.md explains it.
 
 `decide` proposes how a target is pruned, and `prune_budget` counts the proposals. This rule decides whether that happens now.
+`data.py` then checks what a deletion would lose, and `access.py` ends the access in the bindings that stay.
 """
 
 from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from math import inf
 
 from apis.intent import Deletion
@@ -18,15 +19,19 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import grants_access, is_stateless, keeps_claims
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import with_change, withdrawal
+from policy.plan.confirmations import is_confirmed
 from policy.plan.decide import PRUNES, Decision, Owner, Verb, decide
-from policy.plan.deletion import ORPHANING
+from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
 from policy.plan.order import Plan
+from policy.plan.subjects import Person, Replacements
 from policy.record_index import RecordIndex
 
 SHORT_WAIT = 30.0
 LONG_WAIT = 300.0
 """Seconds for which another parent can delay a deletion, if that time is limited."""
+
+SOURCE_WAIT = timedelta(minutes=2)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +58,10 @@ class Facts:
     postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for a later wave
     unmatched: Mapping[Key, str] = field(default_factory=dict)  # why a target may belong to a group that changed to Orphan
     claims: Mapping[Key, Sequence[Claim]] = field(default_factory=dict)
+    may_return: Callable[[Record], bool] = lambda _record: False  # whether it is data that may only have lost its source
+    people: Mapping[Key, frozenset[Person]] = field(default_factory=dict)  # of the bindings on which no workload depends
+    replacements: Replacements = field(default_factory=Replacements)
+    blocks_namespace: bool = False  # `Owner.blocks_namespace`
 
 
 def judge(plan: Plan, facts: Facts) -> Plan:
@@ -76,37 +85,64 @@ def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[s
     if item.live is None or item.live.terminating:
         return decision
 
-    cascade_orphan = facts.parent.deleting and ORPHANING in facts.parent.finalizers
-    if cascade_orphan and not record.policy.until:
+    if orphans_all(facts.parent) and not record.policy.until:
         return replace(decision, verb=Verb.ORPHAN)
     if key in facts.unmatched and decision.verb != Verb.ORPHAN:
-        return _postpone(decision, Reason.ORPHAN_UNMATCHED, facts.unmatched[key])
-    if facts.postponed(decision):
-        return _postpone(decision, Reason.ROLLOUT_PENDING, "the removal waits for its wave")
-    if awaited := _awaited_targets(record, facts, unfinished):
-        return _postpone(decision, Reason.REPLACEMENT_PENDING, f"it is kept until Copyhold reports Ready for {some(awaited)}")
+        if facts.blocks_namespace:
+            return without_waiting(decision)
+        return decision.postponed(Reason.ORPHAN_UNMATCHED, facts.unmatched[key])
+    return _judge_claims(_judge_timing(decision, record, facts, unfinished), owner, facts)
 
-    claims = facts.claims.get(key, ())
+
+def _judge_timing(
+    decision: Decision, record: Record, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]
+) -> Decision:
+    may_return = facts.may_return(record) and not is_confirmed(record, Reason.PRUNE_BLOCKED)
+    if may_return:
+        decision = _await_source(decision, facts)
+    if facts.postponed(decision):
+        return decision.postponed(Reason.ROLLOUT_PENDING, "the removal waits for its wave")
+    if may_return and (deadline := source_deadline(decision.item.record)) and facts.now < deadline:
+        message = f"it may contain data, so it is kept until {format_time(deadline)} in case its source or its Tenant returns"
+        return decision.postponed(Reason.SOURCE_PENDING, message)
+    if awaited := _awaited_targets(record, facts, unfinished):
+        return decision.postponed(Reason.REPLACEMENT_PENDING, f"it is kept until Copyhold reports Ready for {some(awaited)}")
+    return decision
+
+
+def _judge_claims(decision: Decision, owner: Owner, facts: Facts) -> Decision:
+    claims = facts.claims.get(decision.key, ())
     barred = {claim.parent for claim in claims if not claim.permitted}
-    if decision.reason == Reason.HELD_BY_ANOTHER and barred.issuperset(hold.parent for hold in item.held):
-        decision = decide(replace(item, held=()), owner)
+    if decision.reason == Reason.HELD_BY_ANOTHER and barred.issuperset(hold.parent for hold in decision.item.held):
+        decision = decide(replace(decision.item, held=()), owner)
     return _hand_over(decision, claims, facts) if decision.verb == Verb.REMOVE and claims else decision
 
 
-def _postpone(decision: Decision, reason: Reason, message: str) -> Decision:
-    return Decision(decision.item, Verb.SKIP, reason, message, decision.created)
+def _await_source(decision: Decision, facts: Facts) -> Decision:
+    """Start the wait of data whose source may return. It also passes while the removal waits for its wave."""
+    change = withdrawal(decision.item.record) or Change()
+    return with_change(decision, change._replace(missing=change.missing or format_time(facts.now)))
+
+
+def source_deadline(record: Record | None) -> datetime | None:
+    """Until when a target waits for the return of its source."""
+    change = withdrawal(record)
+    return parse_time(change.missing) + SOURCE_WAIT if change and change.missing else None
 
 
 def _awaited_targets(record: Record, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]) -> list[str]:
     """The targets that have changed with this removal or after it, and are not Ready.
 
     A target that had already failed and has changed again delays the removal of other objects, but not of roles and bindings.
+    A binding of people waits only for its own replacement.
     """
     removal = withdrawal(record)
-    if removal is None or not unfinished:
+    if removal is None or not (unfinished or facts.people):
         return []
-    if removal.confirmed == Reason.REPLACEMENT_PENDING or facts.has_left(record):
+    if is_confirmed(record, Reason.REPLACEMENT_PENDING) or facts.has_left(record):
         return []
+    if people := facts.people.get(record.key):
+        return sorted({str(key) for person in people for key in facts.replacements.of(record, person)})
 
     units = (record.unit, SHARED) if record.unit in facts.units else unfinished  # it is shared, or spec.scope has changed
     access = grants_access(record.key)
@@ -123,30 +159,41 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     change = withdrawal(decision.item.record) or Change()
     offered = change.offered or format_time(facts.now)
     waited = (facts.now - parse_time(offered)).total_seconds()
-    heirs = [claim for claim in claims if claim.permitted and waited < _max_delay(claim, facts.parent, decision.key)]
+    heirs = [claim for claim in claims if claim.permitted and waited < _max_delay(claim, facts, decision.key)]
     if not heirs:
-        return decision
+        is_wanted = any(claim.permitted and claim.named for claim in claims)
+        return without_waiting(decision) if facts.blocks_namespace and is_wanted else decision
 
-    first = max(heirs, key=lambda claim: _max_delay(claim, facts.parent, decision.key))
-    seconds = _max_delay(first, facts.parent, decision.key)
+    first = max(heirs, key=lambda claim: _max_delay(claim, facts, decision.key))
+    seconds = _max_delay(first, facts, decision.key)
     limit = "" if seconds == inf else f" for up to {seconds:.0f} s"
     remedy = "check the status" if first.rendered else "correct the rendering"
     message = f"it is kept{limit} until {first.title} takes it over: {remedy} of that parent, or remove the target from it"
 
     change = change._replace(heirs=tuple(claim.parent for claim in heirs), offered=offered)
-    return _postpone(with_change(decision, change), Reason.HANDOVER_PENDING, message)
+    return with_change(decision, change).postponed(Reason.HANDOVER_PENDING, message)
 
 
-def needs_poll(decision: Decision, claims: Sequence[Claim], parent: Parent) -> bool:
+def without_waiting(decision: Decision) -> Decision:
+    """What replaces a wait that would block the deletion of the parent's namespace: data stays, and access ends."""
+    if grants_access(decision.key):
+        return decision
+    message = "it is orphaned, because the parent's namespace is being deleted: delete it if you do not need it"
+    return replace(decision, verb=Verb.ORPHAN, reason=Reason.TARGETS_LEFT_BEHIND, message=message)
+
+
+def needs_poll(decision: Decision, facts: Facts) -> bool:
     """Whether a target is kept for a claim that can end without an event."""
     change = withdrawal(decision.item.record) if decision.reason == Reason.HANDOVER_PENDING else None
-    heirs = (claim for claim in claims if change and claim.parent in change.heirs)
-    return any(not claim.rendered or _max_delay(claim, parent, decision.key) < inf for claim in heirs)
+    heirs = (claim for claim in facts.claims.get(decision.key, ()) if change and claim.parent in change.heirs)
+    return any(not claim.rendered or _max_delay(claim, facts, decision.key) < inf for claim in heirs)
 
 
-def _max_delay(claim: Claim, parent: Parent, key: Key) -> float:
+def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
-    if claim.tenant and not parent.kind.namespaced:
+    if key in facts.people or facts.blocks_namespace:
+        return SHORT_WAIT
+    if claim.tenant and not facts.parent.kind.namespaced:
         return SHORT_WAIT
     if grants_access(key) and not claim.rendered:
         return SHORT_WAIT

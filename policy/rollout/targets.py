@@ -9,10 +9,9 @@ from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
 from apis.seen import MISSING_TARGET
 from policy.kube.contents import grants_access
-from policy.plan.changes import withdrawal
+from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.groups import CurrentGroups
-from policy.plan.prune_budget import is_blocked
 from policy.plan.records import first_record
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
@@ -25,6 +24,7 @@ _PRUNED = frozenset({Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.
 _TRANSIENT = dict.fromkeys(
     (
         Reason.AWAITING_RESTORE,
+        Reason.CONFIRMATION_PENDING,
         Reason.CONTESTED,
         Reason.KIND_UNKNOWN,
         Reason.PROGRESSING,
@@ -112,7 +112,11 @@ class Waiting:
 
     def _removal_waits(self, record: Record) -> bool:
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
-        if tenant_has_left or self.current_groups.is_immediate(record):
+        if tenant_has_left:
+            return False
+        if record.policy.rollout is Pace.IMMEDIATE and is_replaced(record):
+            return not grants_access(record.key)  # the targets that wait for their wave may still use the old name
+        if self.current_groups.is_immediate(record):
             return False
         if is_withdrawn_in_waves(record):
             return True
@@ -142,11 +146,18 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
         group_id=desired.group_id,
-        ok=(record.ok or is_blocked(record)) and not drifted,
+        change=_without_consent(record),
+        ok=(record.ok or record.reason in (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
         message=f"{message} waits for its wave",
         seen=MISSING_TARGET if missing else "",
     )
+
+
+def _without_consent(record: Record) -> Change | None:
+    """A target is wanted again, so a later removal needs its own confirmation and its own wait."""
+    change = withdrawal(record)
+    return record.change if change is None else change._replace(confirmed="", missing="")
 
 
 def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:

@@ -97,6 +97,12 @@ def leave(
     return [*operations, *replacing(found, entries)]
 
 
+def own_entries(found: Manifest, member: Member, path: str) -> list[Any]:
+    """The entries of a list that are removed if the parent releases it."""
+    mine, shared = _recorded_digests(found, member, path)
+    return [entry for entry in _live(found, path) if digest_of(entry) in mine - shared]
+
+
 def _recorded_digests(found: Manifest, member: Member, path: str) -> tuple[set[str], set[str]]:
     """The digests of the entries that this parent has added, and of those that other parents have added."""
     uids = (key.removeprefix(LISTS_PREFIX) for key in found["metadata"].get("annotations") or {} if key.startswith(LISTS_PREFIX))

@@ -27,9 +27,10 @@ from apis.meta import (
     Manifest,
     Ref,
 )
+from apis.record import SHARED_SOURCES
 from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import STORAGE_KINDS
+from policy.kube.contents import STORAGE_KINDS, has_values, is_stateless
 from policy.kube.nulls import without_nulls
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.origin import PERMIT_TITLE, origin_value
@@ -100,6 +101,20 @@ class Desired:
     def group_id(self) -> str:
         """The group for its record. A target of several groups has none, because no single group decides its removal."""
         return self.groups[0].id if len(self.groups) == 1 else ""
+
+    @property
+    def generated(self) -> bool:
+        """`Record.generated`."""
+        return self.policy.condition is not None and has_values(self.key)
+
+    @property
+    def basis(self) -> str:
+        """`Record.basis`."""
+        basis = self.groups[0].basis
+        if len(self.groups) > 1 and any(group.basis for group in self.groups):
+            basis = SHARED_SOURCES
+        is_unused = basis == SHARED_SOURCES and is_stateless(self.key) and not self.generated
+        return "" if is_unused else basis
 
     @property
     def key(self) -> Key:

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import orjson
 
-from apis.meta import Key
+from apis.meta import ORPHANED, Key
 from apis.problems import Blocked, Invalid, Stale
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
@@ -28,7 +28,7 @@ from policy.plan.write_options import has_merged, member
 from policy.ssa.added_fields import removal_patch
 from policy.ssa.entries import pinned
 from policy.ssa.merge_lists import leave
-from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, without_owner
+from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, pointer, without_owner
 from policy.ssa.payload import identity_only
 
 
@@ -117,6 +117,10 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     operations = orphan_patch(found, owner.manager, exists=options.exists)
     if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
         operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
+    if decision.labels_orphan:
+        if not found["metadata"].get("labels"):
+            operations.append({"op": "add", "path": "/metadata/labels", "value": {}})
+        operations.append({"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"})
     if len(operations) > 1:
         found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)

@@ -147,6 +147,11 @@ spec:
                           - Remove
                           - Orphan
                           default: Remove
+                        confirmDeletion:
+                          description: Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`,
+                            also when this resource is deleted. It never blocks the deletion of a namespace. Defaults to false.
+                            A permit template cannot use it.
+                          type: boolean
                         condition:
                           description: A CEL expression that can use `object` (the live target, or null) and `now`. The target
                             is written only while it is true. For example, `object == null` creates the target and never updates
@@ -1014,6 +1019,14 @@ spec:
                       description: 'The entry of `spec.resources` that last rendered the target: its name, or a digest if
                         it has no name. A digest is present only with `spec.rollout`.'
                       type: string
+                    basis:
+                      description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
+                        inputs outside its namespace.'
+                      type: string
+                    generated:
+                      description: True for a Secret or ConfigMap with a condition. It counts as data, because it may have
+                        generated values.
+                      type: boolean
                     payload:
                       description: A digest of the applied manifest.
                       type: string
@@ -1097,6 +1110,9 @@ spec:
                             rollout:
                               description: '`Immediate` if the target does not wait for waves.'
                               type: string
+                            confirmDeletion:
+                              description: True if the deletion of the target needs a confirmation.
+                              type: boolean
                         account:
                           description: The ServiceAccount that was last used for the target, as `namespace/name`.
                           type: string
@@ -1156,6 +1172,10 @@ spec:
                       format: int64
                     count:
                       description: The number of targets that were removed.
+                      type: integer
+                      format: int64
+                    data:
+                      description: How many of them were deleted and may have contained data.
                       type: integer
                       format: int64
               expiredConfirmation:

@@ -1,0 +1,193 @@
+"""Finds and ends withdrawn access outside the usual steps: while a parent is cordoned, waits for a dependency, or is slow."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+
+from apis.intent import Intent
+from apis.meta import Key
+from apis.problems import Problem
+from apis.reasons import Reason
+from apis.record import SHARED, Change, Record
+from manager.reconcile.actions.outcome import Stopped
+from manager.reconcile.apply import Save
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.logs import logger
+from manager.reconcile.plan_context import PlanRequest
+from manager.reconcile.planner import owner_of, plan_units, propose_nothing
+from manager.reconcile.prune import Pruning, remaining_bindings
+from manager.reconcile.revocation import open_bindings, replacements_in, revoke, unrendered_bindings
+from manager.reconcile.rollout import Waves
+from manager.reconcile.selection import all_units
+from manager.reconcile.sources import Reads
+from manager.reconcile.state import ParentState
+from policy.kube.contents import is_binding
+from policy.plan.access import Unfinished
+from policy.plan.batching import batch_size
+from policy.plan.changes import with_change, withdrawal
+from policy.plan.decide import Decision, Owner
+from policy.plan.departure import departures
+from policy.plan.order import Plan
+from policy.plan.prune_budget import within_budget
+from policy.plan.removal import Facts
+from policy.tenancy import Tenancy
+
+SLOW = 20.0
+"""Seconds after which withdrawn access no longer waits for the running reconcile."""
+
+
+def has_bindings(state: ParentState) -> bool:
+    """Whether the rule for access applies to any target of a parent in the controller."""
+    traits = state.parent.traits
+    return traits.has_groups and any(tally.exists and is_binding(tally.key) for tally in state.records.counts)
+
+
+@dataclass(slots=True)
+class Outlook:
+    """What a full reconcile would do about the bindings of a parent."""
+
+    owner: Owner
+    tenancy: Tenancy
+    bindings: list[Decision] = field(default_factory=list)  # see `open_bindings`
+    removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
+    has_left: Callable[[Record], bool] = lambda _record: True
+    postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
+
+    def split(self, plan: Plan) -> tuple[Plan, Plan]:
+        """The decisions that any blocked parent executes, and the removals in units that are still in the scope."""
+        inside = {removal.key for removal in plan.removals if removal.item.record and not self.has_left(removal.item.record)}
+        inside.intersection_update(removal.key for removal in self.removals)
+        outside = plan.having(decision for decision in plan.decisions if decision.key not in inside)
+        return outside, plan.having(removal for removal in plan.removals if removal.key in inside)
+
+    def unfinished(self, decision: Decision) -> Unfinished:
+        """A decision that is not executed now, with the cause for which a full reconcile would skip it too, if any."""
+        if self.postponed(decision):
+            return Unfinished(decision, Reason.ROLLOUT_PENDING)
+        return Unfinished(decision, Reason.WAITING if decision.writes else decision.reason)
+
+
+async def look_ahead(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> Outlook:
+    """Plan all units without changing a target or a record."""
+    tenancy = ctx.scheduler.plan_context(state.parent).tenancy
+    owner = owner_of(state.parent, state.last_plan.identity)
+    if not has_bindings(state):
+        return Outlook(owner, tenancy)
+    if can_render:
+        try:
+            return await _plan_all(ctx, state, state.parent.intent())
+        except Problem as problem:
+            logger().warning("bindings not planned", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
+    return Outlook(owner, tenancy, unrendered_bindings(state.records.values()))
+
+
+async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> Outlook:
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    units = sorted(all_units(plan_ctx, state, intent))
+    size = batch_size(intent, state.records, state.inventory.layout)
+    reads = Reads()
+    wanted = set[Key]()
+    bindings = []
+    removals: list[Decision] = []
+    is_complete = not (plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown)
+    for at in range(0, len(units), size):
+        request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
+        proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
+        state.add_sources(proposal.sources.keys() - state.last_plan.sources.keys())
+        wanted |= proposal.wanted
+        bindings += open_bindings(proposal)
+        removals += proposal.plan.removals
+        is_complete = is_complete and not proposal.problems
+
+    # No single batch shows that a shared target is unwanted.
+    shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
+    proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
+    if is_complete:
+        removals += proposal.plan.removals
+    else:
+        bindings += unrendered_bindings(shared.values())
+
+    outlook = Outlook(proposal.plan.owner, plan_ctx.tenancy, bindings)
+    outlook.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+    removals = [removal for removal in removals if removal.key not in wanted]
+    if any(is_binding(removal.key) for removal in removals):
+        outlook.removals = [_unnumbered(state, removal) for removal in removals]
+    if outlook.bindings or outlook.removals:
+        outlook.postponed = await Waves(ctx, state).forecast(intent, reads)
+    return outlook
+
+
+def _unnumbered(state: ParentState, removal: Decision) -> Decision:
+    """Only the plan that also applies a change numbers its removals."""
+    stored = withdrawal(state.records.get(removal.key)) or Change()
+    return with_change(removal, (withdrawal(removal.item.record) or stored)._replace(number=stored.number))
+
+
+async def report_cordoned_access(ctx: ReconcileContext, state: ParentState) -> Result:
+    """Find the access that a cordoned parent has withdrawn. Nothing is written."""
+    outlook = await look_ahead(ctx, state)
+    decisions = (decision for decision in (*outlook.bindings, *outlook.removals) if is_binding(decision.key))
+    waiting, result = await revoke(ctx, state, outlook.owner, [Unfinished(decision, Reason.CORDONED) for decision in decisions])
+    state.note_revocations(waiting)
+    return result
+
+
+async def prune_people(
+    ctx: ReconcileContext, state: ParentState, outlook: Outlook, budgeted: Plan, save: Save, stopped: Stopped
+) -> tuple[list[Unfinished], Result]:
+    """Of the `budgeted` removals, execute only those of people's bindings. Returns the bindings that are left for `revoke`."""
+    unfinished = list(map(outlook.unfinished, outlook.bindings))
+    plan = budgeted.having(decision for decision in budgeted.decisions if is_binding(decision.key))
+    replacements = replacements_in(state, unfinished)
+    facts = Facts(
+        state.parent, state.records, ctx.clock.now(), (), outlook.has_left, outlook.postponed, replacements=replacements
+    )
+
+    pruning = replace(await Pruning.of(ctx, state, plan, save, facts, outlook.tenancy), stopped=stopped)
+    of_people, others = pruning.split(plan)
+    await pruning.execute(of_people)
+    return [*unfinished, *remaining_bindings(state, of_people), *map(outlook.unfinished, others.decisions)], pruning.result
+
+
+async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> Result:
+    """End the withdrawn access that the steps of this reconcile have not reached. A later step reports what remains."""
+    outlook = await look_ahead(ctx, state)
+    removals = Plan(outlook.owner, tuple(outlook.removals))
+    limited = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now())
+    unfinished, result = await prune_people(ctx, state, outlook, limited.plan, save, stopped)
+    if not stopped():
+        await revoke(ctx, state, outlook.owner, unfinished)
+    for decision in outlook.bindings:
+        if decision.writes and decision.item.record and not outlook.postponed(decision):
+            result.requeue_after(decision.source.unit, 0.0)  # a concurrent step may have had a newer manifest
+    return result
+
+
+@asynccontextmanager
+async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> AsyncIterator[Result]:
+    """Call `revoke_ahead` periodically beside the steps, whose writes may hang in a webhook."""
+    result = Result()
+    if not has_bindings(state) or not state.parent.traits.in_controller:
+        yield result
+        return
+
+    async def repeat() -> None:
+        while True:
+            await asyncio.sleep(SLOW)
+            try:
+                async with running:
+                    result.merge(await revoke_ahead(replace(ctx, patience=0.0), state, save, stopped))
+            except Problem as problem:
+                logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
+
+    running = asyncio.Lock()
+    task = asyncio.create_task(repeat())
+    try:
+        yield result
+        await running.acquire()  # so that no response is lost
+        if task.done():
+            task.result()  # raises the error of a bug
+    finally:
+        task.cancel()
+        await asyncio.gather(task, return_exceptions=True)

@@ -1,0 +1,121 @@
+"""Removes withdrawn people from the bindings that a reconcile could neither remove nor apply."""
+
+import asyncio
+from collections.abc import Iterable
+from dataclasses import replace
+
+import orjson
+
+from apis.meta import Key
+from apis.problems import Problem
+from apis.reasons import Reason
+from apis.record import Record
+from manager.common.pacing import gathered
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.logs import logger
+from manager.reconcile.planner import Proposal
+from manager.reconcile.ssa import actor_for, resource_for
+from manager.reconcile.stakes import read_binding, read_subjects
+from manager.reconcile.state import WHOLE, ParentState
+from policy.kube.contents import is_binding
+from policy.plan.access import AccessRule, Revocation, Unfinished, is_unapplied
+from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb
+from policy.plan.failures import some
+from policy.plan.removal import SHORT_WAIT, Facts
+from policy.plan.subjects import Person, Replacements, without_people
+from policy.ssa.ownership import field_manager, observe
+from policy.ssa.payload import digest_of
+
+
+def open_bindings(proposal: Proposal) -> list[Decision]:
+    """The decisions about the bindings that differ from their manifests or have none, apart from the removals."""
+    bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
+    decided = [decision for decision in bindings if decision.item.desired is None or is_unapplied(decision)]
+    return decided + unrendered_bindings(proposal.noted.values())
+
+
+def unrendered_bindings(records: Iterable[Record]) -> list[Decision]:
+    """The decisions about those of these targets that are bindings, if their manifests are unknown."""
+    items = (Item(record.key, None, None, record, known=False) for record in records if is_binding(record.key))
+    return [Decision(item, Verb.SKIP, Reason.UNRESOLVED) for item in items]
+
+
+def replacements_in(state: ParentState, bindings: Iterable[Unfinished]) -> Replacements:
+    """The new bindings among these. One that waits for its wave must not delay a removal that does not."""
+    desired = (decision.item.desired for decision, cause in bindings if cause != Reason.ROLLOUT_PENDING)
+    return Replacements(filter(None, desired), state.records)
+
+
+async def revoke(
+    ctx: ReconcileContext, state: ParentState, owner: Owner, bindings: list[Unfinished]
+) -> tuple[dict[Key, Revocation], Result]:
+    """End the access that need not wait. Returns the withdrawn access that remains."""
+    if not bindings or not state.parent.traits.has_groups:
+        return {}, Result()
+    replacements = replacements_in(state, bindings)
+    facts = Facts(state.parent, state.records, ctx.clock.now(), unmatched=state.last_plan.unmatched, replacements=replacements)
+    rule = AccessRule(facts)
+    concerned = {binding.decision.key: binding for binding in bindings if rule.concerns(binding.decision)}
+    try:
+        subjects = await read_subjects(ctx.cluster, owner, (binding.decision for binding in concerned.values()))
+    except Problem as problem:
+        logger().warning("bindings not read", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
+        return {key: state.revocations[key] for key in concerned if key in state.revocations}, Result({WHOLE: SHORT_WAIT})
+
+    verdicts = {key: rule.judge(concerned[key], found) for key, found in subjects.items()}
+    waiting = {key: verdict.waiting for key, verdict in verdicts.items() if verdict.waiting}
+    ending = [(concerned[key].decision, verdict.ending) for key, verdict in verdicts.items() if verdict.ending]
+    failed = await _remove_people(ctx, state, owner, ending)
+
+    is_limited = any(revocation.reason == Reason.HANDOVER_PENDING for revocation in waiting.values())
+    return waiting | failed, Result({WHOLE: SHORT_WAIT} if failed or is_limited else {})
+
+
+async def _remove_people(
+    ctx: ReconcileContext, state: ParentState, owner: Owner, ending: list[tuple[Decision, frozenset[Person]]]
+) -> dict[Key, Revocation]:
+    """Returns the failures."""
+    writers = asyncio.Semaphore(ctx.width)
+    failed = {}
+    removed = []
+
+    async def attempt(decision: Decision, people: frozenset[Person]) -> None:
+        try:
+            async with writers:
+                await _apply_without(ctx, state, owner, decision, people)
+        except Problem as problem:
+            # The API server's message may quote a value that the manifest has from a Secret.
+            message = f"the binding cannot be changed ({problem.reason}): correct the cause in the condition Ready"
+            failed[decision.key] = Revocation(people, problem.reason, message)
+        else:
+            removed.append(f"{some(sorted(map(str, people)))} from {decision.key}")
+
+    await gathered(attempt(decision, people) for decision, people in ending)
+    if removed:
+        ctx.observer.event(state.parent, "Normal", Reason.SUBJECTS_REMOVED, f"removed {some(sorted(removed))}")
+    return failed
+
+
+async def _apply_without(
+    ctx: ReconcileContext, state: ParentState, owner: Owner, decision: Decision, people: frozenset[Person]
+) -> None:
+    key = decision.key
+    found = await read_binding(ctx.cluster, owner, decision)
+    record = state.records.get(key)
+    if found is None or record is None or found["metadata"]["uid"] != record.uid:
+        return
+
+    # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
+    state.put(key, replace(record, payload=digest_of(sorted(map(str, people)))))
+    is_removed = decision.item.desired is None and record.created
+    applied = await ctx.cluster.apply(
+        resource_for(decision),
+        key.namespace,
+        key.name,
+        orjson.dumps(without_people(found, people, owner)),
+        manager=field_manager(owner.manager),
+        force=is_removed or decision.forces or observe(found).lists,
+        actor=actor_for(owner),
+    )
+    if key in state.records and (mine := observe(applied.object).held_by(owner.manager)):
+        state.put(key, replace(state.records[key], fields=mine.fields))

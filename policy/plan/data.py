@@ -1,0 +1,109 @@
+"""Checks what a deletion would lose: whether it needs a confirmation, whether its source may return, and what it contains."""
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from apis.intent import Group
+from apis.kind import Parent
+from apis.meta import Key
+from apis.problems import Invalid
+from apis.reasons import Reason
+from apis.record import Record
+from policy.kube.contents import has_data
+from policy.plan.changes import with_record
+from policy.plan.confirmations import is_confirmed
+from policy.plan.containers import Content, Stay
+from policy.plan.decision import Decision, Owner, Verb
+from policy.plan.failures import some
+from policy.plan.mentions import Mention, Mentions
+from policy.plan.order import Plan
+from policy.plan.removal import without_waiting
+from policy.tenancy import Tenancy, matches, terminating
+
+
+@dataclass(frozen=True)
+class DataRule:
+    """The rule for the targets of one parent. `confirms_data` is the flag `--confirm-data-deletion`."""
+
+    parent: Parent
+    confirms_data: bool = False
+
+    @cached_property
+    def _groups(self) -> list[tuple[Group, Mentions]]:
+        try:
+            return [(group, Mentions(group)) for group in self.parent.intent().groups]
+        except Invalid:  # the status reports it, and the recorded policies still apply
+            return []
+
+    @cached_property
+    def _has_confirming_group(self) -> bool:
+        return any(group.policy.confirm_deletion for group, _ in self._groups)
+
+    def may_return(self, record: Record, world: Tenancy, has_left: Callable[[Record], bool]) -> bool:
+        """Whether an unwanted target is data that may only have lost its source or its Tenant."""
+        if self.parent.deleting or not has_data(record):
+            return False
+        tenant = world.tenants.get(record.tenant)
+        if record.tenant and (tenant is None or terminating(tenant)):
+            return True
+        if not record.basis or has_left(record):
+            return False
+
+        namespace = world.namespaces.get(record.unit)
+        reading = (group for group, mentions in self._groups if (group.context or group.copies) and mentions(record.key))
+        return any(namespace is None or matches(group, namespace) for group in reading)
+
+    def why_confirmed(self, record: Record) -> str:
+        """The setting because of which the deletion of a target needs a confirmation, or ""."""
+        if not self.parent.traits.has_groups:
+            return ""
+        if record.policy.confirm_deletion or (self._has_confirming_group and self._may_be_in_confirming_group(record)):
+            return "its group has policy.confirmDeletion"
+        return "the controller runs with --confirm-data-deletion" if self.confirms_data and has_data(record) else ""
+
+    def _may_be_in_confirming_group(self, record: Record) -> bool:
+        """The field counts before it is applied, as in a cordoned parent, or in the edit that also renames the target."""
+        named = [group for group, _ in self._groups if record.group_id and group.name == record.group_id]
+        clearest = max(mentions(record.key) for _, mentions in self._groups)
+        likely = named or [group for group, mentions in self._groups if mentions(record.key) == clearest]
+        confirming = [group for group in likely if group.policy.confirm_deletion]
+        if named or clearest >= Mention.PATTERN:
+            return bool(confirming)
+        return has_data(record) and any(record.key.kind in repr(group) for group in confirming)
+
+    def judge(self, plan: Plan, contents: Iterable[Content] = ()) -> Plan:
+        """The plan in which each deletion that could lose too much waits, or orphans its target."""
+        inside: dict[Key, list[Content]] = {}
+        for content in contents:
+            inside.setdefault(content.container, []).append(content)
+        return plan.having(self._judge(decision, plan.owner, inside.get(decision.key, ())) for decision in plan.decisions)
+
+    def _judge(self, decision: Decision, owner: Owner, contents: Sequence[Content]) -> Decision:
+        record = decision.item.record
+        if decision.verb != Verb.REMOVE or record is None:
+            return decision
+        if orphans := _names(contents, Stay.ORPHAN):
+            message = f"it is orphaned, because {orphans} must stay: delete it when you no longer need its contents"
+            orphaned = with_record(decision, record.orphaning())
+            return replace(orphaned, verb=Verb.ORPHAN, reason=Reason.CONTAINS_ORPHAN, message=message)
+
+        wait = self._wait(record, contents)
+        if wait is None:
+            return decision
+        return without_waiting(decision) if owner.blocks_namespace else decision.postponed(*wait)
+
+    def _wait(self, record: Record, contents: Sequence[Content]) -> tuple[Reason, str] | None:
+        rendered = _names(contents, Stay.RENDERED)
+        if rendered and not is_confirmed(record, Reason.CONFIRMATION_PENDING):
+            return Reason.CONFIRMATION_PENDING, f"its deletion would also delete {rendered}: remove these targets first"
+        setting = self.why_confirmed(record)
+        if setting and not is_confirmed(record, Reason.PRUNE_BLOCKED):
+            return Reason.CONFIRMATION_PENDING, setting
+        if waiting := _names(contents, Stay.WAITING):
+            return Reason.CONTENTS_PENDING, f"it is kept while it contains {waiting}"
+        return None
+
+
+def _names(contents: Sequence[Content], stay: Stay) -> str:
+    return some(sorted({content.name for content in contents if content.stay is stay})) if contents else ""

@@ -1,0 +1,143 @@
+"""A person's withdrawn access ends within a minute, or the status says whose it is."""
+
+import asyncio
+
+import pytest
+
+from tests.scenario.removal.manifests import (
+    REFUSED,
+    binding,
+    claim,
+    confirm,
+    distribute,
+    exists,
+    for_tenant,
+    once,
+    reports,
+    subjects,
+)
+from tests.support.api import eventually
+from tests.support.faults import Faulty
+from tests.support.rollouts import later, running, version
+from tests.support.stage import config_map, group
+from tests.support.workloads import shows
+
+OTHER = config_map("other")
+BLOCKED = {"dependsOn": [{"name": "missing"}]}
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("obstacle", ["dependency", "target"])
+def test_neither_a_dependency_nor_another_target_delays_a_revocation(stage, obstacle):
+    stage.manager(patience=0.01)
+    before = group(binding("alice"), binding("alice", "robot", name="mixed"), binding("alice", "bob", name="both"), OTHER)
+    parent, space = distribute(stage, before)
+    after = group(binding("bob", "carol", name="both"), REFUSED)
+    stage.edit(parent, resources=[after], **BLOCKED if obstacle == "dependency" else {})
+
+    both = ["bob"] if obstacle == "dependency" else ["bob", "carol"]
+    eventually(lambda: [subjects(stage, space, name) for name in ("team", "mixed", "both")] == [None, ["robot"], both])
+    assert exists(stage, config_map("other", namespace=space))
+
+    stage.ready(stage.edit(parent, resources=[before], dependsOn=None))
+    assert [subjects(stage, space, name) for name in ("mixed", "both")] == [["alice", "robot"], ["alice", "bob"]]
+
+
+@pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["refused", "dependency"])
+def test_a_binding_waits_for_its_replacement_only_for_those_who_stay(stage, spec):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(binding("alice", "bob")))
+    stage.edit(parent, resources=[group(binding("bob", name="new", role=""))], **spec)
+    reports(stage, parent, "RevocationPending", "the access of User bob remains")
+    assert subjects(stage, space) == ["bob"]
+    stage.edit(parent, resources=[group(OTHER)])
+    stage.gone(binding(namespace=space))
+
+
+@pytest.mark.parametrize("case", ["immutable role", "finalizer", "confirmDeletion"])
+def test_a_binding_that_must_stay_loses_the_leaver(stage, case):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(binding("alice"), policy={"confirmDeletion": case == "confirmDeletion"}))
+    if case == "finalizer":
+        stage.api.merge_patch(binding(namespace=space), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+    stage.edit(parent, resources=[group(binding("bob", role="edit") if case == "immutable role" else OTHER)])
+    eventually(lambda: subjects(stage, space) == [])
+    stage.api.merge_patch(binding(namespace=space), {"metadata": {"finalizers": None}}).expect(200)
+
+
+def test_other_clients_keep_their_entries_of_a_merged_binding(stage):
+    stage.manager(patience=0)
+    stage.create(binding("carol", namespace=stage.home))
+    policy = {"creation": "Merge", "mergeLists": [".subjects"]}
+    parent = once(stage, "owner", group(binding("alice", "bob", namespace=stage.home), policy=policy))
+    stage.edit(parent, resources=[group(binding("bob", namespace=stage.home), policy=policy)], **BLOCKED)
+    eventually(lambda: subjects(stage, stage.home) == ["carol", "bob"])
+    stage.delete(parent)
+    assert subjects(stage, stage.home) == ["carol"]
+
+
+def test_a_cordoned_heir_delays_people_for_30_seconds_and_workloads_without_a_limit(stage):
+    manager = stage.manager(patience=0)
+    bindings = group(binding("alice"), binding("bob", "robot", name="mixed"))
+    parent, space = distribute(stage, bindings)
+    for_tenant(stage, "next", bindings, cordoned=True)
+    stage.api.delete(parent)
+    reports(stage, parent, "RevocationPending", "User alice, User bob")
+    later(manager, seconds=30)
+    assert [subjects(stage, space, name) for name in ("team", "mixed")] == [None, ["robot"]]
+
+
+@pytest.mark.parametrize(
+    ("edit", "template", "text"),
+    [({"cordoned": True}, "", "is cordoned"), ({}, "{{ namespace.no.field }}", "cannot render"), ({}, "{{", "cannot render")],
+)
+def test_access_that_waits_for_its_parent_is_reported(stage, edit, template, text):
+    stage.manager(patience=0)
+    staying = group(binding("bob", name="stays"))
+    parent, space = distribute(stage, group(binding("alice")), staying)
+    stage.edit(parent, resources=[staying, group(OTHER, template=template or None)], **edit)
+    assert reports(stage, parent, "RevocationPending", text).startswith("the access of User alice remains")
+    assert subjects(stage, space) == ["alice"]
+
+    stage.ready(stage.edit(parent, resources=[staying], cordoned=False))
+    assert subjects(stage, space) is None
+    assert "RevocationPending" not in str(stage.read(parent)["status"])
+
+
+@pytest.mark.parametrize("spec", [BLOCKED, {}], ids=["dependency", "alone"])
+def test_access_waits_for_the_budget(stage, monkeypatch, spec):
+    monkeypatch.setattr("policy.plan.prune_budget.FLOOR", 1)
+    stage.manager(patience=0.01)
+    parent, space = distribute(stage, group(binding("alice"), claim(), OTHER))
+    stage.edit(parent, resources=[group(OTHER)], **spec)
+    reports(stage, parent, "RevocationPending", "the delete budget")
+    assert subjects(stage, space) == ["alice"]
+    confirm(stage, parent)
+    stage.gone(binding(namespace=space))
+    stage.ready(stage.edit(parent, dependsOn=None))
+
+
+@pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["halt", "dependency"])
+def test_immediate_frees_the_access_that_waits_for_its_wave(stage, spec):
+    fleet, _ = running(stage, 2, version("1"), group(binding("alice"), binding("bob", "carol", name="both")), batchSize=1)
+    staying = binding("carol", name="both")
+    stage.edit(fleet.parent, resources=[version("2", REFUSED), group(staying)], **spec)
+    shows(stage, fleet.parent, "DependencyNotReady" if spec else "RolloutHalted")
+    assert "User alice, User bob" in reports(stage, fleet.parent, "RevocationPending", "policy.rollout: Immediate")
+    assert subjects(stage, fleet.spaces[1]) == ["alice"]
+
+    fleet.change(version("2", REFUSED), group(staying, policy={"rollout": "Immediate"}))
+    eventually(lambda: [subjects(stage, fleet.spaces[1], name) for name in ("team", "both")] == [None, ["carol"]])
+    assert fleet.values().endswith("1")
+
+
+def test_a_write_that_hangs_delays_no_revocation(stage, monkeypatch):
+    async def hang(_faulty, _send):
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    stage.wrapped_manager(lambda cluster: Faulty(cluster, lambda call: hang if call.creates and call.name == "other" else None))
+    parent, space = distribute(stage, group(binding("alice"), binding("robot", name="robot")))
+    stage.edit(parent, resources=[group(OTHER)])
+    stage.gone(binding(namespace=space))
+    assert subjects(stage, space, "robot") == ["robot"]

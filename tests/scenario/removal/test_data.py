@@ -1,0 +1,144 @@
+"""Data is deleted only on certain knowledge."""
+
+import pytest
+import yaml
+
+from tests.scenario.removal.manifests import (
+    CONFIRM,
+    binding,
+    claim,
+    confirm,
+    deleted,
+    distribute,
+    exists,
+    reports,
+    subjects,
+)
+from tests.scenario.test_moves import ONCE, PASSWORD
+from tests.support.api import eventually, ref
+from tests.support.lagging_watches import LaggingWatches
+from tests.support.rollouts import later
+from tests.support.stage import VERSION, config_map, group
+from tests.support.workloads import shows
+
+
+def while_source_exists(target, namespace=None, **fields):
+    query = {"index": "found", "apiVersion": "v1", "kind": "ConfigMap", "name": "source", "optional": True}
+    query |= {"namespace": namespace} if namespace else {}
+    return group(
+        context={"resources": [query]}, template=f"{{% if context.found %}}{yaml.safe_dump(target)}{{% endif %}}", **fields
+    )
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("kind", ["Namespace", "Tenant"])
+def test_a_claim_stays_if_only_the_cache_lacks_its_label(stage, kind):
+    def unseen(resource, event):
+        return resource.kind == kind and "new" in event.object["metadata"].get("labels", {})
+
+    manager = stage.stopped_manager(patience=0)
+    manager.wrap = lambda cluster: LaggingWatches(cluster, unseen)
+    stage.stack.enter_context(manager)
+    parent, space = distribute(stage, group(claim()))
+    labelled = ref("v1", kind, space) if kind == "Namespace" else ref(VERSION, kind, stage.name("solar"))
+    stage.api.merge_patch(labelled, {"metadata": {"labels": {"new": "yes"}}}).expect(200)
+
+    selector = {"matchLabels": {"new": "yes"}}
+    edit = {"resources": [group(claim(), namespaceSelector=selector)]} if kind == "Namespace" else {"tenantSelector": selector}
+    stage.ready(stage.edit(parent, **edit), "Unknown")
+    manager.idle()
+    assert exists(stage, claim(namespace=space))
+
+
+@pytest.mark.parametrize(("target", "policy"), [(claim(), {}), (PASSWORD, ONCE)], ids=["claim", "password"])
+def test_data_waits_two_minutes_each_time_that_its_source_disappears(stage, target, policy):
+    manager = stage.manager(patience=0)
+    source = config_map("source", namespace=stage.home)
+    stage.create(source)
+    parent, space = distribute(stage, while_source_exists(target, stage.home, policy=policy))
+    live = ref("v1", target["kind"], target["metadata"]["name"], space)
+
+    stage.delete(source)
+    reports(stage, parent, "SourcePending")
+    later(manager, seconds=90)
+    stage.create(source)
+    eventually(lambda: "keeping" not in stage.ready(parent)["message"])
+    stage.delete(source)
+    reports(stage, parent, "SourcePending")
+    later(manager.restart(), seconds=90)
+    assert exists(stage, live)
+    later(manager, seconds=30)
+    deleted(stage, live)
+
+
+def test_only_data_waits_for_a_deleted_tenant(stage):
+    manager = stage.manager(patience=0)
+    parent, space = distribute(stage, group(claim(), binding("alice")))
+    stage.delete(ref(VERSION, "Tenant", stage.name("solar")))
+    reports(stage, parent, "SourcePending")
+    assert subjects(stage, space) is None
+    later(manager, minutes=2)
+    deleted(stage, claim(namespace=space))
+
+
+def test_the_budget_counts_data_by_itself_and_one_confirmation_is_enough(stage, monkeypatch):
+    monkeypatch.setattr("policy.plan.prune_budget.FLOOR", 1)
+    stage.manager(patience=0)
+    others = group(config_map("a"), config_map("b"))
+    parent, space, _ = distribute(stage, group(claim(), policy=CONFIRM), others, count=2)
+    stage.edit(parent, resources=[group(claim("typo"), policy=CONFIRM), others])
+    stage.there(claim("typo", space))
+    stage.nudge(parent)
+    assert exists(stage, claim(namespace=space))
+    confirm(stage, parent, "the data is in")
+    deleted(stage, claim(namespace=space))
+
+
+@pytest.mark.parametrize("cause", ["source", "edit"])
+def test_the_budget_ignores_configuration_that_follows_its_namespace(stage, monkeypatch, cause):
+    monkeypatch.setattr("policy.plan.prune_budget.FLOOR", 0)
+    manager = stage.manager(patience=0)
+    following = while_source_exists(config_map("follower"))
+    parent, space = distribute(stage, following)
+    source = stage.create(config_map("source", namespace=space))
+    follower = stage.there(config_map("follower", namespace=space))
+    manager.idle()
+    if cause == "edit":
+        stage.edit(parent, resources=[following | {"template": "{# nothing #}"}])
+        reports(stage, parent, "PruneBlocked", "1 of 1")
+        return
+
+    manager.stop()
+    stage.delete(source)
+    manager.start()
+    stage.gone(follower)
+    manager.idle()
+    assert not stage.read(parent)["status"].get("pruned")
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("setting", ["field", "unapplied field", "flag"])
+def test_a_deleted_parent_waits_for_the_confirmation(stage, setting):
+    stage.manager(confirm_data_deletion=setting == "flag")
+    parent, space = distribute(stage, group(claim(), policy=CONFIRM if setting == "field" else {}), group(config_map("a")))
+    if setting == "unapplied field":
+        stage.edit(parent, cordoned=True, resources=[group(claim(), policy=CONFIRM), group(config_map("a"))])
+    stage.api.delete(parent)
+    shows(stage, parent, "Deleting", "confirm-prune=")
+    assert exists(stage, claim(namespace=space))
+    assert not exists(stage, config_map("a", namespace=space))
+    confirm(stage, parent)
+    deleted(stage, claim(namespace=space))
+
+
+def test_a_confirmation_does_not_cover_the_next_deletion(stage):
+    manager = stage.manager(patience=0)
+    parent, space = distribute(stage, group(config_map("a"), policy=CONFIRM))
+    for old, new in ("ab", "ba", "ab"):
+        stage.edit(parent, resources=[group(config_map(new), policy=CONFIRM)])
+        shows(stage, parent, "PruneBlocked")
+        manager.idle()
+        assert exists(stage, config_map(old, namespace=space))
+        confirm(stage, parent)
+        stage.ready(parent)
+        assert not exists(stage, config_map(old, namespace=space))
