@@ -1,17 +1,17 @@
 """Confirms the reason for a batch of removals with consistent reads, because a cache is no proof."""
 
 from datetime import datetime
+from functools import partial
 
-from apis.intent import Intent, ScopeKind
+from apis.intent import ScopeKind
 from apis.kind import Parent
 from apis.meta import Key
-from apis.record import Record
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import sample, unit_for
 from policy.kube.contents import has_data
 from policy.plan.departure import departures
 from policy.plan.order import Plan
-from policy.tenancy import Tenancy
+from policy.tenancy import Tenancy, Unit
 
 
 async def confirm_removals(
@@ -37,15 +37,17 @@ async def confirm_removals(
 
     has_left = departures(intent, current.tenancy, plan_ctx.reserved)
     returned = {record.key for record in left if not has_left(record)}
-    changed = {record.key for record in records if _has_other_inputs(intent, record, planned, current.tenancy)}
-    found = await sample(current, parent, intent, intent.groups, changed - returned, now)
-    return current, returned.union(found.desired, found.unknown)
+    keys = {record.key for record in records} - returned
+    is_changed = partial(_is_changed, planned, current.tenancy)
+    found = await sample(current, parent, intent, intent.groups, keys, now, is_changed)
+
+    # A tenant that keeps changing and fails to render must not keep the access in other units.
+    doubtful = {record.key for record in records if has_data(record) or unit_for(intent, record.key)}
+    return current, returned.union(found.desired, doubtful.intersection(found.unknown))
 
 
-def _has_other_inputs(intent: Intent, record: Record, planned: Tenancy, current: Tenancy) -> bool:
-    namespace = unit_for(intent, record.key)
-
+def _is_changed(planned: Tenancy, current: Tenancy, unit: Unit) -> bool:
     def inputs(world: Tenancy) -> object:
-        return world.namespaces.get(namespace), world.tenants.get(world.owner.get(namespace, ""))
+        return world.namespaces.get(unit.namespace), world.owner.get(unit.namespace), world.tenants.get(unit.tenant)
 
-    return not namespace or inputs(planned) != inputs(current)
+    return inputs(planned) != inputs(current)

@@ -28,3 +28,7 @@ class Interruption:
         """Compare another version of the parent."""
         if interrupts(self._started, latest, was_interrupted=self._was_interrupted):
             self._is_due = True
+
+    def insist(self) -> None:
+        """Interrupt for a newer spec, even if the previous reconcile was interrupted too."""
+        self._is_due = True

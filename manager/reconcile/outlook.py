@@ -13,7 +13,9 @@ from apis.record import SHARED, Change, Record
 from manager.reconcile.actions.outcome import Stopped
 from manager.reconcile.apply import Save
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.interruption import Interruption
 from manager.reconcile.logs import logger
+from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import owner_of, plan_units, propose_nothing
 from manager.reconcile.prune import Pruning, remaining_bindings
@@ -26,7 +28,7 @@ from policy.kube.contents import is_binding
 from policy.plan.access import Unfinished
 from policy.plan.batching import batch_size
 from policy.plan.changes import with_change, withdrawal
-from policy.plan.decide import Decision, Owner
+from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.departure import departures
 from policy.plan.order import Plan
 from policy.plan.prune_budget import within_budget
@@ -38,7 +40,7 @@ SLOW = 20.0
 
 
 def has_bindings(state: ParentState) -> bool:
-    """Whether the rule for access applies to any target of a parent in the controller."""
+    """Whether the rule for access applies to any target of a parent."""
     traits = state.parent.traits
     return traits.has_groups and any(tally.exists and is_binding(tally.key) for tally in state.records.counts)
 
@@ -164,8 +166,18 @@ async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, st
     return result
 
 
+async def _next_spec_changes_bindings(ctx: ReconcileContext, state: ParentState) -> bool:
+    latest = ctx.scheduler.latest(state.parent)
+    if latest is None or latest.generation <= state.parent.generation:
+        return False
+    outlook = await look_ahead(ctx, replace(state, parent=unpacked(latest)))
+    return bool(outlook.removals) or any(decision.verb == Verb.APPLY for decision in outlook.bindings)
+
+
 @asynccontextmanager
-async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> AsyncIterator[Result]:
+async def revoking_if_slow(
+    ctx: ReconcileContext, state: ParentState, save: Save, interruption: Interruption
+) -> AsyncIterator[Result]:
     """Call `revoke_ahead` periodically beside the steps, whose writes may hang in a webhook."""
     result = Result()
     if not has_bindings(state) or not state.parent.traits.in_controller:
@@ -177,7 +189,10 @@ async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, save: Save
             await asyncio.sleep(SLOW)
             try:
                 async with running:
-                    result.merge(await revoke_ahead(replace(ctx, patience=0.0), state, save, stopped))
+                    if await _next_spec_changes_bindings(ctx, state):
+                        interruption.insist()
+                    else:
+                        result.merge(await revoke_ahead(replace(ctx, patience=0.0), state, save, interruption.is_due))
             except Problem as problem:
                 logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
 

@@ -5,7 +5,7 @@ from functools import partial
 
 from apis.intent import Intent
 from apis.kind import Parent
-from apis.problems import Problem
+from apis.problems import Problem, Stale
 from apis.reasons import Reason
 from manager.reconcile.apply import retry
 from manager.reconcile.context import ReconcileContext, Result
@@ -28,6 +28,7 @@ from policy.account import account
 from policy.agenda.interruption import is_deleted
 from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
+from policy.agenda.steps import Report
 from policy.kube.contents import is_binding
 from policy.plan.confirmations import confirmed_records
 from policy.plan.dependencies import check_dependencies
@@ -87,15 +88,15 @@ async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, wa
 
     steps = Steps(ctx, state, intent, waves, save, requested_units(state, units))
     extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
-    async with revoking_if_slow(ctx, state, save, interruption.is_due) as revoked:
+    async with revoking_if_slow(ctx, state, save, interruption) as revoked:
         report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
     steps.result.merge(revoked)
     state.inventory.expected = 0
+    if _may_never_prune(report) and any(map(is_binding, state.leaving)):
+        steps.result.merge(await revoke_ahead(ctx, state, save, interruption.is_due))
 
     match report.stop:
         case None:
-            if report.repeat and any(map(is_binding, state.leaving)):  # the next reconcile may not reach its pruning either
-                steps.result.merge(await revoke_ahead(ctx, state, save, interruption.is_due))
             await steps.revoke()
             steps.result.requeue_after(WHOLE, 0.0 if report.repeat else None)
             return await _report_completed(ctx, state, hooks, waves, steps.result)
@@ -105,6 +106,13 @@ async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, wa
             return await _report_blocked(ctx, state, hooks, cause, interruption)
         case _:
             return await _give_way(ctx, state, hooks)
+
+
+def _may_never_prune(report: Report) -> bool:
+    """Whether the steps may have ended before their pruning, for a cause that the next reconcile can have too."""
+    if isinstance(report.stop, Failed):
+        return isinstance(report.stop.error, Problem) and not isinstance(report.stop.error, Stale)
+    return report.repeat
 
 
 async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, result: Result) -> Result:

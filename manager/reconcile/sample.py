@@ -1,6 +1,6 @@
 """Renders some groups of any parent, only to find out whether they have certain targets."""
 
-from collections.abc import Sequence, Set
+from collections.abc import Callable, Sequence, Set
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
@@ -39,9 +39,15 @@ def unit_for(intent: Intent, key: Key) -> str:
 
 
 async def sample(
-    plan_ctx: PlanContext, parent: Parent, intent: Intent, groups: Sequence[Group], keys: Set[Key], now: datetime
+    plan_ctx: PlanContext,
+    parent: Parent,
+    intent: Intent,
+    groups: Sequence[Group],
+    keys: Set[Key],
+    now: datetime,
+    among: Callable[[Unit], bool] | None = None,
 ) -> Sample:
-    """Render these groups as the parent's ServiceAccount, for the units that can have these targets."""
+    """Render these groups as the parent's ServiceAccount, for the units that can have these targets and pass `among`."""
     found = Sample()
     names = {unit_for(intent, key) for key in keys}
     if not groups or not keys:
@@ -53,6 +59,7 @@ async def sample(
     try:
         selected = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units
         units = [selected[name] for name in (selected if "" in names else sorted(names)) if name in selected]
+        units = list(filter(among, units))
         names = {unit.key for unit in units}
         failed = await _render(plan_ctx, parent, part, units, keys, now, found)
     except Problem as problem:

@@ -50,8 +50,11 @@ async def read_subjects(reader: ClusterReader, owner: Owner, bindings: Iterable[
     subjects = {}
 
     def note(found: Manifest | None) -> None:
-        if found is not None and (key := Ref.of(found).key) in decisions:
-            subjects[key] = subjects_of(found, decisions[key], owner)
+        if found is None or (decision := decisions.get(Ref.of(found).key)) is None:
+            return
+        known = decision.item.live or decision.item.record
+        if known is not None and known.uid == found["metadata"]["uid"]:
+            subjects[decision.key] = subjects_of(found, decision, owner)
 
     for resource in set(map(resource_for, decisions.values())) if len(decisions) > FEW_BINDINGS else ():
         with suppress(Forbidden):  # they are read by name then

@@ -212,7 +212,8 @@ class Steps:
 
     async def _prune(self, rendering: CompleteRendering, stopped: Stopped) -> Pruned:
         state = self.state
-        plan = self._removal_plan(rendering.removals)
+        # `revoke_ahead` may have pruned some of them.
+        plan = self._removal_plan([removal for removal in rendering.removals if removal.key in state.records])
         has_left = departures(self.intent, self._plan_ctx.tenancy, self._plan_ctx.reserved)
         selected = state.last_plan.units or ()
         facts = Facts(state.parent, state.records, self.ctx.clock.now(), selected, has_left, self.waves.postpones)

@@ -8,7 +8,7 @@ import re
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 
-from apis.intent import Deletion
+from apis.intent import Deletion, Pace
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Change, Record
@@ -117,7 +117,7 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
     free = _free_names(wanted, taken)
 
     names: dict[Key, str] = {}
-    for record, change in sorted(withdrawn, key=lambda pair: -pair[1].number):
+    for record, change in sorted(withdrawn, key=lambda pair: (-pair[1].number, pair[0].policy.rollout is Pace.WAVES)):
         key = record.key
         earlier = record.key._replace(name=change.replacement)
         hashed = _HASHED.fullmatch(record.key.name)
@@ -125,23 +125,28 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
             names[key] = names.get(earlier, earlier.name)
         elif record.reason != Reason.CONDITION_NOT_MET:
             place = *key[:3], record.unit
-            if found := free.get(place) or (hashed and free.get((*place, hashed[1]))):
+            # A replaced Immediate target waits for its wave, which no unrelated target of another group should cause.
+            paces = (Pace.IMMEDIATE,) if record.policy.rollout is Pace.IMMEDIATE else tuple(Pace)
+            prefixes = ("", hashed[1]) if hashed else ("",)
+            pools = (free.get((*place, pace, prefix)) for prefix in prefixes for pace in paces)
+            if found := next(filter(None, pools), None):
                 names[key] = found.pop()
     return names
 
 
 def _free_names(wanted: Mapping[Key, Decision], taken: set[Key]) -> dict[tuple[str, ...], list[str]]:
-    """The names of the targets that can replace another, by kind, namespace and unit. A hashed name also needs its prefix."""
+    """The names of the targets that can replace another, by kind, namespace, unit, pace and the prefix of a hashed name."""
     free: dict[tuple[str, ...], list[str]] = {}
     for key, decision in wanted.items():
         if key in taken or decision.source.policy.condition:
             continue
         before = decision.item.record
+        place = *key[:3], decision.source.unit, decision.source.policy.rollout
         if before is None or _counts_as_new(before):
-            free.setdefault((*key[:3], decision.source.unit), []).append(key.name)
+            free.setdefault((*place, ""), []).append(key.name)
         elif before.ok and (hashed := _HASHED.fullmatch(key.name)):
             # A copied source is created before the old one is deleted.
-            free.setdefault((*key[:3], decision.source.unit, hashed[1]), []).append(key.name)
+            free.setdefault((*place, hashed[1]), []).append(key.name)
     return free
 
 

@@ -26,6 +26,17 @@ SCOPE = {
     "policy.plan.prune_budget": "*",
     "policy.plan.removal": "*",
     "manager.reconcile.peers": "*",
+    # What is at stake.
+    "policy.plan.access": "is_unapplied AccessRule.*",
+    "policy.plan.containers": "*",
+    "policy.plan.data": "*",
+    "policy.plan.subjects": "*",
+    "manager.controller.current_tenancy": "*",
+    "manager.reconcile.certainty": "*",
+    "manager.reconcile.contents": "*",
+    "manager.reconcile.outlook": "*",
+    "manager.reconcile.revocation": "*",
+    "manager.reconcile.stakes": "*",
     # Pruning and finalizing.
     "manager.reconcile.steps": "Steps._check_budget Steps._prune _without_removals",
     "manager.reconcile.prune": "*",

@@ -1,10 +1,7 @@
-"""Tests each row of the table "When Copyhold deletes an object".
+"""Tests the situations on the page "When Copyhold deletes an object" that `removal/` does not.
 
 Each function yields a parent and its target, creates the situation, and yields again. It then ends the wait, if any.
 """
-
-import re
-from pathlib import Path
 
 import pytest
 
@@ -13,10 +10,6 @@ from tests.support.api import eventually
 from tests.support.edits import MISSING, OLD, ORPHAN, OTHER, REFUSED, Edits, claim
 from tests.support.rollouts import later
 from tests.support.stage import config_map, group
-
-PAGE = (Path(__file__).parents[2] / "docs/concepts/deletion.md").read_text()
-TABLE = re.sub(r"\]\([^)]*\)|[\[`]", "", PAGE[PAGE.index("| Situation") :].partition("\n\n")[0])
-ROWS = [[cell.strip() for cell in line.split("|")[1:-1]] for line in TABLE.splitlines()[2:]]
 
 
 def _created(it):
@@ -99,38 +92,33 @@ def _recreate(it):
     it.confirm(parent, it.stage.condition(parent, "PruneBlocked")["message"])
 
 
-SITUATIONS = {
-    "The parent created": _created,
-    "The parent adopted": _adopted,
-    "The group has deletion: Orphan": _orphan,
-    "The target may belong": _unmatched,
-    "The parent is cordoned": _cordoned,
-    "A template fails": _unrendered,
-    "The removals exceed": _budget,
-    "The removal is part": _wave,
-    "A new or changed target": _replacement,
-    "Another parent manages": _shared,
-    "Another parent renders": _handover,
-    "recreate would replace": _recreate,
-}
-
-
 @pytest.mark.essential
 @pytest.mark.parametrize(
-    ("start", "row"), list(zip(SITUATIONS, ROWS, strict=True)), ids=[one.__name__[1:] for one in SITUATIONS.values()]
+    ("situation", "result", "reason"),
+    [
+        (_created, "deleted", ""),
+        (_adopted, "stays", ""),
+        (_orphan, "stays", ""),
+        (_unmatched, "waits", "OrphanUnmatched"),
+        (_cordoned, "waits", ""),
+        (_unrendered, "waits", ""),
+        (_budget, "waits", "PruneBlocked"),
+        (_wave, "waits", "RolloutPending"),
+        (_replacement, "waits", "ReplacementPending"),
+        (_shared, "stays", ""),
+        (_handover, "stays", "HandoverPending"),
+        (_recreate, "waits", "RecreateBlocked"),
+    ],
 )
-def test_a_row_of_the_table_is_true(stage, start, row):
-    """The expected result and the reason come from the page."""
-    (situation, result, reason), it = row, Edits(stage)
-    assert situation.startswith(start)
-    steps = SITUATIONS[start](it)
+def test_an_unwanted_target_is_deleted_waits_or_stays(stage, situation, result, reason):
+    it = Edits(stage)
+    steps = situation(it)
     parent, target = next(steps)
     uid = it.uid(target)
     assert uid
     next(steps)
     if reason:
         it.reports(parent, target, reason)
-    assert it.uid(target) == (uid if result.startswith("stays") else None)
+    assert it.uid(target) == (None if result == "deleted" else uid)
     next(steps, None)
-    lasts = result.startswith("stays") and ("until" not in result or "takes it over" in result)
-    eventually(lambda: (it.uid(target) == uid) == lasts)
+    eventually(lambda: (it.uid(target) == uid) == (result == "stays"))

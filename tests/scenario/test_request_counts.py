@@ -2,8 +2,12 @@
 
 from collections import Counter
 
+import pytest
+
+from tests.scenario.removal.manifests import binding, confirm, for_tenant
 from tests.scenario.test_batches import observed
 from tests.scenario.test_delete_budget import fleet
+from tests.scenario.test_moves import ONCE
 from tests.support.api import eventually, ref
 from tests.support.stage import config_map, group
 
@@ -74,3 +78,32 @@ def test_a_rotated_secret_is_read_once_for_all_its_copies(stage):
     stage.api.merge_patch(source, {"stringData": {"token": "new"}}).expect(200)
     eventually(lambda: any(call.verb == "apply" for call in it.calls))
     assert requests(it) == {"get secrets": 1, "apply secrets": 4, STATUS: 1}
+
+
+@pytest.mark.parametrize(
+    ("namespaces", "how"),
+    [
+        pytest.param(30, "delete", marks=pytest.mark.e2e),
+        *(pytest.param(500, how, marks=pytest.mark.soak) for how in ("delete", "deselect")),
+    ],
+)
+def test_a_removal_takes_hardly_more_than_one_request(private_stage, namespaces, how):
+    stage = private_stage
+    manager = stage.manager()
+    tenant = stage.tenant(of=stage.mark)
+    for number in range(namespaces):
+        stage.namespace(f"n{number}", tenant)
+    groups = group(*settings(17), binding("alice"), binding("robot", name="robot")), group(config_map("data"), policy=ONCE)
+    parent = for_tenant(stage, "owner", *groups)
+    stage.ready(parent, timeout=300)
+
+    before = manager.so_far()
+    if how == "delete":
+        stage.api.delete(parent)
+        stage.gone(parent, timeout=300)
+    else:
+        stage.ready(stage.edit(parent, tenantSelector={"matchLabels": {"of": "none"}}), "False", timeout=300)
+        confirm(stage, parent)
+        stage.ready(parent, timeout=300)
+    sent = Counter(request.method for request in manager.since(before))
+    assert 1 <= sent.total() / (20 * namespaces) <= 1.05, sent

@@ -112,7 +112,7 @@ def test_a_replaced_owner_loses_access_during_a_halt(stage):
     halt.manager.start()
     eventually(lambda: list(map(halt.subjects, ("owner", "owner-bob", "owner-alice"))) == ["bob bob bob", "bob bob bob", "- - -"])
     halt.stays()
-    assert halt.subjects("old") == "alice alice alice"
+    assert halt.subjects("old") == "alice alice -"
 
     stage.api.delete(deployment(namespace=halt.fleet.spaces[0])).expect(200)
     assert (

@@ -45,6 +45,7 @@ def test_status_has_the_service_account_tenants_size_and_one_item_per_target(sta
         "unit": namespace,
         "uid": live["metadata"]["uid"],
         "resource": "configmaps",
+        "generated": True,
         "status": {
             "type": "Ready",
             "status": "True",

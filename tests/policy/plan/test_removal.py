@@ -89,14 +89,14 @@ def test_a_claim_keeps_a_target_for_its_time(target, kind, claim, kept):
         pytest.param([record(MAP)], want("new", kind="Secret"), False, [""], id="another kind"),
         pytest.param([record(MAP)], want("new", namespace="other"), False, [""], id="another namespace"),
         pytest.param([record(MAP)], want("new", condition="object == null"), False, [""], id="generated data"),
-        pytest.param([record(want(kind="Namespace"))], want("new", kind="Namespace"), False, [""], id="stateful"),
+        pytest.param([record(want(kind="Namespace"))], want("new", kind="Namespace"), False, ["new"], id="stateful"),
         pytest.param([record(MAP, change=Change(1, replacement="x"))], want("new"), True, [""], id="withdrawn again"),
         pytest.param(
             [record(MAP, change=Change(1, replacement="x")), record(want("x"))], want("y"), False, ["y", "y"], id="twice"
         ),
     ],
 )
-def test_a_new_target_replaces_one_stateless_target(old, new, applied, names):
+def test_a_new_target_replaces_one_target(old, new, applied, names):
     items = [item(new, live(hold()), record(new)) if applied else item(new), *(item(None, live(hold()), one) for one in old)]
     plan = numbered(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
     assert [each.item.record.change.replacement for each in plan.removals] == names

@@ -66,7 +66,10 @@ def test_the_removal_rule_orphans_postpones_or_allows(target, facts, verb, reaso
     ],
 )
 def test_only_a_claim_that_can_end_without_an_event_is_polled(claim, polls):
-    assert needs_poll(judged(record(), claims={MAP.key: [claim]}), [claim], parent()) is polls
+    assert (
+        needs_poll(judged(record(), claims={MAP.key: [claim]}), Facts(parent(), RecordIndex(), NOW, claims={MAP.key: [claim]}))
+        is polls
+    )
 
 
 @pytest.mark.parametrize(("name", "allowed"), [("copyhold-system", False), ("other", True)])

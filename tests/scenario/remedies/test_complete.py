@@ -18,6 +18,9 @@ FOLLOWED = {
     "test_rollout_waves.py::test_stages_pause_and_are_promoted_with_annotations": "RolloutPromotionIgnored",
     "test_upgrade.py::test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade": "KeptSinceUpgrade",
     "test_upgrade.py::test_a_system_namespace_stays_closed_until_an_edit": "ClosedSinceUpgrade",
+    "removal/test_access.py::test_immediate_frees_the_access_that_waits_for_its_wave": "RevocationPending",
+    "removal/test_containers.py::test_a_namespace_is_orphaned_with_its_orphan_claim": "ContainsOrphan",
+    "removal/test_containers.py::test_a_namespace_waits_for_a_target_that_another_parent_renders": "ConfirmationPending",
     "remedies/test_blocked.py::test_a_parent_without_its_target_record_is_replaced": "Unresolved",
     "remedies/test_blocked.py::test_advice_works_for_a_service_account_in_a_reserved_namespace": "AccountRefused",
     "remedies/test_blocked.py::test_advice_works_for_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
@@ -63,7 +66,7 @@ NO_ADVICE = """
     Missing Drifted Changed Unchanged Terminating ConditionNotMet NotWanted HeldByAnother Replaced Absent Waiting Restored
     AwaitingRestore ClusterObject RolloutPending Unavailable Stale VersionGone RemovedByManager Created ReviewNeeded
     ApprovalRecorded Approved Denied Activating Activated Retrying Expired RolloutWaveStarted RolloutResumed RolloutPromoted
-    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue
+    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue SourcePending ContentsPending SubjectsRemoved
 """
 """These report progress, end by themselves, or come only from earlier releases."""
 

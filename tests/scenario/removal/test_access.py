@@ -4,6 +4,8 @@ import asyncio
 
 import pytest
 
+from apis.problems import Unavailable
+from manager.reconcile.interruption import Interruption
 from tests.scenario.removal.manifests import (
     REFUSED,
     binding,
@@ -17,7 +19,8 @@ from tests.scenario.removal.manifests import (
     subjects,
 )
 from tests.support.api import eventually
-from tests.support.faults import Faulty
+from tests.support.faults import Faulty, fail
+from tests.support.interleaving import Interleaved
 from tests.support.rollouts import later, running, version
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows
@@ -141,3 +144,43 @@ def test_a_write_that_hangs_delays_no_revocation(stage, monkeypatch):
     stage.edit(parent, resources=[group(OTHER)])
     stage.gone(binding(namespace=space))
     assert subjects(stage, space, "robot") == ["robot"]
+
+
+def test_a_status_that_cannot_be_saved_delays_no_revocation(stage):
+    def judge(call):
+        return fail(Unavailable("the webhook is down")) if call.subresource == "status" and "'other'" in str(call.body) else None
+
+    stage.wrapped_manager(lambda cluster: Faulty(cluster, judge))
+    parent, space = distribute(stage, group(binding("alice")))
+    stage.edit(parent, resources=[group(OTHER)])
+    stage.gone(binding(namespace=space))
+    assert not exists(stage, config_map("other", namespace=space))
+
+
+def test_an_edit_that_withdraws_access_interrupts_a_slow_reconcile_twice_in_a_row(stage, monkeypatch):
+    def withdraw():
+        it.edit(parent, resources=[group(OTHER)])
+        eventually(lambda: insisted)
+
+    insisted = []
+    insist = Interruption.insist
+    monkeypatch.setattr(Interruption, "insist", lambda self: insisted.append(insist(self)))
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    it = Interleaved(stage, lambda call: call.creates and call.name == "a", lambda: it.edit(parent, resyncPeriod="1h"))
+    it.then(lambda call: call.creates and call.name == "b", withdraw)
+    it.start()
+    parent, space = distribute(stage, group(binding("alice")))
+    stage.edit(parent, resources=[group(binding("alice"), *map(config_map, "abc"))])
+    stage.gone(binding(namespace=space))
+    assert not [call for call in it.calls if call.creates and call.name == "c"]
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_a_binding_of_all_namespaces_ends_during_a_dependency_if_all_render(stage, fails):
+    stage.manager(patience=0)
+    shared = binding("alice", name=stage.name("all")) | {"kind": "ClusterRoleBinding"}
+    parent, *_ = distribute(stage, group(shared), count=2)
+    stage.edit(parent, resources=[group(OTHER, template="{{ namespace.no.field }}" if fails else None)], **BLOCKED)
+    if fails:
+        reports(stage, parent, "RevocationPending", "cannot render")
+    eventually(lambda: exists(stage, shared) == fails)

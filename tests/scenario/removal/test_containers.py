@@ -31,6 +31,7 @@ def test_a_namespace_is_orphaned_with_its_orphan_claim(stage, inside):
         assert exists(stage, target)
         assert not stage.read(target)["metadata"].get("labels", {}).keys() & {MANAGED, ORPHANED}
     assert "ContainsOrphan" in [event.reason for event in stage.managers[0].told]
+    stage.api.delete(namespace(stage)).expect(200)
 
 
 @pytest.mark.parametrize("state", ["orphaned", "applied", "unapplied"])

@@ -75,9 +75,9 @@ def test_a_second_confirmation_does_not_undo_the_first(stage, monkeypatch):
     confirm(stage, fleet.parent, "6 of 9")
     shows(stage, fleet.parent, "Progressing", "interval")
 
-    stage.api.merge_patch(ref("v1", "Namespace", fleet.spaces[0]), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
+    stage.api.merge_patch(ref("v1", "Namespace", fleet.spaces[2]), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
     confirm(stage, fleet.parent, "1 of ")
-    eventually(lambda: fleet.values() == "- 1 1")
+    eventually(lambda: fleet.values() == "1 1 -")
     fleet.change(version("1"), interval="0s")
     later(manager, minutes=1)
     stage.ready(fleet.parent)

@@ -1,0 +1,107 @@
+"""Whose access ends in a binding that stays."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from apis.meta import RBAC
+from apis.reasons import Reason
+from apis.record import Change
+from policy.plan.access import AccessRule, Unfinished
+from policy.plan.decide import decide
+from policy.plan.removal import Facts
+from policy.plan.subjects import Person, Replacements, Subjects, names_in, subjects_of
+from policy.record_index import RecordIndex
+from tests.support.build import OWNER, hold, item, live, parent, record, want
+from tests.support.pruning import ENDED, NOW
+
+ALICE = Person("User", "alice")
+BOB = Person("User", "bob")
+
+
+def binding(*people, name="team", **fields):
+    return want(name, kind="RoleBinding", api=f"{RBAC}/v1", body={"subjects": [person._asdict() for person in people]}, **fields)
+
+
+OLD = record(binding(), change=Change(5, offered=ENDED))
+
+
+def rule(recorded=OLD, **facts):
+    return AccessRule(replace(Facts(parent(), RecordIndex({recorded.key: recorded}), NOW), **facts))
+
+
+def decision(desired=None, recorded=OLD, **facts):
+    return decide(item(desired, live(hold()), recorded, **facts), OWNER)
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "is_person"),
+    [
+        ("User", "alice", True),
+        ("Group", "system:authenticated", True),
+        ("ServiceAccount", "alice", False),
+        ("User", "system:serviceaccount:a:b", False),
+        ("Group", "system:serviceaccounts:a", False),
+    ],
+)
+def test_a_user_or_a_group_can_stand_for_service_accounts(kind, name, is_person):
+    found = subjects_of({"subjects": [BOB._asdict(), {"kind": kind, "name": name}]}, decision(), OWNER)
+    assert found.only_people == (Person(kind, name) in found.people) == is_person
+
+
+@pytest.mark.parametrize("subjects", [[{"kind": "Usr", "name": "alice"}, None], {"kind": "User", "name": "alice"}])
+def test_an_invalid_manifest_does_not_withdraw_the_people_that_it_names(subjects):
+    assert "alice" in names_in(want(body={"subjects": subjects}))
+
+
+@pytest.mark.parametrize(
+    ("new", "fields", "replaces"),
+    [
+        (binding(ALICE, name="new"), None, True),
+        (binding(ALICE, name="new", namespace=""), None, True),
+        (binding(ALICE, name="new", namespace="other"), None, False),
+        (binding(BOB, name="new"), None, False),
+        (binding(ALICE, name="new"), {"uid": "", "change": Change(5, 5, "p")}, True),
+        (binding(ALICE, name="new"), {"uid": "", "change": Change(5, 4, "p")}, False),
+        (binding(ALICE, name="new"), {"change": Change(5, 5, "p")}, False),
+    ],
+)
+def test_only_a_new_binding_of_the_same_person_is_a_replacement(new, fields, replaces):
+    records = {new.key: record(new, **fields)} if fields else {}
+    assert Replacements([new], records).of(OLD, ALICE) == [new.key] * replaces
+
+
+@pytest.mark.parametrize(
+    ("desired", "cause", "facts", "ending", "waiting"),
+    [
+        (None, "ReplacementPending", {}, {ALICE, BOB}, None),
+        (None, "ReplacementPending", {"replacements": Replacements([binding(BOB, name="new")])}, {ALICE}, {BOB}),
+        (None, "Waiting", {"unmatched": {OLD.key: "why"}}, set(), {ALICE, BOB}),
+        (None, "HandoverPending", {"now": NOW + timedelta(seconds=29)}, set(), {ALICE, BOB}),
+        (None, "HandoverPending", {"now": NOW + timedelta(seconds=30)}, {ALICE, BOB}, None),
+        (binding(BOB), "Invalid", {}, {ALICE}, None),
+        (binding(BOB), "RolloutPending", {}, set(), {ALICE}),
+        (binding(ALICE, BOB), "RolloutPending", {}, set(), None),
+    ],
+)
+def test_withdrawn_people_leave_or_are_reported(desired, cause, facts, ending, waiting):
+    verdict = rule(**facts).judge(Unfinished(decision(desired), Reason(cause)), Subjects(frozenset({ALICE, BOB})))
+    assert verdict.ending == ending
+    assert (verdict.waiting and verdict.waiting.people) == waiting
+
+
+@pytest.mark.parametrize(
+    ("recorded", "facts", "withdrawn"),
+    [
+        (OLD, {}, True),
+        (replace(OLD, created=False), {}, True),
+        (OLD.orphaning(), {}, False),
+        (OLD.orphaning(), {"desired": binding()}, True),
+        (replace(OLD, uid=""), {}, False),
+        (OLD, {"held": (hold("other"),)}, False),
+        (OLD, {"namespace_terminating": True}, False),
+    ],
+)
+def test_an_orphaned_or_shared_binding_is_not_withdrawn(recorded, facts, withdrawn):
+    assert rule(recorded).concerns(decision(recorded=recorded, **facts)) == withdrawn

@@ -1,0 +1,187 @@
+"""What keeps data from being deleted: confirmations, sources, contents and the budget."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key
+from apis.reasons import Reason
+from apis.record import Change
+from policy.inventory import decode, encode, records_of, status_items
+from policy.plan.changes import is_harmless
+from policy.plan.containers import Content, Stay, containers_of, creators, is_searched, other_stay, own_stay, unrecorded_stay
+from policy.plan.data import DataRule
+from policy.plan.decide import Verb, decide
+from policy.plan.order import Plan
+from policy.plan.prune_budget import Pruned, limit
+from tests.policy.test_tenancy import WORLD
+from tests.support.build import ME, OWNER, applied, hold, item, live, parent, policy, record, stored, want
+from tests.support.pruning import ENDED, permit
+from tests.support.stage import config_map, group
+
+CLAIM = want("data", kind="PersistentVolumeClaim")
+SPACE = want("solar-dev", kind="Namespace", namespace="")
+ORPHAN, RENDERED, WAITING = Stay
+CONFIRMING = policy(confirm_deletion=True)
+CONFIRM = {"confirmDeletion": True}
+CONTEXT = {"resources": [{"index": "x", "apiVersion": "v1", "kind": "ConfigMap"}]}
+
+
+def removal(recorded):
+    return decide(item(None, live(hold()), recorded), OWNER)
+
+
+def rule(*groups, flag=False):
+    return DataRule(parent(spec={"resources": list(groups)}), flag)
+
+
+@pytest.mark.parametrize(
+    ("stays", "confirms", "confirmed", "reason"),
+    [
+        ([], False, "", "NotWanted"),
+        ([], True, "", "ConfirmationPending"),
+        ([], True, "PruneBlocked", "NotWanted"),
+        ([], True, "RecreateBlocked", "ConfirmationPending"),
+        ([RENDERED], False, "PruneBlocked", "ConfirmationPending"),
+        ([RENDERED], True, "ConfirmationPending", "NotWanted"),
+        ([RENDERED, WAITING], False, "ConfirmationPending", "ContentsPending"),
+        ([RENDERED, ORPHAN], False, "ConfirmationPending", "ContainsOrphan"),
+    ],
+)
+def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, confirmed, reason):
+    recorded = record(SPACE, policy=policy(confirm_deletion=confirms), change=Change(1, confirmed=confirmed))
+    plan = Plan(OWNER, (removal(recorded),))
+    contents = [Content(SPACE.key, stay, "x") for stay in stays]
+    assert rule().judge(plan, contents).decisions[0].reason == reason
+
+    hurried = replace(plan, owner=replace(OWNER, blocks_namespace=True))
+    assert rule().judge(hurried, contents).decisions[0].verb == (Verb.REMOVE if reason == "NotWanted" else Verb.ORPHAN)
+
+
+@pytest.mark.parametrize(
+    ("recorded", "data_rule", "confirmed"),
+    [
+        (record(), rule(flag=True), False),
+        (record(generated=True), rule(flag=True), True),
+        (record(CLAIM), rule(flag=True), True),
+        (record(CLAIM), DataRule(permit("p"), confirms_data=True), False),
+        (record(policy=CONFIRMING), rule(group(config_map("settings"))), True),
+        (record(), rule(group(config_map("settings"), policy=CONFIRM)), True),
+        (record(), rule(group(config_map("{{ x }}"), policy=CONFIRM)), True),
+        (record(), rule(group(config_map("{{ x }}"), policy=CONFIRM), group(config_map("settings"))), False),
+        (record(), rule(group(config_map("other"), policy=CONFIRM)), False),
+        (record(group_id="a"), rule(group(config_map("other"), name="a", policy=CONFIRM)), True),
+        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM)), False),
+        (record(CLAIM), rule(group(want("typo", kind="PersistentVolumeClaim").manifest, policy=CONFIRM)), True),
+    ],
+)
+def test_the_record_the_spec_or_the_flag_asks_for_a_confirmation(recorded, data_rule, confirmed):
+    assert bool(data_rule.why_confirmed(recorded)) == confirmed
+
+
+@pytest.mark.parametrize(
+    ("recorded", "fields", "left", "waits"),
+    [
+        (record(CLAIM, basis="shared"), {"context": CONTEXT}, False, True),
+        (record(CLAIM, basis="shared"), {"context": CONTEXT}, True, False),
+        (record(CLAIM, basis="shared"), {"context": CONTEXT, "namespaceNames": {"include": ["x"]}}, False, False),
+        (record(CLAIM, basis="shared"), {}, False, False),
+        (record(CLAIM), {"context": CONTEXT}, False, False),
+        (record(basis="digest"), {"context": CONTEXT}, False, False),
+        (record(CLAIM, tenant="deleted"), {}, True, True),
+    ],
+)
+def test_only_data_that_may_have_lost_its_source_waits(recorded, fields, left, waits):
+    assert rule(group(template="x", **fields)).may_return(recorded, WORLD, lambda _: left) == waits
+
+
+@pytest.mark.parametrize(
+    ("recorded", "leaving", "removed", "stay"),
+    [
+        (record(CLAIM), True, True, None),
+        (record(CLAIM), True, False, WAITING),
+        (record(), False, False, RENDERED),
+        (record(uid="", pending=True), False, False, RENDERED),
+        (record(uid=""), False, False, None),
+        (record(reason=Reason.TERMINATING), True, False, None),
+        (record().orphaning(), False, False, ORPHAN),
+        (record(CLAIM, created=False), True, True, ORPHAN),
+        (record(created=False), True, True, None),
+    ],
+)
+def test_a_target_of_the_same_parent_stays(recorded, leaving, removed, stay):
+    assert own_stay(recorded, removal(recorded) if removed else None, [recorded.key] * leaving) is stay
+
+
+@pytest.mark.parametrize(
+    ("recorded", "other", "guarded", "stay"),
+    [
+        (record(), parent(), False, None),
+        (record(), parent(), True, RENDERED),
+        (record(), parent(spec={"scope": "Tenant"}), False, RENDERED),
+        (record(unit=""), parent(), False, RENDERED),
+        (record(unit=""), permit("p"), False, None),
+        (record(CLAIM), parent(), False, RENDERED),
+        (record(CLAIM, gone=ENDED), parent(), False, None),
+        (record().orphaning(), parent(), False, ORPHAN),
+    ],
+)
+def test_a_target_of_another_parent_stays(recorded, other, guarded, stay):
+    assert other_stay(recorded, other, SPACE.key, is_guarded=guarded) is stay
+
+
+MARKS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
+
+
+@pytest.mark.parametrize(
+    ("target", "found", "known", "stay"),
+    [
+        (CLAIM, stored(labels={ORPHANED: "true"}), [], ORPHAN),
+        (CLAIM, stored(labels={ORPHANED: "true"}, deletionTimestamp=ENDED), [], None),
+        (CLAIM, stored(labels={}), [], None),
+        (CLAIM, stored(applied(), labels=MARKS), [], RENDERED),
+        (CLAIM, stored(applied(), labels=MARKS | {ORPHANED: "true"}), [ME], None),
+        (want(), stored(applied(), labels=MARKS), [], None),
+        (want(), stored(applied(kind="example.com/store"), labels=MARKS), [], RENDERED),
+    ],
+)
+def test_an_object_without_a_record_stays(target, found, known, stay):
+    assert unrecorded_stay(target.key, found, SPACE.key, known) is stay
+
+
+def test_a_custom_resource_is_in_its_namespace_and_in_its_crd():
+    store = Key("example.com", "Store", "solar-dev", "x")
+    assert [key.name for key in containers_of(store, "stores")] == ["solar-dev", "stores.example.com"]
+    others = Key("", "Secret", "", ""), Key("", "Pod", "", ""), Key("events.k8s.io", "Event", "", "")
+    assert list(map(is_searched, (store, *others))) == [True, True, False, False]
+    assert creators(stored(labels=MARKS | {f"{PARENT_PREFIX}other": "adopted", "state": "created"})) == {ME}
+
+
+@pytest.mark.parametrize(
+    ("deleted", "claims", "earlier", "deletion", "blocked"),
+    [
+        (12, 12, 0, "Remove", True),
+        (12, 24, 0, "Remove", False),
+        (10, 10, 0, "Remove", False),
+        (1, 2, 10, "Remove", True),
+        (12, 12, 0, "Orphan", False),
+    ],
+)
+def test_the_budget_counts_deletions_of_data_by_themselves(deleted, claims, earlier, deletion, blocked):
+    data = [record(want(f"c{number}", kind="PersistentVolumeClaim", deletion=deletion)) for number in range(claims)]
+    records = {recorded.key: recorded for recorded in (*data, *(record(want(f"m{number}")) for number in range(50)))}
+    plan = Plan(OWNER, tuple(map(removal, data[:deleted])))
+    limited = limit(plan, records, recent=[Pruned(0, earlier, earlier)], confirmed="", expired="", now=1)
+    assert len(limited.plan.removals) == (0 if blocked else deleted)
+
+
+@pytest.mark.parametrize("change", [Change(1, replacement="new"), Change(1, follows=True)])
+def test_data_always_counts_against_the_budget(change):
+    records = record(change=change), record(CLAIM, change=change), record(generated=True, change=change)
+    assert list(map(is_harmless, records)) == [True, False, False]
+
+
+def test_the_inventory_stores_what_is_at_stake():
+    change = Change(1, follows=True, missing=ENDED)
+    records = {CLAIM.key: record(CLAIM, policy=CONFIRMING, basis="b", change=change), want().key: record(generated=True)}
+    assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
