@@ -16,6 +16,7 @@ from policy.ssa.masking import is_secret
 from policy.ssa.ownership import entry_of, extract, may_exist, observe
 from policy.ssa.payload import LAST_APPLIED, normalise
 from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, keep_values, key_of, values_from
+from policy.stakater.generated.status import MAX_NAMED
 from policy.stakater.generated.stored import StoredRendering
 
 _TOKEN_TYPE = "kubernetes.io/service-account-token"  # noqa: S105 - the type of a Secret
@@ -126,5 +127,12 @@ class LiveValues:
             target = key_of(item.manifest, self.namespace)
             is_private = is_secret(item.manifest) and target.namespace == self.namespace
             if not is_private and (item.quotes_value or result.manifest != item.manifest):
-                message = f"{min(secrets)}: another parent manages it, so its values are not copied to {target}"
-                raise Blocked(Reason.TAKEN_OVER, f"{message}: give the Secret another name")
+                raise Blocked(Reason.TAKEN_OVER, _not_copied(sorted(secrets), target))
+
+
+def _not_copied(secrets: Sequence[Key], target: Key) -> str:
+    """It names all the Secrets, because a kept value does not show from which of them it was taken."""
+    names = ", ".join(map(str, secrets[:MAX_NAMED]))
+    more = f" and {len(secrets) - MAX_NAMED} more" if len(secrets) > MAX_NAMED else ""
+    remedy = "give the Secret another name" if len(secrets) == 1 else "give each of these Secrets another name"
+    return f"another parent manages {names}{more}, so no generated value is copied to {target}: {remedy}"

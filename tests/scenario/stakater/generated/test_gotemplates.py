@@ -129,6 +129,22 @@ def test_the_password_of_another_parent_is_neither_replaced_nor_revealed(stage: 
     assert database.values() == {"password": "of-another-parent"}
 
 
+def test_a_refused_copy_names_each_secret_that_needs_another_name(stage: TemplateStage) -> None:
+    stage.manager()
+    cache = '---\n{apiVersion: v1, kind: Secret, metadata: {name: cache}, stringData: {password: "{{ randAlphaNum 24 }}"}}'
+    text = GOTEMPLATE.replace("sha256sum $password", "$password") + cache
+    database = Database(stage, "v1", text)
+    names = ("cache", "db")
+    secrets = [ref("v1", "Secret", name, database.space) | {"stringData": {"password": f"owned-{name}"}} for name in names]
+    stage.ready(stage.global_resource("owner", group(*secrets), scope="None"))
+    message = stage.ready(database.create().instance, "False")["message"]
+    for name in names:
+        assert f"Secret {database.space}/{name}" in message
+        text = text.replace(f"name: {name}", f"name: own-{name}")
+    database.edit_template(gotemplate=text)
+    stage.ready(database.instance)
+
+
 @KINDS
 def test_the_servers_error_does_not_quote_a_password(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
