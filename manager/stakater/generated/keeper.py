@@ -28,6 +28,7 @@ from policy.kube.capabilities import Capabilities
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import observe
 from policy.ssa.paths import parse
+from policy.stakater.generated.added_keys import AddedKeys
 from policy.stakater.generated.changes import (
     Change,
     KeptFields,
@@ -151,8 +152,15 @@ class Keeper:
         """Take the values of restored and adopted objects. Also returns the live state of all generated objects."""
         states = await gathered(own.read(item) for item in rendering.objects)
         live = dict(state for state in states if state is not None)
+        if not any(live.values()):
+            return replace(rendering, restores={}), live
+
         rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now)
-        objects = await asyncio.to_thread(rule.take, states) if any(live.values()) else rendering.objects
+        if rendering.objects != own.stored:
+            added_keys = AddedKeys(rule, own.stored, live, self.kept)
+            rendering = replace(rendering, objects=await asyncio.to_thread(added_keys.keep))
+            rule = replace(rule, rendering=rendering)
+        objects = await asyncio.to_thread(rule.take, states)
 
         restores = {str(key): restore for key, manifest in live.items() if manifest and (restore := restore_of(manifest))}
         if manifests_of(objects) != manifests_of(rendering.objects):  # reverting an earlier edit must not undo the restore

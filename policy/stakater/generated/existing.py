@@ -74,7 +74,7 @@ class LiveValues:
         of_others = {key: live for key, live in existing.items() if self._belongs_to_other(key, live)}
         self._check_not_revealed({key: live for key, live in of_others.items() if is_secret(live)})
 
-        winners = of_others | {key: live for key, live in existing.items() if self._wins(key, live)}
+        winners = {key: live for key, live in existing.items() if self.takes_all(key, live)}
         pairs = zip(self.rendering.objects, states, strict=True)
         values = [item.values_in(winners.get(state[0]) if state else None) for item, state in pairs]
         objects = keep_values(self.rendering.objects, values)
@@ -84,10 +84,14 @@ class LiveValues:
                 self._check_not_replaced(item, *state)
         return objects
 
+    def takes_all(self, key: Key, live: Manifest) -> bool:
+        """Whether all generated fields of the object get their live values."""
+        return self._belongs_to_other(key, live) or self._wins(key, live)
+
     def _belongs_to_other(self, key: Key, live: Manifest) -> bool:
         record = self.records.get(key)
         created = record is not None and record.created and is_applied(live, record)
-        return not created and key.namespace == self.namespace and self._has_other_parent(live)
+        return not created and key.namespace == self.namespace and self.has_other_parent(live)
 
     def _wins(self, key: Key, live: Manifest) -> bool:
         """True for an object that is restored, or about to be adopted."""
@@ -105,7 +109,7 @@ class LiveValues:
             return
         if not any(path[0] == "data" for path in changed_paths(item, item.values_in(live))):
             return
-        if self._has_other_parent(live):
+        if self.has_other_parent(live):
             raise Blocked(Reason.TAKEN_OVER, f"{key}: another parent manages it: give the Secret another name")
         command = f"kubectl annotate secret {key.name} --namespace {key.namespace} --overwrite {INSTANCE_REF}={self._instance}"
         keep = f"run `{command}`, and this instance keeps and reads its values, and deletes it when the instance is deleted"
@@ -116,7 +120,8 @@ class LiveValues:
     def _instance(self) -> str:
         return f"{self.parent.namespace}/{self.parent.name}"
 
-    def _has_other_parent(self, live: Manifest) -> bool:
+    def has_other_parent(self, live: Manifest) -> bool:
+        """Whether another parent manages the object."""
         return any(may_exist(holding.manager, self.exists) for holding in observe(live).others(self.parent.manager))
 
     def _check_not_revealed(self, secrets: Mapping[Key, Manifest]) -> None:
