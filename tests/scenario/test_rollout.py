@@ -116,6 +116,7 @@ def test_a_change_of_a_shared_source_is_rolled_out(stage, monkeypatch):
     source = config_map("app", {"v": "1"}, stage.home)
     stage.create(source)
     fleet, manager = running(stage, 3, copy_of(source), canary=CANARY)
+    manager.watches_sources()  # a reconcile that has read the old source would repair the deleted target
     with monkeypatch.context() as patch:
         patch.setattr("manager.controller.triggers.Triggers.source", lambda *_: None)
         stage.api.merge_patch(source, {"data": {"v": "bad"}}).expect(200)

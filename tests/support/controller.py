@@ -251,6 +251,16 @@ class RunningController:
 
         eventually(lambda: self.call(synced))
 
+    def watches_sources(self) -> None:
+        """Wait until all sources are watched, and the reconciles have ended that the start of each watch triggers."""
+
+        async def listed(controller: Controller) -> bool:
+            return all(watch.listed for watch in controller.informers._sources._watches.values())
+
+        self.idle()
+        eventually(lambda: self.call(listed))
+        self.idle()
+
     def so_far(self) -> int:
         """Wait until the controller is idle, and return the number of its requests, including pending ones."""
         if self.alive:
