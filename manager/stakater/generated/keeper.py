@@ -1,7 +1,6 @@
 """Returns the stored rendering while its inputs are unchanged, and otherwise renders again and stores the result.
 
 A rendering is stored before any of its objects is applied, so a crash cannot leave objects with different values.
-Texts are compared in threads, because a tenant chooses their size.
 """
 
 import asyncio
@@ -23,6 +22,7 @@ from manager.stakater.generated.objects import OwnObjects
 from manager.stakater.generated.probing import ChartProbe, probe_template
 from manager.stakater.generated.sources import ChartSource, GoSource, Output
 from manager.stakater.generated.store import RenderingStore, Slot
+from manager.stakater.generated.threads import Lane
 from manager.stakater.library import library
 from policy.kube.capabilities import Capabilities
 from policy.record_index import RecordIndex
@@ -67,6 +67,10 @@ class Keeper:
     _started: float = field(default_factory=monotonic)
     _turns: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(CONCURRENT_UNITS))
 
+    @property
+    def _lane(self) -> Lane:
+        return self.store.threads.lane(self.inputs.parent)
+
     async def render(self, unit: Unit, source: GoSource | ChartSource) -> Output:
         """The documents of a source, with the values that must stay. Raises the problems of rendering, reading and storing."""
         namespace_uid = text_at(self.inputs.tenancy.namespaces.get(unit.namespace) or {}, "metadata", "uid")
@@ -92,26 +96,22 @@ class Keeper:
         if stored is None:
             new = await self._render(source, basis, own)
             keeps = self.kept.everything or may_have_generated(self.inputs.parent)
-            return await asyncio.to_thread(without_stored, new, await own.among(new.objects), own.namespace) if keeps else new
+            return await self._lane.run(without_stored, new, await own.among(new.objects), own.namespace) if keeps else new
 
         match change_of(stored.basis, basis):
             case Change.NONE:
                 return stored
-            case Change.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own):
+            case Change.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own, self._lane):
                 return replace(stored, basis=basis)
             case Change.ROTATION:
                 new = await self._render(source, basis, own, looks_up=False)
-                return await asyncio.to_thread(
-                    after_rotation, stored, new, await own.among(new.objects), self.kept, own.namespace
-                )
+                return await self._lane.run(after_rotation, stored, new, await own.among(new.objects), self.kept, own.namespace)
             case Change.EDIT:
                 new = await self._render(source, basis, own)
                 live = await own.among(new.objects + stored.objects)
-                return await asyncio.to_thread(after_edit, stored, new, live, self.kept, own.namespace)
+                return await self._lane.run(after_edit, stored, new, live, self.kept, own.namespace)
             case _:
-                return await asyncio.to_thread(
-                    after_context_change, stored, await self._render(source, basis, own), own.namespace
-                )
+                return await self._lane.run(after_context_change, stored, await self._render(source, basis, own), own.namespace)
 
     async def _basis(self, source: GoSource | ChartSource, stored: Basis | None) -> Basis:
         parent = self.inputs.parent
@@ -139,8 +139,8 @@ class Keeper:
         self, source: GoSource | ChartSource, basis: Basis, own: OwnObjects, *, looks_up: bool = True
     ) -> StoredRendering:
         if isinstance(source, GoSource):
-            return StoredRendering(basis, await probe_template(source, own.namespace))
-        probe = ChartProbe(source, own, basis.capabilities)
+            return StoredRendering(basis, await probe_template(source, own.namespace, self._lane))
+        probe = ChartProbe(source, own, basis.capabilities, self._lane)
         objects, hooks = await probe.probe(looks_up=looks_up)
         capabilities = basis.capabilities or await self.capabilities.read()
         objects = await probe.settle(objects, capabilities)
@@ -158,9 +158,9 @@ class Keeper:
         rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now)
         if rendering.objects != own.stored:
             added_keys = AddedKeys(rule, own.stored, live, self.kept)
-            rendering = replace(rendering, objects=await asyncio.to_thread(added_keys.keep))
+            rendering = replace(rendering, objects=await self._lane.run(added_keys.keep))
             rule = replace(rule, rendering=rendering)
-        objects = await asyncio.to_thread(rule.take, states)
+        objects = await self._lane.run(rule.take, states)
 
         restores = {str(key): restore for key, manifest in live.items() if manifest and (restore := restore_of(manifest))}
         if manifests_of(objects) != manifests_of(rendering.objects):  # reverting an earlier edit must not undo the restore
@@ -172,10 +172,12 @@ def _document(item: RenderedObject) -> Document:
     return Document(item.manifest, item.source, write_options=WriteOptions(generated=bool(item.fields), secret=item.quotes_value))
 
 
-async def _ignores_capabilities(source: GoSource | ChartSource, stored: StoredRendering, basis: Basis, own: OwnObjects) -> bool:
+async def _ignores_capabilities(
+    source: GoSource | ChartSource, stored: StoredRendering, basis: Basis, own: OwnObjects, lane: Lane
+) -> bool:
     if isinstance(source, GoSource):
         return True
-    return await ChartProbe(source, own, basis.capabilities).renders_as_with(stored.basis.capabilities, stored.objects)
+    return await ChartProbe(source, own, basis.capabilities, lane).renders_as_with(stored.basis.capabilities, stored.objects)
 
 
 def keeper_for(

@@ -1,6 +1,5 @@
 """Renders a Go template or a chart several times, to learn which fields are generated and which of them `lookup` keeps."""
 
-from asyncio import to_thread
 from dataclasses import dataclass
 
 from apis.meta import Ref
@@ -9,20 +8,20 @@ from manager.kube.resources import CRDS
 from manager.render.helm.api_stub import Lookup
 from manager.stakater.generated.objects import OwnLookup, OwnObjects
 from manager.stakater.generated.sources import ChartSource, GoSource, Output
+from manager.stakater.generated.threads import Lane
 from policy.kube.capabilities import Capabilities
 from policy.rbac.permissions import BINDINGS
 from policy.stakater.generated.changes import KeptFields
 from policy.stakater.generated.fields import (
     Objects,
     RenderedObject,
+    are_equivalent,
     find_generated,
     keep_values,
     key_of,
-    manifests_of,
-    set_values,
+    settled,
     values_from,
     with_fields_of,
-    with_volatility,
 )
 from policy.stakater.generated.preserved import altered_secrets, with_all_keys, with_preserved_keys
 from policy.stakater.generated.status import regenerated_fields
@@ -35,9 +34,9 @@ def _objects(output: Output) -> Objects:
     return tuple(RenderedObject(document.manifest, document.source) for document in output[0])
 
 
-async def probe_template(source: GoSource, namespace: str) -> Objects:
+async def probe_template(source: GoSource, namespace: str, lane: Lane) -> Objects:
     """The objects of a Go template, with their generated fields."""
-    return await to_thread(find_generated, _objects(source.first), _objects(await source.render()), namespace)
+    return await lane.run(find_generated, _objects(source.first), _objects(await source.render()), namespace)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +46,7 @@ class ChartProbe:
     source: ChartSource
     own: OwnObjects
     capabilities: Capabilities | None
+    lane: Lane
 
     async def probe(self, *, looks_up: bool) -> tuple[Objects, tuple[Ref, ...]]:
         """The objects with their generated fields, and the hooks."""
@@ -56,7 +56,7 @@ class ChartProbe:
         if lookup.found:
             objects = await self._compare_with_installation(objects)
         else:
-            objects = await to_thread(find_generated, objects, await self._render(self.capabilities), self.own.namespace)
+            objects = await self.lane.run(find_generated, objects, await self._render(self.capabilities), self.own.namespace)
 
         omitted = await self._omitted_with_crds(objects)
         if looks_up:
@@ -69,31 +69,31 @@ class ChartProbe:
         for _ in range(SETTLING_RUNS if any(item.fields for item in objects) else 0):
             lookup = OwnLookup(self.own, tuple(item for item in objects if item.fields))
             try:
-                again = values_from(objects, await self._render(capabilities, lookup), namespace)
+                again = await self._render(capabilities, lookup)
             except Invalid:  # the chart needs fields that only the API server sets, so its values count as volatile
                 break
-            objects = set_values(with_volatility(objects, again), again)
+            objects = await self.lane.run(settled, objects, again, namespace)
             if not lookup.found or not regenerated_fields(objects, KeptFields()):
                 break
         return objects
 
     async def find_preserved(self, objects: Objects, capabilities: Capabilities) -> Objects:
         """Add the keys of Secrets as generated fields that follow `lookup` instead of the values."""
-        altered = altered_secrets(objects)
+        altered = await self.lane.run(altered_secrets, objects)
         if not altered:
             return objects
         try:
             again = await self._render(capabilities, OwnLookup(self.own, altered))
         except Invalid:  # the chart rejects the altered values, which must not fail the instance
             return objects
-        return await to_thread(with_preserved_keys, objects, again, self.own.namespace)
+        return await self.lane.run(with_preserved_keys, objects, again, self.own.namespace)
 
     async def renders_as_with(self, earlier: Capabilities | None, stored: Objects) -> bool:
         """Whether the chart is unaffected by the change of the capabilities, as most charts are by a new CRD."""
         namespace = self.own.namespace
         before = await self._render(earlier, OwnLookup(self.own))
-        after = with_fields_of(await self._render(self.capabilities, OwnLookup(self.own)), stored, namespace)
-        return manifests_of(set_values(after, values_from(after, before, namespace))) == manifests_of(before)
+        after = await self._render(self.capabilities, OwnLookup(self.own))
+        return await self.lane.run(are_equivalent, before, after, stored, namespace)
 
     async def _render(self, capabilities: Capabilities | None, lookup: Lookup | None = None) -> Objects:
         return _objects(await self.source.render(capabilities, lookup))
@@ -101,7 +101,7 @@ class ChartProbe:
     async def _render_twice(self, capabilities: Capabilities | None, lookup: Lookup | None = None) -> Objects:
         first = await self._render(capabilities, lookup)
         second = await self._render(capabilities, lookup)
-        return await to_thread(find_generated, first, second, self.own.namespace)
+        return await self.lane.run(find_generated, first, second, self.own.namespace)
 
     async def _compare_with_installation(self, objects: Objects) -> Objects:
         """Add what `lookup` has hidden: which fields were generated, and the targets that are rendered only while missing."""
@@ -119,9 +119,9 @@ class ChartProbe:
         return (key.group, key.kind) in BINDINGS and key not in self.own.found
 
     async def _with_live_values(self, omitted: Objects) -> Objects:
-        omitted = tuple(map(with_all_keys, omitted))
-        live = values_from(omitted, await self.own.among(omitted), self.own.namespace)
-        return await to_thread(keep_values, omitted, live)
+        omitted = await self.lane.run(lambda: tuple(map(with_all_keys, omitted)))
+        live = await self.lane.run(values_from, omitted, await self.own.among(omitted), self.own.namespace)
+        return await self.lane.run(keep_values, omitted, live)
 
     def _looked_up_only(self, objects: Objects) -> Objects:
         """The stored targets that the chart has looked up, and has not rendered."""

@@ -1,10 +1,9 @@
 """Stores each rendering in a Secret of the controller's namespace, which no tenant and no Template can read."""
 
-import asyncio
 from base64 import b64decode, b64encode
 from collections.abc import Collection
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 
 from apis.kind import Parent
@@ -14,6 +13,7 @@ from apis.reasons import Reason
 from manager.controller.gc import list_parent_uids
 from manager.kube.interfaces import Cluster, ClusterReader
 from manager.kube.resources import SECRETS
+from manager.stakater.generated.threads import ComparisonThreads
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.stakater.generated.stored import StoredRendering, decode, encode
 
@@ -47,6 +47,7 @@ class RenderingStore:
     reader: ClusterReader
     namespace: str
     writer: Cluster | None = None
+    threads: ComparisonThreads = field(default_factory=ComparisonThreads)
 
     async def load(self, slot: Slot) -> tuple[StoredRendering | None, Manifest | None]:
         """The rendering and its Secret. Raises Blocked if it is damaged, and the problems of reading."""
@@ -68,7 +69,8 @@ class RenderingStore:
         """Write a rendering. Raises Stale if its Secret has changed since it was `loaded`, so that two replicas cannot differ."""
         if self.writer is None:
             return
-        data = {DATA_KEY: b64encode(await asyncio.to_thread(encode, rendering)).decode()}
+        encoded = await self.threads.lane(slot.parent).run(encode, rendering)
+        data = {DATA_KEY: b64encode(encoded).decode()}
         try:
             if loaded is None:
                 await self.writer.create(SECRETS, self.namespace, self._secret(slot) | {"data": data})

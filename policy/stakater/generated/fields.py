@@ -175,13 +175,21 @@ def with_fields_of(objects: Objects, others: Objects, namespace: str) -> Objects
     return tuple(result)
 
 
-def with_volatility(objects: Objects, again: Values) -> Objects:
-    """Mark the fields as volatile that a rendering has changed although its `lookup` found these objects."""
+def are_equivalent(before: Objects, after: Objects, stored: Objects, namespace: str) -> bool:
+    """Whether two renderings differ only in the generated fields of the `stored` one."""
+    after = with_fields_of(after, stored, namespace)
+    after = set_values(after, values_from(after, before, namespace))
+    return manifests_of(after) == manifests_of(before)
+
+
+def settled(objects: Objects, rendered_again: Objects, namespace: str) -> Objects:
+    """Take the values of a rendering whose `lookup` found these objects. The fields that it has changed are volatile."""
+    again = values_from(objects, rendered_again, namespace)
     result = []
     for item, found in zip(objects, again, strict=True):
         changed = changed_paths(item, found)
         result.append(replace(item, fields=tuple(field._replace(volatile=field.path in changed) for field in item.fields)))
-    return tuple(result)
+    return set_values(tuple(result), again)
 
 
 def changed_paths(item: RenderedObject, values: dict[Path, Any]) -> set[Path]:

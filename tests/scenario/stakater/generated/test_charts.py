@@ -1,5 +1,6 @@
 """A chart keeps its generated values, looks up only its own objects, and sees the cluster's capabilities."""
 
+import threading
 from collections.abc import Callable
 from typing import Any
 
@@ -9,6 +10,7 @@ import yaml
 
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
 from manager.kube.client import ApiCluster
+from policy.stakater.generated import values
 from tests.scenario.cases import widgets
 from tests.scenario.stakater.generated.database import Database
 from tests.support import velero
@@ -229,6 +231,24 @@ def test_an_api_that_the_chart_does_not_use_changes_nothing(stage: TemplateStage
     database = publish("v1", installed=f"empty {LOOKUP} | not").install()
     widgets.install(stage, widgets.definition(stage, widgets.version()))
     assert [path for path in database.restart() if database.space in path] == []
+
+
+def test_values_are_compared_only_in_their_own_threads(
+    stage: TemplateStage, publish: Publish, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    threads = set()
+    decode = values._decode
+
+    def recording(value: Any) -> Any:
+        threads.add(threading.current_thread().name.partition("_")[0])
+        return decode(value)
+
+    monkeypatch.setattr(values, "_decode", recording)
+    database = publish("v1", unless_found(WITHOUT_LOOKUP)).install()
+    database.set_port("6432")
+    widgets.install(stage, widgets.definition(stage, widgets.version()))
+    database.restart()
+    assert threads == {"comparison"}
 
 
 def test_a_crd_that_is_rendered_only_while_it_is_missing_is_not_pruned(stage: TemplateStage, publish: Publish) -> None:
