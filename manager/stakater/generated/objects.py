@@ -13,8 +13,9 @@ from manager.reconcile.denials import Denials
 from manager.reconcile.live import current_resource, resource_of
 from manager.reconcile.sources import Inputs
 from policy.kube.capabilities import ServedKind
+from policy.ssa.masking import is_secret
 from policy.ssa.payload import normalise
-from policy.stakater.generated.existing import looked_up, without_token
+from policy.stakater.generated.existing import looked_up, without_token, without_unapplied_keys
 from policy.stakater.generated.fields import Objects, RenderedObject, key_of
 
 
@@ -80,6 +81,16 @@ class OwnObjects:
         kinds = {Ref.of(item.manifest).key[:2] for item in objects if item.has_generated_name}
         found = await gathered(self.find(key) for key in self.records if key in keys or key[:2] in kinds)
         return tuple(RenderedObject(manifest) for manifest in found if manifest is not None)
+
+    async def secrets_among(self, targets: Objects) -> Objects:
+        """The Secrets among these recorded targets, with the keys that they must keep."""
+        secrets = []
+        for item in targets:
+            key = key_of(item.manifest, self.namespace)
+            if is_secret(item.manifest) and (found := await self.find(key)):
+                live = await self._get(resource_of(self.records[key]), key)
+                secrets.append(RenderedObject(without_unapplied_keys(found, live, item.manifest)))
+        return tuple(secrets)
 
     async def _get(self, resource: Resource, key: Key) -> Manifest | None:
         reader = self._inputs.reader

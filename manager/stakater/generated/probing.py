@@ -11,19 +11,18 @@ from manager.stakater.generated.sources import ChartSource, GoSource, Output
 from manager.stakater.generated.threads import Lane
 from policy.kube.capabilities import Capabilities
 from policy.rbac.permissions import BINDINGS
+from policy.ssa.masking import is_secret
 from policy.stakater.generated.changes import KeptFields
 from policy.stakater.generated.fields import (
     Objects,
     RenderedObject,
     are_equivalent,
     find_generated,
-    keep_values,
     key_of,
     settled,
-    values_from,
     with_fields_of,
 )
-from policy.stakater.generated.preserved import altered_secrets, with_all_keys, with_preserved_keys
+from policy.stakater.generated.preserved import altered_secrets, rendered_once, with_preserved_keys
 from policy.stakater.generated.status import regenerated_fields
 
 SETTLING_RUNS = 2
@@ -119,9 +118,9 @@ class ChartProbe:
         return (key.group, key.kind) in BINDINGS and key not in self.own.found
 
     async def _with_live_values(self, omitted: Objects) -> Objects:
-        omitted = await self.lane.run(lambda: tuple(map(with_all_keys, omitted)))
-        live = await self.lane.run(values_from, omitted, await self.own.among(omitted), self.own.namespace)
-        return await self.lane.run(keep_values, omitted, live)
+        found = await self.own.among(tuple(item for item in omitted if not is_secret(item.manifest)))
+        secrets = await self.own.secrets_among(omitted)
+        return await self.lane.run(rendered_once, omitted, found + secrets, self.own.namespace)
 
     def _looked_up_only(self, objects: Objects) -> Objects:
         """The stored targets that the chart has looked up, and has not rendered."""

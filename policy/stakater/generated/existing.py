@@ -52,6 +52,14 @@ def looked_up(live: Manifest | None, record: Record, rendered: Manifest | None, 
     return found | {"data": data | {key: value for key, value in (live.get("data") or {}).items() if key in data}}
 
 
+def without_unapplied_keys(found: Manifest, live: Manifest | None, rendered: Manifest) -> Manifest:
+    """A Secret from `looked_up`, without the keys that only the stored rendering has. The server may have refused those."""
+    if live is None:
+        return found
+    known = {*(live.get("data") or ()), *(rendered.get("data") or ()), *(rendered.get("stringData") or ())}
+    return found | {"data": {key: value for key, value in (found.get("data") or {}).items() if key in known}}
+
+
 def restore_of(live: Manifest) -> str:
     """The name of the last restore that has written the object. It is empty if there was none."""
     return text_at(live, "metadata", "labels", RESTORE_LABEL)

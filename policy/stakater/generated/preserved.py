@@ -6,7 +6,16 @@ Such a password no longer follows the chart's values, so a restore must keep it 
 from dataclasses import replace
 
 from policy.ssa.masking import is_secret
-from policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject, counterparts, find_generated
+from policy.stakater.generated.fields import (
+    GeneratedField,
+    Objects,
+    RenderedObject,
+    counterparts,
+    find_generated,
+    keep_values,
+    set_values,
+    values_from,
+)
 from policy.stakater.generated.values import Path, decoded, with_values
 
 
@@ -33,6 +42,29 @@ def with_all_keys(item: RenderedObject) -> RenderedObject:
     """Add the other keys as generated fields, for a Secret that the chart renders only once."""
     preserved = (GeneratedField(path, volatile=False) for path in _fixed_keys(item))
     return replace(item, fields=(*item.fields, *preserved))
+
+
+def rendered_once(objects: Objects, own: Objects, namespace: str) -> Objects:
+    """The objects that a chart renders only while they are missing, with the values of the instance's `own` objects.
+
+    A Secret keeps each value as a whole, and also the keys that the chart no longer has.
+    """
+    pairs = zip(objects, counterparts(objects, own, namespace), strict=True)
+    objects = tuple(with_all_keys(_with_dropped_keys(item, found)) for item, found in pairs)
+    live = values_from(objects, own, namespace)
+    of_secrets = [values if is_secret(item.manifest) else {} for item, values in zip(objects, live, strict=True)]
+    return set_values(keep_values(objects, live), of_secrets)
+
+
+def _with_dropped_keys(item: RenderedObject, found: RenderedObject | None) -> RenderedObject:
+    if found is None or not is_secret(item.manifest):
+        return item
+    rendered = decoded(item.manifest)["data"]
+    dropped = {key: value for key, value in (found.manifest.get("data") or {}).items() if key not in rendered}
+    if not dropped:
+        return item
+    data = (item.manifest.get("data") or {}) | dropped
+    return replace(item, manifest=item.manifest | {"data": data})
 
 
 def with_preserved_keys(objects: Objects, again: Objects, namespace: str) -> Objects:

@@ -138,6 +138,42 @@ def test_a_secret_that_is_rendered_only_while_it_is_missing_stays_unchanged(publ
     assert not database.warning()
 
 
+def only_in(version: str, line: str) -> str:
+    return f'{{{{ if eq .Chart.Version "{version}" }}}}\n{line}\n{{{{ end }}}}\n'
+
+
+@KINDS
+def test_a_secret_that_is_rendered_once_keeps_all_values_in_a_new_version(publish: Publish, kind: str) -> None:
+    secret = WITHOUT_LOOKUP + 'stringData:\n  uri: "app:{{ randAlphaNum 24 }}@db:{{ .Chart.Version }}"\n'
+    dropped = only_in("1.0.0", '  admin: "{{ randAlphaNum 24 }}"\n  user: app')
+    database = publish(kind, unless_found(secret + dropped)).install()
+    before = database.values()
+    database.edit_template(helm={"chart": {"repository": {"version": "1.1.0"}}})
+    database.shows(version="1.1.0")
+    assert database.values() == before
+    database.set_port("6432")
+    assert database.restart() == []
+    assert database.values() == before
+    assert not database.warning() + database.warning("GeneratedValuesUnverified")
+
+    saved = velero.back_up(database.stage.api, database.secret, database.settings, database.instance)
+    for manifest in reversed(saved):
+        database.stage.delete(manifest)
+    for manifest in saved:
+        velero.restore(database.stage.api, manifest)
+    database.shows(port="6432")
+    assert database.values().keys() == before.keys()
+
+
+def test_a_secret_that_is_rendered_once_does_not_keep_a_refused_key(stage: TemplateStage, publish: Publish) -> None:
+    database = publish("v2", unless_found(WITHOUT_LOOKUP + only_in("1.1.0", "  not a key: eA=="))).install()
+    before = database.values()
+    database.edit_template(helm={"chart": {"repository": {"version": "1.1.0"}}})
+    stage.ready(database.instance, "False", timeout=60)
+    database.edit_template(helm={"chart": {"repository": {"version": "1.0.0"}}})
+    database.shows(**before)
+
+
 def test_a_binding_for_the_installation_is_pruned_at_the_next_edit(stage: TemplateStage, publish: Publish) -> None:
     rbac = "rbac.authorization.k8s.io"
     binding = f"---\napiVersion: {rbac}/v1\nkind: RoleBinding\nroleRef: {{apiGroup: {rbac}, kind: ClusterRole, name: view}}\n"
