@@ -174,18 +174,30 @@ def test_a_secret_that_is_rendered_once_does_not_keep_a_refused_key(stage: Templ
     database.shows(**before)
 
 
-def test_a_binding_for_the_installation_is_pruned_at_the_next_edit(stage: TemplateStage, publish: Publish) -> None:
+@pytest.mark.parametrize("cause", ["edit", "new-api"])
+def test_a_binding_for_the_installation_is_pruned_at_the_next_rendering(
+    stage: TemplateStage, publish: Publish, cause: str
+) -> None:
     rbac = "rbac.authorization.k8s.io"
     binding = f"---\napiVersion: {rbac}/v1\nkind: RoleBinding\nroleRef: {{apiGroup: {rbac}, kind: ClusterRole, name: view}}\n"
     setup = unless_found(binding + "metadata: {name: setup}")
     lasting = unless_found(
         binding + "metadata: {name: lasting}", f'(lookup "{rbac}/v1" "RoleBinding" .Release.Namespace "lasting")'
     )
-    database = publish("v1", other=setup + lasting).install()
+    optional = if_widgets(stage, "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: optional}}")
+    database = publish("v1", unless_found(WITHOUT_LOOKUP), setup + lasting + optional).install()
+    before = database.values()
     created = {name: stage.read(ref(f"{rbac}/v1", "RoleBinding", name, database.space)) for name in ("setup", "lasting")}
-    database.set_port("6432")
+    if cause == "edit":
+        database.set_port("6432")
+    else:
+        widgets.install(stage, widgets.definition(stage, widgets.version()))
+        database.restart()
     stage.gone(created["setup"])
     assert stage.read(created["lasting"]) == created["lasting"]
+    assert database.values() == before
+    database.annotate(ROTATE_GENERATED, "1")
+    stage.there(created["setup"])
 
 
 @pytest.mark.essential
