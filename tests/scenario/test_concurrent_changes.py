@@ -1,11 +1,14 @@
 """Changes during a reconcile: the newest state wins, and the status never reports success early."""
 
+import asyncio
 from collections.abc import Callable
+from typing import Any
 
 import pytest
 
+from apis.meta import Key
 from tests.support.api import Manifest, eventually
-from tests.support.faults import Call
+from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.interleaving import Interleaved
 from tests.support.lagging_watches import LaggingWatches
 from tests.support.stage import GROUP, Stage, config_map, group
@@ -48,6 +51,43 @@ def test_joining_namespace_is_served_at_once_without_making_the_parent_ready(sta
     meddling.manager.idle()
     assert [call.namespace for call in meddling.calls if applies(1)(call)] == [stage.name(word) for word in "abdc"]
     assert verdicts_too_early(meddling, 1) == set()
+
+
+def test_a_late_health_check_does_not_replace_that_of_an_urgent_batch(stage: Stage, parent: Manifest) -> None:
+    """The check reads the healthy target. Before the response arrives, an urgent batch makes the target unhealthy."""
+    key = Key("", "ConfigMap", stage.name("a"), "x")
+    stage.edit(parent, resources=[edition(1) | {"policy": {"readyExpr": "object.data.colour == 'red'"}}])
+    meddling = Interleaved(
+        stage,
+        lambda call: call.creates and call.namespace == stage.name("b"),
+        lambda: meddling.label(key.namespace, {"colour": "green"}),
+    )
+    has_read = asyncio.Event()
+
+    def is_checked() -> bool:
+        return bool(meddling.manager.controller.states[parent["metadata"]["uid"]].health[key].version)
+
+    async def answer_late(_faulty: Faulty, send: Send) -> Any:
+        response = await send()
+        if response and "data" in response and not has_read.is_set():
+            has_read.set()
+            await asyncio.to_thread(eventually, is_checked)
+        return response
+
+    async def send_after_read(_faulty: Faulty, send: Send) -> Any:
+        await has_read.wait()
+        return await send()
+
+    def judge(call: Call) -> Fault | None:
+        if (call.namespace, call.name) != (key.namespace, key.name) or call.creates:
+            return None
+        return send_after_read if call.writes else answer_late
+
+    meddling.start(lambda cluster: Faulty(cluster, judge))
+    stage.becomes(config_map("x", namespace=key.namespace), lambda live: live["data"]["colour"] == "green")
+    meddling.manager.idle()
+    assert "reconciled 3 targets" not in str([call.body for call in meddling.calls if call.subresource == "status"])
+    assert stage.items(parent)[str(key)]["status"]["reason"] == "Progressing"
 
 
 def test_namespace_changed_during_a_reconcile_gets_the_new_value(stage: Stage, parent: Manifest) -> None:
