@@ -16,6 +16,7 @@ from policy.ssa.masking import is_secret
 from policy.ssa.ownership import entry_of, extract, may_exist, observe
 from policy.ssa.payload import LAST_APPLIED, normalise
 from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, keep_values, key_of, values_from
+from policy.stakater.generated.preserved import with_dropped_keys
 from policy.stakater.generated.status import MAX_NAMED
 from policy.stakater.generated.stored import StoredRendering
 
@@ -86,6 +87,7 @@ class LiveValues:
         pairs = zip(self.rendering.objects, states, strict=True)
         values = [item.values_in(winners.get(state[0]) if state else None) for item, state in pairs]
         objects = keep_values(self.rendering.objects, values)
+        objects = tuple(self._with_restored_keys(item, winners) for item in objects)
 
         for item, state in zip(objects, states, strict=True):
             if state is not None and state[0] not in winners:
@@ -95,6 +97,19 @@ class LiveValues:
     def takes_all(self, key: Key, live: Manifest) -> bool:
         """Whether all generated fields of the object get their live values."""
         return self._belongs_to_other(key, live) or self._wins(key, live)
+
+    def _with_restored_keys(self, item: RenderedObject, winners: Mapping[Key, Manifest]) -> RenderedObject:
+        """A Secret that is rendered only once keeps the keys that the instance had applied before the backup."""
+        key = key_of(item.manifest, self.namespace)
+        live = winners.get(key)
+        if live is None or not item.once:
+            return item
+        if key.namespace != self.namespace and is_applied(live, self.records.get(key)):
+            return item  # the instance may have written Velero's label itself
+        for holding in observe(live).holdings:
+            if holding.manager == self.parent.manager or not may_exist(holding.manager, self.exists):
+                item = with_dropped_keys(item, extract(live, entry_of(live, holding.manager) or {}))
+        return item
 
     def _belongs_to_other(self, key: Key, live: Manifest) -> bool:
         record = self.records.get(key)

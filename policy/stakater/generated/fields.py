@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
+from policy.ssa.masking import is_secret
 from policy.stakater.generated.texts import Substitution, generated_words, split, with_earlier_words
 from policy.stakater.generated.values import Path, decoded, differences, values_at, with_values
 
@@ -42,6 +43,7 @@ class RenderedObject:
     manifest: Manifest
     source: str = ""
     fields: tuple[GeneratedField, ...] = ()
+    once: bool = False  # a Secret that the chart renders only while it is missing
 
     @property
     def has_generated_name(self) -> bool:
@@ -186,9 +188,10 @@ def settled(objects: Objects, rendered_again: Objects, namespace: str) -> Object
     """Take the values of a rendering whose `lookup` found these objects. The fields that it has changed are volatile."""
     again = values_from(objects, rendered_again, namespace)
     result = []
-    for item, found in zip(objects, again, strict=True):
+    for item, other, found in zip(objects, counterparts(objects, rendered_again, namespace), again, strict=True):
         changed = changed_paths(item, found)
-        result.append(replace(item, fields=tuple(field._replace(volatile=field.path in changed) for field in item.fields)))
+        fields = tuple(field._replace(volatile=field.path in changed) for field in item.fields)
+        result.append(replace(item, fields=fields, once=other is None and is_secret(item.manifest)))
     return set_values(tuple(result), again)
 
 

@@ -5,6 +5,7 @@ Such a password no longer follows the chart's values, so a restore must keep it 
 
 from dataclasses import replace
 
+from apis.meta import Manifest
 from policy.ssa.masking import is_secret
 from policy.stakater.generated.fields import (
     GeneratedField,
@@ -41,7 +42,7 @@ def altered_secrets(objects: Objects) -> Objects:
 def with_all_keys(item: RenderedObject) -> RenderedObject:
     """Add the other keys as generated fields, for a Secret that the chart renders only once."""
     preserved = (GeneratedField(path, volatile=False) for path in _fixed_keys(item))
-    return replace(item, fields=(*item.fields, *preserved))
+    return replace(item, fields=(*item.fields, *preserved), once=is_secret(item.manifest))
 
 
 def rendered_once(objects: Objects, own: Objects, namespace: str) -> Objects:
@@ -50,21 +51,22 @@ def rendered_once(objects: Objects, own: Objects, namespace: str) -> Objects:
     A Secret keeps each value as a whole, and also the keys that the chart no longer has.
     """
     pairs = zip(objects, counterparts(objects, own, namespace), strict=True)
-    objects = tuple(with_all_keys(_with_dropped_keys(item, found)) for item, found in pairs)
+    objects = tuple(with_dropped_keys(with_all_keys(item), found.manifest if found else {}) for item, found in pairs)
     live = values_from(objects, own, namespace)
     of_secrets = [values if is_secret(item.manifest) else {} for item, values in zip(objects, live, strict=True)]
     return set_values(keep_values(objects, live), of_secrets)
 
 
-def _with_dropped_keys(item: RenderedObject, found: RenderedObject | None) -> RenderedObject:
-    if found is None or not is_secret(item.manifest):
+def with_dropped_keys(item: RenderedObject, earlier: Manifest) -> RenderedObject:
+    """Add the other keys of an earlier version to a Secret that is rendered only once."""
+    if not item.once:
         return item
     rendered = decoded(item.manifest)["data"]
-    dropped = {key: value for key, value in (found.manifest.get("data") or {}).items() if key not in rendered}
+    dropped = {key: value for key, value in (earlier.get("data") or {}).items() if key not in rendered}
     if not dropped:
         return item
     data = (item.manifest.get("data") or {}) | dropped
-    return replace(item, manifest=item.manifest | {"data": data})
+    return with_all_keys(replace(item, manifest=item.manifest | {"data": data}))
 
 
 def with_preserved_keys(objects: Objects, again: Objects, namespace: str) -> Objects:

@@ -88,4 +88,4 @@ def _object(stored: dict[str, Any]) -> RenderedObject:
         GeneratedField(tuple(path), derived, volatile, tuple(words), doubtful)
         for path, derived, volatile, words, doubtful in stored["fields"]
     )
-    return RenderedObject(stored["manifest"], stored["source"], fields)
+    return RenderedObject(stored["manifest"], stored["source"], fields, stored.get("once", False))

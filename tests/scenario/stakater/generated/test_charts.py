@@ -162,7 +162,7 @@ def test_a_secret_that_is_rendered_once_keeps_all_values_in_a_new_version(publis
     for manifest in saved:
         velero.restore(database.stage.api, manifest)
     database.shows(port="6432")
-    assert database.values().keys() == before.keys()
+    assert database.values() == before | {"uri": before["uri"].replace("1.0.0", "1.1.0")}
 
 
 def test_a_secret_that_is_rendered_once_does_not_keep_a_refused_key(stage: TemplateStage, publish: Publish) -> None:
