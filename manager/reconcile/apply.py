@@ -200,7 +200,8 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
     state.count_pruned(tally.pruned, ctx.clock.now().timestamp(), tally.data)
     for unit, problem in await checks.run():
         tally.failed.setdefault(unit, []).append(problem)
-    for unit in {unit_of(decision) for decision in plan.decisions} - tally.failed.keys():
+    unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in tally.stale} if tally.stale else set()
+    for unit in {unit_of(decision) for decision in plan.decisions} - tally.failed.keys() - unfinished:
         state.retries.reset(unit)
     for unit, problems in tally.failed.items():
         tally.result.merge(retry(state, unit, problems))

@@ -11,6 +11,7 @@ from apis.record import Record
 from manager.common.pacing import paced
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import sample
+from policy.kube.contents import is_binding
 from policy.plan.departure import departures
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.orphaning import UNMATCHED, UNREADABLE, guess, orphan_groups
@@ -50,6 +51,8 @@ async def match_orphans(
         if deletion is None:
             cause = kept.unknown.get(key) or removed.unknown.get(key) or "a group with deletion: Remove names it too"
             unmatched[key] = UNMATCHED.format(cause=cause)
+        elif deletion is Deletion.ORPHAN and orphan is Mention.POSSIBLE and is_binding(key):  # a wrong guess would keep access
+            unmatched[key] = UNREADABLE.format(cause=kept.unknown[key])
         elif deletion is Deletion.ORPHAN:
             matched.append(key)
     return {key: records[key].orphaning() for key in matched}, unmatched

@@ -53,7 +53,7 @@ class Outlook:
     tenancy: Tenancy
     bindings: list[Decision] = field(default_factory=list)  # see `open_bindings`
     removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
-    has_left: Callable[[Record], bool] = lambda _record: True
+    has_left: Callable[[Record], bool] = lambda _record: False
     postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
 
     def split(self, plan: Plan) -> tuple[Plan, Plan]:
@@ -72,16 +72,19 @@ class Outlook:
 
 async def look_ahead(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> Outlook:
     """Plan all units without changing a target or a record."""
-    tenancy = ctx.scheduler.plan_context(state.parent).tenancy
-    owner = owner_of(state.parent, state.last_plan.identity)
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    outlook = Outlook(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
     if not has_bindings(state):
-        return Outlook(owner, tenancy)
-    if can_render:
-        try:
-            return await _plan_all(ctx, state, state.parent.intent())
-        except Problem as problem:
-            logger().warning("bindings not planned", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
-    return Outlook(owner, tenancy, unrendered_bindings(state.records.values()))
+        return outlook
+    try:
+        intent = state.parent.intent()
+        outlook.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+        if can_render:
+            return await _plan_all(ctx, state, intent)
+    except Problem as problem:
+        logger().warning("bindings not planned", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
+    outlook.bindings = unrendered_bindings(state.records.values(), outlook.has_left)
+    return outlook
 
 
 async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> Outlook:

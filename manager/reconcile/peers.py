@@ -26,6 +26,7 @@ from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.removal import Claim
+from policy.plan.subjects import Subjects, names_in
 from policy.ssa.agreement import differences
 from policy.ssa.payload import Desired, identity_only, normalise
 
@@ -64,6 +65,29 @@ class Peers:
         if not compared:
             return items
         return [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items]
+
+    async def without_granted(self, subjects: Mapping[Key, Subjects], items: Mapping[Key, Item]) -> dict[Key, Subjects]:
+        """The subjects of bindings, without the people whom another parent of a binding names, or may name."""
+        by_parent: dict[str, set[Key]] = {}
+        for key in subjects:
+            for hold in items[key].held:
+                by_parent.setdefault(hold.parent, set()).add(key)
+
+        result = dict(subjects)
+        for uid, keys in sorted(by_parent.items()):
+            other = self._plan_ctx.parent_of(uid)
+            if other is not None and other.deleting:
+                continue
+            found = (await self._sample(other, keys))[0] if other and other.traits.has_groups else None
+            for key in keys:
+                if found is None or key in found.unknown:
+                    result[key] = Subjects()
+                    continue
+                named = names_in(found.desired.get(key))
+                result[key] = replace(
+                    result[key], people=frozenset(person for person in result[key].people if person.name not in named)
+                )
+        return result
 
     async def claims(self, plan: Plan) -> dict[Key, list[Claim]]:
         """The claims on the objects that a plan would delete, or leave to tenants' parents. Raises the problems of reading."""

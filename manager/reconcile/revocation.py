@@ -1,28 +1,29 @@
 """Removes withdrawn people from the bindings that a reconcile could neither remove nor apply."""
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 import orjson
 
 from apis.meta import Key
-from apis.problems import Problem
+from apis.problems import Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.pacing import gathered
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.logs import logger
+from manager.reconcile.peers import Peers
 from manager.reconcile.planner import Proposal
 from manager.reconcile.ssa import actor_for, resource_for
 from manager.reconcile.stakes import read_binding, read_subjects
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.contents import is_binding
-from policy.plan.access import AccessRule, Revocation, Unfinished, is_unapplied
+from policy.plan.access import AccessRule, Revocation, Unfinished, Verdict, is_unapplied
 from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb
 from policy.plan.failures import some
 from policy.plan.removal import SHORT_WAIT, Facts
-from policy.plan.subjects import Person, Replacements, without_people
+from policy.plan.subjects import Person, Replacements, subjects_of, without_people
 from policy.ssa.ownership import field_manager, observe
 from policy.ssa.payload import digest_of
 
@@ -34,10 +35,13 @@ def open_bindings(proposal: Proposal) -> list[Decision]:
     return decided + unrendered_bindings(proposal.noted.values())
 
 
-def unrendered_bindings(records: Iterable[Record]) -> list[Decision]:
-    """The decisions about those of these targets that are bindings, if their manifests are unknown."""
-    items = (Item(record.key, None, None, record, known=False) for record in records if is_binding(record.key))
-    return [Decision(item, Verb.SKIP, Reason.UNRESOLVED) for item in items]
+def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], bool] = lambda _record: False) -> list[Decision]:
+    """The decisions about the bindings among these targets, if nothing is known about them but whether they have left."""
+    bindings = (record for record in records if is_binding(record.key))
+    return [
+        Decision(Item(record.key, None, None, record, known=has_left(record)), Verb.SKIP, Reason.UNRESOLVED)
+        for record in bindings
+    ]
 
 
 def replacements_in(state: ParentState, bindings: Iterable[Unfinished]) -> Replacements:
@@ -62,13 +66,19 @@ async def revoke(
         logger().warning("bindings not read", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
         return {key: state.revocations[key] for key in concerned if key in state.revocations}, Result({WHOLE: SHORT_WAIT})
 
+    items = {key: concerned[key].decision.item for key in subjects}
+    shared = [key for key, item in items.items() if item.held and rule.judge(concerned[key], subjects[key]) != Verdict()]
+    peers = Peers(ctx.scheduler.plan_context(state.parent), state.parent, facts.now)
+    subjects |= await peers.without_granted({key: subjects[key] for key in shared}, items)
+
     verdicts = {key: rule.judge(concerned[key], found) for key, found in subjects.items()}
     waiting = {key: verdict.waiting for key, verdict in verdicts.items() if verdict.waiting}
     ending = [(concerned[key].decision, verdict.ending) for key, verdict in verdicts.items() if verdict.ending]
     failed = await _remove_people(ctx, state, owner, ending)
 
-    is_limited = any(revocation.reason == Reason.HANDOVER_PENDING for revocation in waiting.values())
-    return waiting | failed, Result({WHOLE: SHORT_WAIT} if failed or is_limited else {})
+    # No event ends a handover, and none shows that another parent has stopped naming a person.
+    offered = (key for key, revocation in waiting.items() if revocation.reason == Reason.HANDOVER_PENDING)
+    return waiting | failed, Result({concerned[key].decision.source.unit: SHORT_WAIT for key in (*failed, *offered, *shared)})
 
 
 async def _remove_people(
@@ -105,16 +115,18 @@ async def _apply_without(
     if found is None or record is None or found["metadata"]["uid"] != record.uid:
         return
 
+    if subjects_of(found, decision, owner).taken:
+        raise Stale(f"{key} changed after it was read")
+
     # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
     state.put(key, replace(record, payload=digest_of(sorted(map(str, people)))))
-    is_removed = decision.item.desired is None and record.created
     applied = await ctx.cluster.apply(
         resource_for(decision),
         key.namespace,
         key.name,
         orjson.dumps(without_people(found, people, owner)),
         manager=field_manager(owner.manager),
-        force=is_removed or decision.forces or observe(found).lists,
+        force=True,
         actor=actor_for(owner),
     )
     if key in state.records and (mine := observe(applied.object).held_by(owner.manager)):

@@ -92,14 +92,16 @@ class Waves:
         state.rollout = RolloutState(progress, survey)
 
     async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
-        """Whether a decision would wait for a wave. It starts no rollout, so a wave that is not stored counts as waiting."""
+        """Whether a decision would wait for a wave. Of a rollout that has not started, only the first wave does not."""
         if intent.rollout is None:
             return lambda _decision: False
         stored = Progress.of(self._state.inventory.status)
         survey = await self._survey(intent, intent.rollout, reads)
         progress = begin(stored, survey.fleet, survey.revision(stored), self._requests)
         if progress.digests.revision != stored.digests.revision:
-            backlog = replace(progress.backlog, pending=progress.pending | progress.due, unstarted=True)
+            # Units without their bindings are no longer outdated, so each forecast would otherwise begin one wave later.
+            first = next(survey.fleet.waves(survey.fleet.units, frozenset(), frozenset()), frozenset())
+            backlog = replace(progress.backlog, pending=progress.pending | (progress.due - first))
             progress = replace(progress, backlog=backlog)
 
         plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)

@@ -12,7 +12,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.timestamps import parse_time
 from policy.plan.changes import withdrawal
-from policy.plan.decision import Decision, Verb
+from policy.plan.decision import Decision
 from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
 from policy.plan.removal import SHORT_WAIT, Facts
@@ -26,15 +26,15 @@ _WAITS = {
     Reason.UNRESOLVED: "the parent cannot render, so it cannot tell who has left: correct the error in the condition Ready",
     Reason.ORPHAN_UNMATCHED: "the group may have changed to deletion: Orphan: correct the error in the condition Ready",
     Reason.NAMESPACE_CORDONED: "Capsule has cordoned the namespace: uncordon its Tenant",
-    Reason.KEPT_SINCE_UPGRADE: "an earlier release has kept it: edit the spec",
     Reason.PRUNE_BLOCKED: "the delete budget blocks the removal: confirm it with the digest in the condition PruneBlocked",
     Reason.ROLLOUT_PENDING: (
         "the change waits for its wave: set policy.rollout: Immediate in its group, "
         "or restore a removed group with that policy and remove it again"
     ),
-    Reason.FIELD_TAKEN: "another field manager owns the subjects: remove them there too, or set policy.force: true",
 }
-"""The only causes for which withdrawn access waits without a limit, apart from its replacement, with their remedies."""
+"""The causes for which withdrawn access waits without a limit, with their remedies."""
+
+_TAKEN = "another client has changed the subjects: remove those who have left from the binding, or set policy.force: true"
 
 
 class Unfinished(NamedTuple):
@@ -83,9 +83,7 @@ class AccessRule:
             return False
         if item.desired is not None or not item.known:
             return True
-        orphaned = record.policy.deletion is Deletion.ORPHAN or orphans_all(self.facts.parent)
-        granted_by_other = decision.verb == Verb.RELEASE and decision.created
-        return not orphaned and not granted_by_other
+        return record.policy.deletion is Deletion.REMOVE and not orphans_all(self.facts.parent)
 
     def judge(self, unfinished: Unfinished, subjects: Subjects) -> Verdict:
         """Divide the withdrawn people of a binding that the rule `concerns`."""
@@ -100,6 +98,8 @@ class AccessRule:
             cause = Reason.ORPHAN_UNMATCHED
         if cause in _WAITS:
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
+        if subjects.taken:
+            return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
         if cause == Reason.HANDOVER_PENDING and self._is_newly_offered(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))
 

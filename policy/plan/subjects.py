@@ -8,8 +8,10 @@ from typing import NamedTuple
 from apis.meta import Key, Manifest, text_at
 from apis.record import Record
 from policy.plan.decision import Decision, Owner
+from policy.plan.write_options import has_merged
+from policy.ssa.entries import below, entries_of
 from policy.ssa.merge_lists import Member, own_entries
-from policy.ssa.ownership import entry_of, extract
+from policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract
 from policy.ssa.payload import Desired
 
 _WORKLOADS = {"User": "system:serviceaccount:", "Group": "system:serviceaccounts"}
@@ -32,6 +34,7 @@ class Subjects:
 
     people: frozenset[Person] = frozenset()
     has_workloads: bool = False
+    taken: bool = False  # a client that is no parent owns the list, and the parent may not overwrite it
 
     @property
     def only_people(self) -> bool:
@@ -46,13 +49,25 @@ def _person(subject: Manifest) -> Person | None:
 
 
 def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
-    """The subjects of a live binding, without those that other clients have added to a merged or adopted one."""
-    record = decision.item.record
+    """The subjects of a live binding, without those that other clients have added to a merged, adopted or shared one."""
+    item = decision.item
     subjects = found.get("subjects") or ()
-    if record is None or not record.created or decision.source.policy.merge_lists:
+    managers = [entry.get("manager", "") for entry in entries_of(found) if below(entry, ["f:subjects"]) is not None]
+    taken = False
+    if (
+        item.record is None
+        or not item.record.created
+        or decision.source.policy.merge_lists
+        or (item.held and has_merged(decision))
+    ):
         subjects = own_entries(found, Member(owner.manager, owner.parent), ".subjects")
+    elif item.held and not item.record.payload:  # the parent has applied only its labels
+        subjects = ()
+    elif item.desired is not None and not decision.forces:
+        taken = not all(manager.startswith(MANAGER_PREFIX) for manager in managers)
+
     people = list(map(_person, subjects))
-    return Subjects(frozenset(filter(None, people)), has_workloads=None in people)
+    return Subjects(frozenset(filter(None, people)), has_workloads=None in people, taken=taken)
 
 
 def names_in(desired: Desired | None) -> frozenset[str]:

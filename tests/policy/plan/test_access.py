@@ -46,7 +46,7 @@ def decision(desired=None, recorded=OLD, **facts):
     ],
 )
 def test_a_user_or_a_group_can_stand_for_service_accounts(kind, name, is_person):
-    found = subjects_of({"subjects": [BOB._asdict(), {"kind": kind, "name": name}]}, decision(), OWNER)
+    found = subjects_of({"metadata": {}, "subjects": [BOB._asdict(), {"kind": kind, "name": name}]}, decision(), OWNER)
     assert found.only_people == (Person(kind, name) in found.people) == is_person
 
 
@@ -99,9 +99,8 @@ def test_withdrawn_people_leave_or_are_reported(desired, cause, facts, ending, w
         (OLD.orphaning(), {}, False),
         (OLD.orphaning(), {"desired": binding()}, True),
         (replace(OLD, uid=""), {}, False),
-        (OLD, {"held": (hold("other"),)}, False),
         (OLD, {"namespace_terminating": True}, False),
     ],
 )
-def test_an_orphaned_or_shared_binding_is_not_withdrawn(recorded, facts, withdrawn):
+def test_an_orphaned_binding_is_not_withdrawn(recorded, facts, withdrawn):
     assert rule(recorded).concerns(decision(recorded=recorded, **facts)) == withdrawn

@@ -4,9 +4,11 @@ import asyncio
 
 import pytest
 
+from apis.meta import TENANT_LABEL
 from apis.problems import Unavailable
 from manager.reconcile.interruption import Interruption
 from tests.scenario.removal.manifests import (
+    ORPHAN,
     REFUSED,
     binding,
     claim,
@@ -18,7 +20,7 @@ from tests.scenario.removal.manifests import (
     reports,
     subjects,
 )
-from tests.support.api import eventually
+from tests.support.api import eventually, ref
 from tests.support.faults import Faulty, fail
 from tests.support.interleaving import Interleaved
 from tests.support.rollouts import later, running, version
@@ -122,11 +124,13 @@ def test_access_waits_for_the_budget(stage, monkeypatch, spec):
 
 @pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["halt", "dependency"])
 def test_immediate_frees_the_access_that_waits_for_its_wave(stage, spec):
-    fleet, _ = running(stage, 2, version("1"), group(binding("alice"), binding("bob", "carol", name="both")), batchSize=1)
+    fleet, manager = running(stage, 2, version("1"), group(binding("alice"), binding("bob", "carol", name="both")), batchSize=1)
     staying = binding("carol", name="both")
     stage.edit(fleet.parent, resources=[version("2", REFUSED), group(staying)], **spec)
     shows(stage, fleet.parent, "DependencyNotReady" if spec else "RolloutHalted")
     assert "User alice, User bob" in reports(stage, fleet.parent, "RevocationPending", "policy.rollout: Immediate")
+    stage.gone(binding(namespace=fleet.spaces[0]))
+    later(manager, minutes=1)
     assert subjects(stage, fleet.spaces[1]) == ["alice"]
 
     fleet.change(version("2", REFUSED), group(staying, policy={"rollout": "Immediate"}))
@@ -184,3 +188,45 @@ def test_a_binding_of_all_namespaces_ends_during_a_dependency_if_all_render(stag
     if fails:
         reports(stage, parent, "RevocationPending", "cannot render")
     eventually(lambda: exists(stage, shared) == fails)
+
+
+def test_a_person_leaves_a_shared_binding_when_no_parent_names_them(stage):
+    manager = stage.manager(patience=0)
+    first, space = distribute(stage, group(binding("alice", "bob")))
+    second = for_tenant(stage, "second", group(binding("alice", "bob")))
+    stage.ready(second)
+    stage.ready(stage.edit(first, resources=[group(binding("alice"))]), "False")
+    assert subjects(stage, space) == ["alice", "bob"]
+    stage.ready(stage.edit(second, resources=[group(binding("alice", "carol"))], cordoned=True), "False")
+    later(manager, seconds=30)
+    assert subjects(stage, space) == ["alice"]
+
+
+def test_subjects_that_a_user_has_edited_need_force(stage):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(binding("alice", "bob"), policy={"protect": False}))
+    stage.api.merge_patch(binding(namespace=space), {"subjects": binding("bob", "alice")["subjects"]}).expect(200)
+    stage.edit(parent, resources=[group(binding("bob"), policy={"protect": False})])
+    assert "User alice" in reports(stage, parent, "RevocationPending", "policy.force")
+    stage.edit(parent, resources=[group(binding("bob"), policy={"force": True})], **BLOCKED)
+    eventually(lambda: subjects(stage, space) == ["bob"])
+
+
+def test_a_broken_group_with_orphan_does_not_orphan_a_removed_binding(stage):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(binding("alice")), group(OTHER))
+    stage.edit(parent, resources=[group(template="{{ namespace.no.field }}", policy=ORPHAN)])
+    reports(stage, parent, "RevocationPending", "User alice")
+    stage.edit(parent, resources=[group(OTHER, policy=ORPHAN)])
+    stage.gone(binding(namespace=space))
+
+
+def test_a_cordoned_parent_without_a_tenant_reports_its_access(stage):
+    stage.manager()
+    space = stage.namespace("space", stage.tenant())
+    stage.service_account("default", space, cluster_admin=True)
+    parent = stage.tenant_resource("owner", space, group(binding("alice")))
+    stage.ready(parent)
+    stage.ready(stage.edit(parent, cordoned=True))
+    stage.api.merge_patch(ref("v1", "Namespace", space), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
+    reports(stage, parent, "RevocationPending", "User alice")

@@ -82,3 +82,12 @@ def test_a_second_confirmation_does_not_undo_the_first(stage, monkeypatch):
     later(manager, minutes=1)
     stage.ready(fleet.parent)
     assert fleet.values("a") == "- - -"
+
+
+def test_a_target_in_a_missing_namespace_is_retried_with_a_back_off(stage):
+    manager = stage.manager()
+    parent = stage.global_resource("owner", group(config_map("a", namespace=stage.name("late"))), scope="None")
+    stage.ready(parent, "False")
+    eventually(lambda: manager.controller.states[parent["metadata"]["uid"]].retries.attempts.get("", 0) > 2)
+    stage.namespace("late")
+    stage.ready(parent)
