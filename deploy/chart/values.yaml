@@ -119,6 +119,10 @@ allowServiceAccounts: []
 # How many seconds a deleted parent waits if its ServiceAccount was deleted too. After that, its targets are left behind.
 serviceAccountGracePeriod: 60
 
+# If true, TenantResources and GlobalTenantResources delete data, such as a PersistentVolumeClaim or a Namespace, only after a
+# confirmation. The field policy.confirmDeletion does the same for one group.
+confirmDataDeletion: false
+
 # The kinds that the controller may watch. Common built-in kinds are always included. For any other kind, a change is noticed
 # only at the next resync (ten minutes by default), and the parent reports WatchForbidden.
 watch:

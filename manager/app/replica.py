@@ -177,6 +177,7 @@ async def replica(
                 kinds=settings.kinds,
                 keeps=settings.keeps,
                 account_grace=settings.account_grace,
+                confirm_data_deletion=settings.confirm_data_deletion,
                 tenants=settings.tenants,
             ),
             elector=electing.holder,

@@ -55,6 +55,7 @@ class Settings:
     console_url: str = field(default="", kw_only=True)
     terms: Terms = field(default_factory=Terms)
     tenants: TenantSource = TenantSource.COPYHOLD
+    confirm_data_deletion: bool = False
 
     @property
     def accounts(self) -> Accounts:

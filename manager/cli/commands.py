@@ -16,6 +16,7 @@ import click
 from manager.cli.common import (
     FILE,
     Commands,
+    confirm_data_option,
     context_option,
     default_account_option,
     failing_plainly,
@@ -163,6 +164,7 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
 @template_steps_option
 @default_account_option
 @namespace_option
+@confirm_data_option
 @failing_plainly
 def up(
     load: tuple[str, ...],

@@ -88,6 +88,11 @@ allowed_accounts_option = click.option(
     multiple=True,
     help="Allow parents to use this ServiceAccount of kube-system or of the controller's namespace. Can be repeated.",
 )
+confirm_data_option = click.option(
+    "--confirm-data-deletion",
+    is_flag=True,
+    help="TenantResources and GlobalTenantResources delete data only after a confirmation, as with policy.confirmDeletion.",
+)
 yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 
 

@@ -19,6 +19,7 @@ from manager.cli.common import (
     Progress,
     Strict,
     allowed_accounts_option,
+    confirm_data_option,
     connect,
     context_option,
     default_account_option,
@@ -109,6 +110,7 @@ class PlanSources:
     allow_chart_digest_mismatch: bool = False
     max_template_steps: int = TEMPLATE_STEPS
     tenants: TenantSource | None = None
+    confirm_data_deletion: bool = False
 
     @property
     def tenant_source(self) -> TenantSource:
@@ -190,6 +192,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             view.tenant_source,
             capabilities,
             renderings,
+            view.confirm_data_deletion,
         )
 
 
@@ -265,6 +268,7 @@ async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) ->
 @source_options
 @files_namespace_option
 @validate_option
+@confirm_data_option
 @click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."
 )

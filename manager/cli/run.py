@@ -14,6 +14,7 @@ import click
 from apis.problems import Invalid
 from manager.cli.common import (
     allowed_accounts_option,
+    confirm_data_option,
     console_url,
     context_option,
     default_account_option,
@@ -101,6 +102,7 @@ def _address() -> str:
 @default_account_option
 @allowed_accounts_option
 @namespace_option
+@confirm_data_option
 @click.option(
     "--listen",
     "--health-probe-bind-address",

@@ -50,6 +50,7 @@ class UpSettings:
     allow_chart_digest_mismatch: bool = False
     max_template_steps: int = TEMPLATE_STEPS
     tenants: TenantSource | None = None
+    confirm_data_deletion: bool = False
 
     @property
     def accounts(self) -> Accounts:
@@ -83,7 +84,12 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
         try:
             accounts = replace(settings.accounts, families={**loaded.accounts, **settings.accounts.families})
             tenants = settings.tenants or example_tenants(settings.load)
-            options = Options(accounts, families=settings.families | loaded.families, tenants=tenants)
+            options = Options(
+                accounts,
+                families=settings.families | loaded.families,
+                tenants=tenants,
+                confirm_data_deletion=settings.confirm_data_deletion,
+            )
             head = f"{_export(place)}   {cluster.url}"
             async with _console(settings, loaded, where) as console_line:
                 announce = partial(_announce, settings, cluster, place, console_line)

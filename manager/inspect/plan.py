@@ -68,6 +68,7 @@ class Planner:
     tenants: TenantSource = TenantSource.COPYHOLD
     capabilities: CapabilityReader | None = None
     renderings: RenderingStore | None = None
+    confirms_data: bool = False
 
 
 async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport, ...]:
@@ -228,6 +229,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         parent_of=cache.parents.get,
         reaching=cache.reaching,
         records_of=inventory.of,
+        confirms_data=planner.confirms_data,
     )
 
 

@@ -188,6 +188,7 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
             await _delete(cluster, parent)
     started = changed = monotonic()
     left, warned = found, False
+    announced: set[str] = set()
     while left:
         tell(f"{len(left)} parents left; the first is {left[0]}")
         await asyncio.sleep(POLL_INTERVAL)
@@ -195,9 +196,18 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
         left = [parent for parent in await every(cluster, only) if parent.uid in before]
         if {parent.uid: parent.resource_version for parent in left} != before:
             changed, warned = now, False
-        if left and (now - started > seconds or all(map(_retained_until, left))):
+
+        requests = {f"{parent}: {request}" for parent in left if (request := _confirmation_request(parent))}
+        for request in sorted(requests - announced):
+            warn(request)
+        announced |= requests
+
+        # A request can end by itself, when another parent removes the contents of a Namespace.
+        stalled = now - changed > STALL_TIMEOUT
+        needs_user = all(_retained_until(parent) or (stalled and _confirmation_request(parent)) for parent in left)
+        if left and (now - started > seconds or needs_user):
             return [UninstallFailure(str(parent), _stuck_problem(parent)) for parent in left]
-        if left and now - changed > STALL_TIMEOUT and not warned:
+        if left and stalled and not warned:
             warned = True
             warn(
                 f"nothing has happened for {STALL_TIMEOUT:g} s: the controller must run to finalize the parents; "
@@ -213,7 +223,19 @@ def _retained_until(parent: Parent) -> str:
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 
 
+def _confirmation_request(parent: Parent) -> str:
+    """The message with which a deleted parent asks for a confirmation, or ""."""
+    for condition in parent.status.get("conditions") or ():
+        is_current = condition.get("observedGeneration") == parent.generation
+        if is_current and (condition.get("type"), condition.get("status")) == (Reason.PRUNE_BLOCKED, "True"):
+            return str(condition.get("message", ""))
+    return ""
+
+
 def _stuck_problem(parent: Parent) -> Problem:
+    if request := _confirmation_request(parent):
+        remedy = "confirm it and run this command again, or keep the targets with `copyhold uninstall --keep --stop copyhold`"
+        return Blocked(Reason.CONFIRMATION_PENDING, f"a deletion needs a confirmation: {remedy}; the parent reports: {request}")
     if until := _retained_until(parent):
         remedy = "save it with `copyhold permit export`, and then run `copyhold uninstall --keep --stop copyhold`"
         return Blocked(Reason.WAITING, f"its access is revoked, but its keepFor retains it until {until}: {remedy}")

@@ -168,3 +168,8 @@ def test_the_chart_works_as_a_conditional_subchart(helm: Helm, tmp_path: Path, e
     )
     text = helm.said("template", "platform", str(tmp_path), *helm.given({"copyhold": {"enabled": enabled}}))
     assert ("kind: Deployment" in text) is enabled
+
+
+@pytest.mark.parametrize("values", [{}, {"confirmDataDeletion": True}])
+def test_data_needs_a_confirmation_only_on_request(helm: Helm, values: Manifest) -> None:
+    assert ("--confirm-data-deletion" in pod_of(helm.rendered(values))["containers"][0]["args"]) == bool(values)

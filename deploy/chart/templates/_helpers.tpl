@@ -171,6 +171,9 @@ The arguments of the controller, as a JSON list.
 {{- if and (hasKey .Values "serviceAccountGracePeriod") (ne (int .Values.serviceAccountGracePeriod) 60) -}}
 {{- $args = append $args (printf "--service-account-grace-period=%d" (int .Values.serviceAccountGracePeriod)) -}}
 {{- end -}}
+{{- if .Values.confirmDataDeletion -}}
+{{- $args = append $args "--confirm-data-deletion" -}}
+{{- end -}}
 {{- if and .Values.maxTemplateSteps (ne (int64 .Values.maxTemplateSteps) 200000000) -}}
 {{- $args = append $args (printf "--max-template-steps=%d" (int64 .Values.maxTemplateSteps)) -}}
 {{- end -}}
