@@ -2,6 +2,7 @@
 
 import contextlib
 import time
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 
@@ -65,9 +66,9 @@ def _share(state: ParentState) -> Share:
         label = "ready" if tally.ok else str(tally.reason)
         targets[kind, label] = targets.get((kind, label), 0) + count
         contested += count * (tally.reason == Reason.CONTESTED)
-        blocked += count * (tally.reason in (Reason.PRUNE_BLOCKED, Reason.RECREATE_BLOCKED))
+        blocked += count * (tally.reason in (Reason.PRUNE_BLOCKED, Reason.RECREATE_BLOCKED, Reason.CONFIRMATION_PENDING))
     said = state.ready
-    share = Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
+    share = Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked, revocations=_revocations(state))
     if "rollout" not in state.parent.status:
         return share
     rollout = Progress.of(state.parent.status)
@@ -76,6 +77,13 @@ def _share(state: ParentState) -> Share:
     counts = {"updated": rollout.updated, "failed": len(rollout.failures), "pending": len(rollout.pending - rollout.failures)}
     counts["progressing"] = max(rollout.total - sum(counts.values()), 0)  # a failed namespace may have left
     return replace(share, rollout=counts, halted=rollout.phase is Phase.HALTED)
+
+
+def _revocations(state: ParentState) -> Counter[tuple[str, str]]:
+    bindings: Counter[tuple[str, str]] = Counter()
+    for revocation in state.revocations.values():
+        bindings.update((str(person), str(revocation.reason)) for person in revocation.people)
+    return bindings
 
 
 def request_observer(metrics: Metrics) -> Callable[[str, str, int, float], None]:

@@ -1,8 +1,9 @@
 """The controller's Prometheus metrics, in one object without global state.
 
 Label values are limited to Copyhold's kinds, the verbs and `KINDS_BOUND` target kinds. Only `copyhold_parent_condition`,
-`copyhold_rollout_*`, `copyhold_permit_phase` and `copyhold_permit_template_ready` have series per object. `parent()`, `permit()`
-and `template()` replace all values of one object, and the `forget` methods remove them, so a deleted object leaves no series.
+`copyhold_rollout_*`, `copyhold_revocation_pending`, `copyhold_permit_phase` and `copyhold_permit_template_ready` have series
+per object. `parent()`, `permit()` and `template()` replace all values of one object, and the `forget` methods remove them, so a
+deleted object leaves no series.
 """
 
 import platform
@@ -33,6 +34,10 @@ KINDS_BOUND = 100
 OTHER = "other"
 """The kind under which target kinds beyond `KINDS_BOUND` are counted together."""
 
+SUBJECTS_BOUND = 20
+SUBJECT_LENGTH = 128
+"""How many series of one parent name a subject, and the length of that label. Tenants choose the subjects."""
+
 # Seconds. Requests take milliseconds and time out after 30 seconds; a reconcile of thousands of targets takes minutes.
 REQUEST_BUCKETS = (0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30)
 PASS_BUCKETS = (0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300)
@@ -56,6 +61,7 @@ class Share:
     blocked: int = 0
     rollout: Mapping[str, int] | None = None  # the number of namespaces in each state
     halted: bool = False
+    revocations: Mapping[tuple[str, str], int] = field(default_factory=dict)  # the number of bindings, by subject and reason
 
 
 class _Parents(Collector):
@@ -76,15 +82,30 @@ class _Parents(Collector):
             "copyhold_rollout_namespaces", "Namespaces in the parent's latest rollout, by state", labels=[*labels, "state"]
         )
         halted = GaugeMetricFamily("copyhold_rollout_halted", "1 if the parent's rollout is halted, otherwise 0", labels=labels)
+        revocations = GaugeMetricFamily(
+            "copyhold_revocation_pending",
+            "Bindings in which a user or a group keeps withdrawn access",
+            labels=[*labels, "subject", "reason"],
+        )
         for parent, share in self._shares.copy().items():  # a scrape runs in another thread
             names = [kind_word(parent), parent.namespace, parent.name]
             for condition, value in share.conditions.items():
                 conditions.add_metric([*names, condition], float(value))
+            for (subject, reason), count in share.revocations.items():
+                revocations.add_metric([*names, subject, reason], count)
             if share.rollout is not None:
                 halted.add_metric(names, float(share.halted))
                 for state, count in share.rollout.items():
                     namespaces.add_metric([*names, state], count)
-        yield from (conditions, namespaces, halted)
+        yield from (conditions, namespaces, halted, revocations)
+
+
+def _limit_subjects(revocations: Mapping[tuple[str, str], int]) -> dict[tuple[str, str], int]:
+    counted: Sums[tuple[str, str]] = Sums()
+    for position, (subject, reason) in enumerate(sorted(revocations)):
+        label = subject[:SUBJECT_LENGTH] if position < SUBJECTS_BOUND else OTHER
+        counted[label, reason] += revocations[subject, reason]
+    return dict(counted)
 
 
 class Metrics:
@@ -136,7 +157,7 @@ class Metrics:
             registry=registry,
         )
         self._blocked = Gauge(
-            "copyhold_prune_blocked", "Removals that the delete budget blocks, by kind of parent", ["kind"], registry=registry
+            "copyhold_prune_blocked", "Removals that wait for a confirmation, by kind of parent", ["kind"], registry=registry
         )
         self._conflicts = Counter(
             "copyhold_conflicts",
@@ -236,7 +257,7 @@ class Metrics:
 
     def parent(self, parent: Ref, share: Share) -> None:
         """Replace the metric values of a parent."""
-        share = replace(share, targets=self._limit_kinds(share.targets))
+        share = replace(share, targets=self._limit_kinds(share.targets), revocations=_limit_subjects(share.revocations))
         self._update_sums(parent, self._shares.get(parent, Share()), share)
         self._shares[parent] = share
 

@@ -21,7 +21,10 @@ DASHBOARD = json.loads((CHART / "dashboards/copyhold.json").read_text())
 def _metrics() -> dict[str, tuple[str, list[str]]]:
     """The type and the labels of each metric, by the name under which it is served."""
     metrics = Metrics()
-    metrics.parent(Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"), Share({"Ready": True}, rollout={"updated": 1}))
+    metrics.parent(
+        Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"),
+        Share({"Ready": True}, rollout={"updated": 1}, revocations={("User alice", "Cordoned"): 1}),
+    )
     TemplateMetrics(metrics.registry, {Family.V1, Family.V2})
     found = {}
     for collector in metrics.registry._collector_to_names:  # a metric without samples has no public list of labels

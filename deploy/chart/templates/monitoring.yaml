@@ -127,16 +127,26 @@ spec:
         description: >-
           Run `kubectl describe` on the resource. The message of its Ready condition names the cause.
         {{- include "copyhold.runbook" (list . "CopyholdParentNotReady") | nindent 8 }}
+    - alert: CopyholdRevocationPending
+      expr: max by (kind, namespace, name, subject) (copyhold_revocation_pending) > 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "{{ $labels.subject }} keeps access that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has withdrawn." | quote }}
+        description: >-
+          Run `kubectl describe` on the resource. Its RevocationPending condition names the bindings, the cause and the remedy.
+        {{- include "copyhold.runbook" (list . "CopyholdRevocationPending") | nindent 8 }}
     - alert: CopyholdRemovalsHeld
       expr: sum by (kind) (copyhold_prune_blocked) > 0
       for: 15m
       labels:
         severity: warning
       annotations:
-        summary: The delete budget blocks the removal of objects.
+        summary: The removal of objects waits for a confirmation.
         description: >-
-          A resource would prune more than half of its objects. Check that this is intended, then confirm it as its
-          PruneBlocked condition describes.
+          A resource would exceed its delete budget, or delete an object that needs a confirmation. Check that this is
+          intended, then confirm it as its PruneBlocked condition describes.
         {{- include "copyhold.runbook" (list . "CopyholdRemovalsHeld") | nindent 8 }}
     - alert: CopyholdNotificationsDelayed
       expr: >-
