@@ -84,7 +84,8 @@ async def no_preview(decision: Decision, owner: Owner) -> Preview:
 class DryRun:
     """Previews with a server-side dry run, as the parent's ServiceAccount."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, *, confirms_data: bool = False) -> None:
+        self._confirms_data = confirms_data
         self._cluster = cluster
         self._denials = Denials()
 
@@ -133,7 +134,7 @@ class DryRun:
         Raises otherwise.
         """
         if recreates(decision, owner, problem):
-            await check_recreate(self._cluster, owner, decision, problem)
+            await check_recreate(self._cluster, owner, decision, problem, confirms_data=self._confirms_data)
             return replace(_simulate(decision, owner, before), recreated=True)
         if not claim(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)

@@ -16,7 +16,7 @@ from apis.record import Record
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.dryrun.folder import is_unapplied
-from manager.dryrun.preview import Previewer
+from manager.dryrun.preview import Preview, Previewer
 from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
 from manager.inspect.plan_waves import planned_waves, rollout_notes
 from manager.inspect.prediction import Prediction
@@ -28,6 +28,7 @@ from manager.reconcile.index import TargetIndex
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, budgeted, check_templates, plan_units, propose_nothing, propose_outside
 from manager.reconcile.reconciler import check_parent
+from manager.reconcile.recreation import check_contents
 from manager.reconcile.sources import Reads
 from manager.reconcile.state import pruned_of
 from manager.reconcile.survey import Survey
@@ -258,17 +259,24 @@ async def _build_report(
 ) -> PlanReport:
     slots = asyncio.Semaphore(MAX_CONCURRENT_PREVIEWS)
     owner = proposal.plan.owner
+    parent = prediction.facts.parent
     secretive = any(_is_secret(source.resource.group, source.resource.kind) for source in proposal.sources)
 
     async def look(decision: Decision) -> PlannedTarget:
         async with slots:
             preview = await planner.preview(decision, owner)
         hidden = secretive or _is_secret(decision.key.group, decision.key.kind)
-        return PlannedTarget(decision, preview.without_values() if hidden else preview)
+        target = PlannedTarget(decision, preview.without_values() if hidden else preview)
+        if target.recreates:
+            try:
+                await check_contents(prediction.plan_ctx, parent, prediction.records, owner, decision.key, planner.now)
+            except Problem as problem:
+                return PlannedTarget(decision, Preview(problem=problem))
+        return target
 
     targets, delayed = await prediction.targets(proposal, look)
     notes = tuple(dict.fromkeys(filter(None, (*notes, *delayed, proposal.prune_message))))  # several units may have the same note
-    return PlanReport(prediction.facts.parent, standing, owner.account, None, notes, proposal.problems, tuple(targets), secretive)
+    return PlanReport(parent, standing, owner.account, None, notes, proposal.problems, tuple(targets), secretive)
 
 
 def _is_secret(group: str, kind: str) -> bool:

@@ -65,6 +65,11 @@ class PlannedTarget:
         return str(self.preview.problem) if self.preview.problem is not None else self.decision.message
 
     @property
+    def recreates(self) -> bool:
+        """Whether `policy.recreate` replaces the object, now or after a confirmation."""
+        return self.preview.recreated or self.reason == Reason.RECREATE_BLOCKED
+
+    @property
     def count(self) -> str:
         """The entry of `COUNTS` under which the target is counted."""
         if self.preview.problem is not None:

@@ -24,6 +24,7 @@ from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import Proposal, plan_units
+from manager.reconcile.recreation import guard_batch
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.backoff import STALE_STEP, backoff, repair_delay
@@ -181,7 +182,7 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
 
     state.in_flight.update(tally.unsent)
     try:
-        async for outcome in execute(_options(ctx, state.parent, hooks), plan):
+        async for outcome in execute(_options(ctx, state, hooks), plan):
             decision = outcome.decision
             if (record := stamped(decision, outcome.record, plan)) is not outcome.record:
                 outcome = replace(outcome, record=record)
@@ -208,7 +209,8 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
     return tally
 
 
-def _options(ctx: ReconcileContext, parent: Parent, hooks: ApplyHooks) -> ExecuteOptions:
+def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> ExecuteOptions:
+    parent = state.parent
     return ExecuteOptions(
         cluster=ctx.cluster,
         now=ctx.clock.now,
@@ -220,6 +222,7 @@ def _options(ctx: ReconcileContext, parent: Parent, hooks: ApplyHooks) -> Execut
         width=ctx.width,
         writers=hooks.turns.writers,
         stopped=hooks.stopped,
+        recreate=guard_batch(ctx, state, partial(read_parent, ctx, parent)),
     )
 
 

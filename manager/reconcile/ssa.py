@@ -1,7 +1,7 @@
 """Sends one server-side apply, including the reads, patches and second attempts that a target may require."""
 
-from collections.abc import Awaitable, Container, Iterable
-from dataclasses import replace
+from collections.abc import Awaitable, Callable, Container, Iterable
+from dataclasses import dataclass, replace
 from functools import lru_cache
 
 import orjson
@@ -11,11 +11,12 @@ from apis.meta import Manifest, Ref
 from apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from manager.reconcile.live import read_metadata, resource_of
-from policy.kube.quota import fits_instead
+from manager.kube.resources import QUOTAS
+from manager.reconcile.live import listed, read_metadata, resource_of
+from policy.kube.quota import fits_instead, may_exceed
 from policy.plan.decide import Decision, Owner, Verb, to_apply
+from policy.plan.recreation import check_confirmed
 from policy.plan.rejections import claim, leftovers, recreates, with_remedy
-from policy.plan.removal import check_confirmed
 from policy.plan.write_options import (
     PreparedApply,
     lacks_owner,
@@ -40,6 +41,18 @@ OBSTACLES = 2
 """The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""
 
 
+@dataclass(frozen=True, slots=True)
+class RecreateGuard:
+    """The checks of `policy.recreate` that need more than the target. `check` raises a Problem if the target must stay."""
+
+    check: Callable[[Owner, Decision], Awaitable[None]] | None = None
+    confirms_data: bool = False  # the flag --confirm-data-deletion
+
+
+UNGUARDED = RecreateGuard()
+"""For the kinds of parents that have no `policy.recreate`."""
+
+
 def actor_for(owner: Owner) -> Actor | None:
     """The ServiceAccount to impersonate, or None if the controller uses its own permissions."""
     return None if owner.itself else _actor(owner.account, owner.parent)
@@ -61,7 +74,7 @@ def resource_for(decision: Decision) -> Resource:
     return resource_of(decision.source)
 
 
-async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
+async def write(cluster: Cluster, owner: Owner, decision: Decision, guard: RecreateGuard = UNGUARDED) -> tuple[Decision, Applied]:
     """Execute a Create, Adopt or Apply. Returns the decision as it was executed. Raises the problems of the requests."""
     decision = await reclaim(cluster, owner, decision) or decision
     if decision.ends_claims and decision.reason == Reason.CHANGED:  # the old tool may have applied the same values again
@@ -78,7 +91,7 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
             if again is None:
                 raise
         except Rejected as problem:
-            again = await _resolve_rejection(cluster, owner, decision, problem)
+            again = await _resolve_rejection(cluster, owner, decision, problem, guard)
             if again is None:
                 raise with_remedy(decision, owner, problem) from problem
         decision = again
@@ -144,7 +157,9 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
     return applied.object
 
 
-async def _resolve_rejection(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision | None:
+async def _resolve_rejection(
+    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, guard: RecreateGuard = UNGUARDED
+) -> Decision | None:
     """Take ownership of the live fields that the server rejected, or delete the object. Returns the next decision, if any."""
     if fields := leftovers(decision, problem):
         found = await read(cluster, owner, decision)
@@ -157,13 +172,17 @@ async def _resolve_rejection(cluster: Cluster, owner: Owner, decision: Decision,
     if live is None or not recreates(decision, owner, problem):
         return None
 
-    create = await check_recreate(cluster, owner, decision, problem)
+    if guard.check is not None:
+        await guard.check(owner, decision)
+    create = await check_recreate(cluster, owner, decision, problem, confirms_data=guard.confirms_data)
     if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
         raise Stale(f"{key} is being deleted, and is created again after that")
     return create
 
 
-async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision:
+async def check_recreate(
+    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, *, confirms_data: bool
+) -> Decision:
     """Return the Create that replaces the live object. Raises if the server would refuse it, or if a confirmation is missing."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
@@ -176,8 +195,17 @@ async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, pro
     except QuotaExceeded as exceeded:  # the server checks quotas last, so all other checks have passed
         if live is None or not fits_instead(exceeded, live, body):
             raise
-    check_confirmed(decision, problem, live)
+        await _check_quotas(cluster, owner, decision, live, body)
+    check_confirmed(decision, problem, live, confirms_data=confirms_data)
     return create
+
+
+async def _check_quotas(cluster: Cluster, owner: Owner, decision: Decision, old: Manifest, new: Manifest) -> None:
+    """Raise Forbidden unless the new object fits into all quotas. The API server reports only the first exceeded one."""
+    async for quota in listed(cluster, QUOTAS, decision.key.namespace, "", actor_for(owner), metadata=False):
+        if names := may_exceed(quota, decision.source.resource, old, new):
+            cause = f"the new object may exceed {', '.join(names)} of ResourceQuota {quota['metadata']['name']}"
+            raise QuotaExceeded(f"{decision.key} is not recreated, because {cause}: raise the quota, or revert the change", {})
 
 
 async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:

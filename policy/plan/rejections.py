@@ -5,9 +5,8 @@ from typing import Any
 
 from apis.meta import Manifest
 from apis.problems import Rejected
-from policy.kube.contents import is_stateless
 from policy.plan.decide import Decision, Owner
-from policy.plan.removal import is_orphaning, may_recreate
+from policy.plan.recreation import is_orphaning, may_recreate, replaces_data
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import entry_of, is_item
@@ -75,7 +74,7 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
     if not problem.immutable or desired is None:
         return problem
 
-    stateless = is_stateless(decision.key)
+    stateless = not replaces_data(decision)
     if may_recreate(decision, owner):
         remedy = ", or set policy.recreate: true to delete and create it"
     elif owner.recreates and decision.created and is_orphaning(decision):

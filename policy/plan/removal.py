@@ -9,14 +9,11 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from math import inf
 
-from apis.intent import Deletion
 from apis.kind import Parent
-from apis.meta import Key, Manifest
-from apis.problems import Invalid, Rejected
+from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
-from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import grants_access, is_stateless, keeps_claims
+from policy.kube.contents import grants_access
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import with_change, withdrawal
 from policy.plan.confirmations import is_confirmed
@@ -198,25 +195,3 @@ def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
     if grants_access(key) and not claim.rendered:
         return SHORT_WAIT
     return LONG_WAIT if claim.tenant or not claim.named else inf
-
-
-def may_recreate(decision: Decision, owner: Owner) -> bool:
-    """Whether `policy.recreate` can apply: the parent created the object, and no policy, parent or cluster needs it."""
-    item = decision.item
-    needed = bool(item.held) or belongs_to_cluster(item.key, owner.controller_namespace) or is_orphaning(decision)
-    return owner.recreates and item.live is not None and decision.created and not needed
-
-
-def is_orphaning(decision: Decision) -> bool:
-    """Whether the desired or the recorded policy is `deletion: Orphan`."""
-    return any(source and source.policy.deletion is Deletion.ORPHAN for source in (decision.item.desired, decision.item.record))
-
-
-def check_confirmed(decision: Decision, problem: Rejected, live: Manifest | None) -> None:
-    """Raise Invalid (RecreateBlocked) if recreating the target can lose data, and no user has confirmed it."""
-    change = decision.item.record.change if decision.item.record else None
-    harmless = is_stateless(decision.key) or (live is not None and keeps_claims(live))
-    confirmed = change and change.confirmed == Reason.RECREATE_BLOCKED
-    if not harmless and not confirmed:
-        fields = some(sorted(problem.fields))
-        raise Invalid(Reason.RECREATE_BLOCKED, f"{fields} cannot be changed, and recreating the object needs a confirmation")

@@ -43,7 +43,8 @@ SCOPE = {
     "manager.reconcile.finalize": "*",
     "manager.reconcile.actions.removing": "*",
     "manager.reconcile.actions.applying": "_undo",
-    "manager.reconcile.ssa": "_resolve_rejection check_recreate check_unchanged let_loose",
+    "manager.reconcile.ssa": "_resolve_rejection check_recreate _check_quotas check_unchanged let_loose",
+    "policy.plan.recreation": "*",
     "policy.plan.rejections": "recreates",
     "policy.plan.left_behind": "cleanup_of",
     # The end of temporary access.

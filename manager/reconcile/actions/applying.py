@@ -51,7 +51,7 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     if decision.remark:
         return await _update_metadata(options, owner, decision)
     try:
-        decision, applied = await write(options.cluster, owner, decision)
+        decision, applied = await write(options.cluster, owner, decision, options.recreate)
     except Conflict as problem:
         if live is not None and decision.joins:
             return await _join(options, owner, decision, problem)

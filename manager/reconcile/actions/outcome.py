@@ -10,6 +10,7 @@ from apis.record import Record
 from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.reconcile.denials import Denials
+from manager.reconcile.ssa import UNGUARDED, RecreateGuard
 from policy.plan.decide import Decision, Owner
 from policy.plan.records import settle
 from policy.ssa.ownership import Live
@@ -61,6 +62,7 @@ class ExecuteOptions:
     denials: Denials = field(default_factory=Denials)
     writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
     stopped: Stopped = never
+    recreate: RecreateGuard = UNGUARDED
 
 
 def failure_outcome(owner: Owner, decision: Decision, problem: Problem) -> Outcome:

@@ -18,7 +18,8 @@ from policy.plan.departure import departures
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.orphaning import guess
-from policy.plan.removal import Claim, Facts, judge, may_recreate
+from policy.plan.recreation import may_recreate
+from policy.plan.removal import Claim, Facts, judge
 from policy.record_index import RecordIndex
 from policy.ssa.agreement import differences, disputed
 from tests.policy.test_tenancy import WORLD, intent

@@ -17,7 +17,8 @@ from policy.plan.expiry import with_ends
 from policy.plan.order import Plan
 from policy.plan.orphaning import orphan_groups
 from policy.plan.prune_budget import within_budget
-from policy.plan.removal import Claim, Facts, judge, may_recreate, needs_poll
+from policy.plan.recreation import may_recreate
+from policy.plan.removal import Claim, Facts, judge, needs_poll
 from policy.record_index import RecordIndex
 from policy.ssa.origin import Origin
 from tests.policy.test_tenancy import RESERVED, WORLD, intent
