@@ -50,7 +50,7 @@ async def list_parent_uids(cluster: Cluster) -> frozenset[str]:
     found: set[str] = set()
     for kind in parents(EVERY):
         try:
-            resource = await cluster.resource(kind.api_version, kind.kind)
+            resource = await cluster.any_version(kind.group, kind.kind)
         except Blocked as problem:
             if problem.reason == Reason.KIND_UNKNOWN and kind.family is not Family.NATIVE:
                 continue  # an API group without CRDs has no objects

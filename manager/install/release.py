@@ -76,7 +76,7 @@ async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[
 
 async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
     try:
-        resource = await cluster.resource(kind.api_version, kind.kind)
+        resource = await cluster.any_version(kind.group, kind.kind)
         return (await cluster.list(resource, metadata=True)).items
     except Gone:
         if await cluster.get(CRDS, "", kind.crd_name, metadata=True) is None:

@@ -55,7 +55,12 @@ _MERGE_PATCH = "Content-Type: application/merge-patch+json\r\n"
 _BODY = "Content-Type: application/json\r\n"
 
 _API_PATH = re.compile(r"/(?:api|apis/(?P<group>[^/]+))/(?P<version>[^/]+)/(?P<plural>[^/]+)")
-_DOCUMENTS = {"/version": b'"major"', "/openapi/v3": b'"paths"', "/apis/apiregistration.k8s.io/": b'"items"'}
+_DOCUMENTS = {
+    "/version": b'"major"',
+    "/openapi/v3": b'"paths"',
+    "/apis/apiregistration.k8s.io/": b'"items"',
+    "/apis/apiextensions.k8s.io/v1/": b'"metadata"',
+}
 """For paths with these prefixes, a key that the API server's JSON document contains."""
 
 Operations = list[Manifest]

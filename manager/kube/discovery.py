@@ -23,6 +23,8 @@ REFRESH_INTERVAL = 3.0
 
 ACCEPT = ",".join(f"application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList" for version in ("v2", "v2beta1"))
 _APISERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
+_CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+_METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 
 Fetch = Callable[[str, str], Awaitable[bytes]]
 """`await fetch(path, accept)` returns the body of a GET, or raises a Problem."""
@@ -34,6 +36,7 @@ class Catalogue:
 
     kinds: dict[tuple[str, str], tuple[Resource, ...]] = field(default_factory=dict)
     stale: frozenset[str] = frozenset()
+    listed: frozenset[tuple[str, str]] = frozenset()  # each API group and version, even one without kinds
 
     def versions(self, group: str, kind: str) -> tuple[Resource, ...]:
         """All served versions of a kind, the preferred one first."""
@@ -48,11 +51,13 @@ def catalogue(documents: Iterable[bytes]) -> Catalogue:
     """Parse the APIGroupDiscoveryLists of `/api` and `/apis`. Raises Unavailable for any other document."""
     kinds: dict[tuple[str, str], tuple[Resource, ...]] = {}
     stale: set[str] = set()
+    listed: set[tuple[str, str]] = set()
     verbs: dict[tuple[str, ...], frozenset[str]] = {}
     for document in documents:
         for group in _groups(document):
             name = intern((group.get("metadata") or {}).get("name") or "")
             for version in group.get("versions") or ():
+                listed.add((name, version["version"]))
                 if version.get("freshness") == "Stale":
                     stale.add(name)
                 for entry in version.get("resources") or ():
@@ -60,7 +65,7 @@ def catalogue(documents: Iterable[bytes]) -> Catalogue:
                     if resource is not None:
                         key = name, resource.kind
                         kinds[key] = (*kinds.get(key, ()), resource)
-    return Catalogue(kinds, frozenset(stale))
+    return Catalogue(kinds, frozenset(stale), frozenset(listed))
 
 
 def _groups(document: bytes) -> list[dict[str, Any]]:
@@ -107,6 +112,8 @@ class Discovery:
         self._read_at = float("-inf")
         self._outdated = False
         self._reading: asyncio.Task[Catalogue] | None = None
+        self._confirming = asyncio.Lock()
+        self._gone: dict[tuple[str, str], bool] = {}  # the answers of `gone` since the last reload
 
     async def resource(self, api_version: str, kind: str) -> Resource:
         """Look up a kind in this version. Raises Blocked(KindUnknown), or Unavailable if its API group does not respond."""
@@ -138,12 +145,18 @@ class Discovery:
     async def gone(self, group: str, kind: str) -> bool:
         """Whether the kind certainly does not exist. Raises Unavailable if discovery fails.
 
-        That requires a recent discovery result without the kind, and that all APIServices of its group are available.
+        That requires a recent discovery result without the kind. Discovery may lag on one of several API servers, so consistent
+        reads of the APIServices and the CRDs must confirm it. All callers share these reads until the next reload.
         """
         known = await self._recent()
-        if known.versions(group, kind):
+        if known.versions(group, kind) or group in known.stale:
             return False
-        return group not in known.stale and not await self._service_down(group)
+
+        answers = self._gone
+        async with self._confirming:
+            if (group, kind) not in answers:
+                answers[group, kind] = not (await self._lacks_service(known, group) or await self._has_crd(known, group, kind))
+        return answers[group, kind]
 
     async def lacks(self, group: str, version: str, plural: str) -> bool:
         """Whether discovery confirms that the resource is not served in this version. Raises Unavailable."""
@@ -202,6 +215,7 @@ class Discovery:
             raise Unavailable(f"discovery: {problem}") from problem
         self._known = catalogue((core, groups))
         self._read_at = at
+        self._gone = {}
         self._outdated = False
         return self._known
 
@@ -210,15 +224,40 @@ class Discovery:
         if not reading.cancelled():
             reading.exception()  # mark it as retrieved, because all callers may have been cancelled
 
-    async def _service_down(self, group: str) -> bool:
-        """Whether an APIService of the group is unavailable. False if they cannot be listed, so that only discovery decides."""
+    async def _lacks_service(self, known: Catalogue, group: str) -> bool:
+        """Whether an APIService of the group is unavailable, or has a server that discovery does not list yet."""
+        for service in (await self._document(_APISERVICES)).get("items") or ():
+            spec = service.get("spec") or {}
+            is_unlisted = bool(spec.get("service")) and (group, spec.get("version")) not in known.listed
+            if spec.get("group", "") == group and (is_unlisted or not _is_true(service, "Available")):
+                return True
+        return False
+
+    async def _has_crd(self, known: Catalogue, group: str, kind: str) -> bool:
+        """Whether a CRD serves the kind. CRDs are large, so only those that discovery lacks are read in full."""
+        for item in (await self._document(_CRDS, _METADATA_LIST)).get("items") or ():
+            name = item["metadata"]["name"]
+            plural, _, its_group = name.partition(".")
+            is_unlisted = its_group == group and not known.plural(group, plural)
+            if is_unlisted and _serves(await self._document(f"{_CRDS}/{name}"), kind):
+                return True
+        return False
+
+    async def _document(self, path: str, accept: str = "application/json") -> dict[str, Any]:
+        """It is empty if it is absent, or if a minimal role may not read it. Discovery alone decides then."""
         try:
-            services = orjson.loads(await self._fetch(_APISERVICES, "application/json")).get("items") or ()
+            document: dict[str, Any] = orjson.loads(await self._fetch(path, accept))
         except (Forbidden, Gone):
-            return False
-        return any((service.get("spec") or {}).get("group", "") == group and not _available(service) for service in services)
+            return {}
+        return document
 
 
-def _available(service: dict[str, Any]) -> bool:
-    conditions = (service.get("status") or {}).get("conditions") or ()
-    return any(condition.get("type") == "Available" and condition.get("status") == "True" for condition in conditions)
+def _serves(crd: dict[str, Any], kind: str) -> bool:
+    if not _is_true(crd, "Established"):
+        return False
+    return crd["spec"]["names"]["kind"] == kind and any(version["served"] for version in crd["spec"]["versions"])
+
+
+def _is_true(found: dict[str, Any], type_: str) -> bool:
+    conditions = (found.get("status") or {}).get("conditions") or ()
+    return any(condition.get("type") == type_ and condition.get("status") == "True" for condition in conditions)

@@ -460,7 +460,7 @@ async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
 async def _exists(cluster: Cluster, kind: Kind, parent: Manifest) -> bool:
     """Whether the parent of a TargetRecord exists. Removing Template Operator's CRDs also deleted their objects."""
     try:
-        resource = await cluster.resource(kind.api_version, kind.kind)
+        resource = await cluster.any_version(kind.group, kind.kind)
     except Blocked as problem:
         if problem.reason is Reason.KIND_UNKNOWN and kind.family is not Family.NATIVE:
             return False

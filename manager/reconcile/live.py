@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 
 from apis.meta import Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Gone, Problem
+from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Actor, ClusterReader, Pager, Resource
@@ -78,9 +78,9 @@ class LiveReader:
         except Gone as problem:
             if problem.what != "kind":
                 return None
-        return await self._read_other_version(resource, key)
+        return await self._read_other_version(key)
 
-    async def _read_other_version(self, resource: Resource, key: Key) -> Manifest | None:
+    async def _read_other_version(self, key: Key) -> Manifest | None:
         """Read through another version, because this one is not served. If the kind was removed, so were its objects."""
         try:
             served = await self.reader.any_version(key.group, key.kind)
@@ -88,9 +88,10 @@ class LiveReader:
             if problem.reason == Reason.KIND_UNKNOWN:
                 return None
             raise
-        if served == resource:
-            return None
-        return await read_metadata(self.reader, served, key, self.actor)
+        try:
+            return await read_metadata(self.reader, served, key, self.actor)
+        except Gone as problem:  # one of several API servers may not serve the kind yet
+            raise Unavailable(f"{key}: {served.api_version} is listed in API discovery, but does not respond") from problem
 
     def _knows_namespace(self, key: Key) -> bool:
         return not key.namespace or key.namespace in self.tenancy.namespaces

@@ -13,6 +13,7 @@ from manager.kube.discovery import REFRESH_INTERVAL, Discovery, catalogue
 from manager.kube.interfaces import Resource
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
 
 def entry(plural: str, kind: str, *, scope: str = "Namespaced") -> dict[str, Any]:
@@ -53,6 +54,7 @@ class Server:
     def serve(self, *groups: dict[str, Any], services: Any = ()) -> None:
         """Serve these groups from now on."""
         self.answers = {"/api": CORE, "/apis": document(*groups), SERVICES: orjson.dumps({"items": services or None})}
+        self.answers[CRDS] = b'{"items": null}'
 
     async def fetch(self, path: str, accept: str) -> bytes:
         self.asked.append(path)
@@ -229,6 +231,7 @@ async def test_discovery_alone_decides_if_api_services_are_forbidden_or_not_serv
     """A minimal role cannot read APIServices."""
     server = Server()
     server.answers[SERVICES] = refusal
+    server.answers[CRDS] = refusal
     assert await server.discovery.gone("shop.example.org", "Cart")
 
 
@@ -245,3 +248,24 @@ async def test_kind_does_not_count_as_removed_while_api_services_are_unavailable
     server.answers[SERVICES] = Unavailable("down")
     with pytest.raises(Unavailable):
         await server.discovery.gone("shop.example.org", "Cart")
+
+
+@pytest.mark.parametrize(("kind", "served", "gone"), [("Cart", True, False), ("Cart", False, True), ("Wish", True, True)])
+async def test_one_read_of_the_crds_corrects_lagging_discovery_for_a_batch(kind: str, served: bool, gone: bool) -> None:
+    server = Server()
+    server.answers[CRDS] = orjson.dumps({"items": [{"metadata": {"name": name}} for name in ("a.b.c", "a.shop.example.org")]})
+    spec = {"names": {"kind": kind}, "versions": [{"served": served}]}
+    status = {"conditions": [{"type": "Established", "status": "True"}]}
+    server.answers[f"{CRDS}/a.shop.example.org"] = orjson.dumps({"spec": spec, "status": status})
+    assert await asyncio.gather(*(server.discovery.gone("shop.example.org", "Cart") for _ in range(9))) == [gone] * 9
+    assert server.asked.count(CRDS) == server.asked.count(SERVICES) == 1
+
+    server.serve()
+    server.time += REFRESH_INTERVAL
+    assert await server.discovery.gone("shop.example.org", "Cart")
+
+
+@pytest.mark.parametrize("groups", [[], [group("shop.example.org", v1=[])]], ids=["lagging", "listed"])
+async def test_an_aggregated_kind_is_removed_only_if_discovery_lists_its_server(groups: list[dict[str, Any]]) -> None:
+    service = {"spec": {"group": "shop.example.org", "version": "v1", "service": {"name": "shop"}}, "status": AVAILABLE}
+    assert await Server(*groups, services=[service]).discovery.gone("shop.example.org", "Cart") is bool(groups)

@@ -190,7 +190,6 @@ ELSEWHERE: list[Any] = [
     pytest.param({("v1", "manager"): Gone("g", what="kind"), ("v2", "manager"): stored()}, NEWER, True, id="another version"),
     pytest.param({("v1", "manager"): Gone("g", what="kind")}, NEWER, False, id="another version has none"),
     pytest.param({("v1", "manager"): Gone("g", what="kind")}, Blocked(Reason.KIND_UNKNOWN, "k"), False, id="the kind is removed"),
-    pytest.param({("v1", "manager"): Gone("g", what="kind")}, RESOURCE, False, id="the same version, served again"),
     pytest.param({("v1", "manager"): Gone("g", what="namespace")}, NEWER, False, id="the namespace is deleted"),
 ]
 
@@ -206,6 +205,7 @@ async def test_unserved_version_falls_back_to_another_version(
     ("answers", "other", "problem"),
     [
         pytest.param({("v1", "manager"): Unavailable("timeout")}, NEWER, Unavailable, id="the read failed"),
+        pytest.param({("v1", "manager"): Gone("g", what="kind")}, RESOURCE, Unavailable, id="the same version, served again"),
         pytest.param(
             {("v1", "manager"): Forbidden("no"), ("v1", "account"): Forbidden("no")}, NEWER, Forbidden, id="both are refused"
         ),
