@@ -14,6 +14,7 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
       account: NAMESPACE/NAME          # the impersonated ServiceAccount
       problem: {reason, message}       # what blocks the parent
       notes: [text]
+      warnings: [text]                 # the groups that would delete data without a confirmation
       waves:                           # with spec.rollout
       - wave, units                    # the number, and the namespaces or tenants
         stage: text                    # only with spec.rollout.stages
@@ -26,6 +27,8 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
         unit: text                     # the namespace or tenant it was rendered for; "*" for several
         sources: [text]                # the sources that render it
         force: true
+        recreated: true                # the object is deleted and created again
+        deletesData: true              # the deleted or recreated object may contain data
         changes: [{path, before, after}]   # values only if they may be shown
         marks: true                    # Copyhold's labels and annotations on it change
         taken: {path: manager}         # fields of other field managers: the cause of a Conflict, or what `force` takes over
@@ -101,6 +104,8 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
             yield PlanLine(f"  note      {note}", "dim")
         if not shown and not report.problem and not report.problems and not report.notes and not report.waves:
             yield PlanLine("  nothing to do", "dim")
+        for warning in report.warnings:
+            yield PlanLine(f"  warning   {warning}", "yellow")
     yield PlanLine(_total(reports), "bold")
 
 
@@ -118,6 +123,8 @@ def _target_lines(target: PlannedTarget) -> Iterator[PlanLine]:
     yield PlanLine(f"  {verb} {target.decision.key} ({target.reason}{force}){message}", "bold red" if refused else style)
     if preview.recreated:
         yield PlanLine("            the object is deleted and created again (policy.recreate)", "red")
+    if target.deletes_data:
+        yield PlanLine("            any data in the object is deleted", "bold red")
     for change in preview.changes:
         yield PlanLine(f"            {change.path}{_values(change)}", style)
     if preview.marks and not preview.changes and target.verb == Verb.APPLY:
@@ -188,6 +195,7 @@ def _parent(report: PlanReport) -> Manifest:
         account=report.account,
         problem=_problem(report.problem),
         notes=list(report.notes),
+        warnings=list(report.warnings),
         waves=[
             _without_empty(wave=one.number, units=list(one.units), stage=one.stage, promotion=one.promotion)
             for one in report.waves
@@ -221,6 +229,7 @@ def _target(target: PlannedTarget) -> Manifest:
         changes=[_change(change) for change in preview.changes],
         marks=preview.marks,
         recreated=preview.recreated,
+        deletesData=target.deletes_data,
         taken=dict(preview.taken),
         falls=list(preview.falls),
         problem=_problem(preview.problem),

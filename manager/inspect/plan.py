@@ -38,6 +38,7 @@ from manager.render.pool import Renderer
 from manager.stakater.generated.store import RenderingStore
 from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
+from policy.plan.data_warnings import data_warnings
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
 from policy.record_index import indexed
@@ -191,6 +192,8 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
     report = await _build_report(planner, prediction, PlanState.PLANNED, proposal, notes)
+    if not planner.confirms_data:
+        report = replace(report, warnings=data_warnings(proposal.plan))
     if intent.rollout is None:
         return report
     await (survey := Survey(intent, intent.rollout)).add(parent, proposal, reads)

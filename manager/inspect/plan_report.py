@@ -1,7 +1,7 @@
 """The plan of one parent: the action for each target, and whether it would succeed. All output formats use these exit codes:
 
 1   the command failed, a parent is blocked (invalid, no ServiceAccount, no tenant), a source or document fails, or a
-    target is in Conflict, is rejected by the server, or has its removal blocked by the delete budget
+    target is in Conflict, is rejected by the server, or its removal needs a confirmation
 2   otherwise, if at least one target would be written
 0   there is nothing to do
 """
@@ -17,6 +17,8 @@ from apis.reasons import KEPT, Reason
 from manager.dryrun.preview import Preview
 from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
+from policy.plan.prune_budget import deletes_data
+from policy.plan.recreation import replaces_data
 
 QUIET = (
     KEPT
@@ -70,6 +72,11 @@ class PlannedTarget:
         return self.preview.recreated or self.reason == Reason.RECREATE_BLOCKED
 
     @property
+    def deletes_data(self) -> bool:
+        """Whether the reconcile deletes an object that may contain data. A deletion that waits does not count."""
+        return deletes_data(self.decision) or (self.preview.recreated and replaces_data(self.decision))
+
+    @property
     def count(self) -> str:
         """The entry of `COUNTS` under which the target is counted."""
         if self.preview.problem is not None:
@@ -106,6 +113,7 @@ class PlanReport:
     targets: tuple[PlannedTarget, ...] = ()
     reads_secrets: bool = False
     waves: tuple[PlannedWave, ...] = ()
+    warnings: tuple[str, ...] = ()  # they do not affect the exit code
 
 
 COUNTS = ("create", "adopt", "apply", "remove", "release", "orphan", "conflict", "failed", "unchanged", "skipped")

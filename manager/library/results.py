@@ -1,7 +1,7 @@
 """`Result`, `Item` and `Change`, which a call returns."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, cast
 
 from apis.meta import Ref
@@ -50,6 +50,8 @@ class Change(_Target):
     """For `Conflict` and `Fail`: the problem and its remedy."""
     fields: tuple[str, ...] = ()
     """In a plan: the paths of the fields that would change or conflict in an existing object. Values are never included."""
+    deletes_data: bool = field(default=False, compare=False)
+    """In a plan: whether the removed object may contain data."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,4 +118,6 @@ def _change_of_plan(target: PlannedTarget) -> Change:
     owners = ", ".join(sorted(set(preview.taken.values())))
     taken = f"the fields are owned by field manager {owners}: remove them from the target, or set force=True"
     message = (target.message or taken) if action in ("Conflict", "Fail") else ""
-    return Change(*_names(target.decision.source.ref), cast(Action, action), str(target.reason), message, tuple(paths))
+    return Change(
+        *_names(target.decision.source.ref), cast(Action, action), str(target.reason), message, tuple(paths), target.deletes_data
+    )
