@@ -34,7 +34,8 @@ if TYPE_CHECKING:
 @click.option(
     "--delete",
     is_flag=True,
-    help="With --parent: delete the objects that it created and no other parent manages, even if they had deletion: Orphan.",
+    help="With --parent: delete the objects that it created and no other parent manages. It keeps those that were applied"
+    " with deletion: Orphan or confirmDeletion, and those that may contain data, including Secrets and ConfigMaps.",
 )
 @click.option(
     "--force", is_flag=True, help="Also remove the labels and annotations of existing parents. They may apply them again."
@@ -127,7 +128,7 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
 
 async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, delete: bool, yes: bool) -> int:
     from apis.meta import MANAGED, PARENT_PREFIX
-    from manager.install.left_behind import clean_up, select
+    from manager.install.left_behind import clean_up, remedies, select
     from manager.install.search import search
     from policy.plan.failures import counted
     from policy.plan.left_behind import Cleanup
@@ -138,9 +139,13 @@ async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, del
         remedy = "delete the parent first" + ("" if delete else ", with --cascade=orphan to keep its targets")
         say(f"copyhold: the parent with UID {parent} still exists, or its kind cannot be listed: {remedy}")
         return 1
+    advice = await remedies(cluster, left)
     for target in left:
         click.echo(plain(f"{target.ref.key} of the deleted parent {', '.join(target.owned.dead)}: {target.cleanup}"))
-    unlocked, deleted = ([target for target in left if target.cleanup is verb] for verb in (Cleanup.UNLOCK, Cleanup.DELETE))
+        if remedy := advice.get(target.ref.key, ""):
+            click.echo(plain(f"  {remedy}"))
+    unlocked = [target for target in left if target.cleanup.unlocks]
+    deleted = [target for target in left if target.cleanup is Cleanup.DELETE]
     chosen = unlocked + deleted
     if chosen and not confirm(f"Unlock {counted(len(unlocked), 'object')}, and delete {len(deleted)}?", yes=yes):
         return 2

@@ -4,14 +4,17 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from apis.meta import Manifest, Ref
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Gone, Problem
 from manager.install.release import Administrator, OwnedObject, check_parents, free, library_owners, living, whoami
 from manager.install.search import Search
 from manager.install.uninstall import MAX_CONCURRENT_RELEASES
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from policy.plan.left_behind import Cleanup, cleanup_of
+from manager.reconcile.contents import live_contents
+from policy.plan.containers import containers_of, is_container
+from policy.plan.failures import some
+from policy.plan.left_behind import Cleanup, cleanup_of, delete_command
 from policy.ssa.ownership import applied_by, is_library
 
 
@@ -45,6 +48,25 @@ async def select(cluster: ApiCluster, found: Search, parent: str, *, delete: boo
         if parent in owned.dead if parent else owned.dead:
             left.append(LeftTarget(resource, owned, cleanup_of(manifest, owned.dead, owned.living, parent, delete=delete)))
     return left
+
+
+async def remedies(cluster: ApiCluster, targets: Sequence[LeftTarget]) -> dict[Key, str]:
+    """How to delete each object that `--delete` keeps, and what else that would delete. Raises the problems of reading."""
+    kept = {target.ref.key for target in targets if target.cleanup in (Cleanup.DATA, Cleanup.GUARDED)}
+    deleted = {target.ref.key for target in targets if target.cleanup is Cleanup.DELETE}
+    inside: dict[Key, set[Key]] = {key: set() for key in kept if is_container(key)}
+    for container, found in await live_contents(cluster, inside.keys(), None) if inside else ():
+        inside[container].add(Ref.of(found).key)
+    for target in targets:
+        for container in inside.keys() & containers_of(target.ref.key, target.resource.plural):
+            inside[container].add(target.ref.key)
+
+    texts = {}
+    for key in kept:
+        staying = sorted(map(str, inside.get(key, set()) - deleted))
+        contents = f" and all its contents, including {some(staying)}" if staying else ""
+        texts[key] = f"to delete it{contents}, run afterwards: {delete_command(key)}"
+    return texts
 
 
 async def clean_up(cluster: ApiCluster, targets: Sequence[LeftTarget]) -> list[tuple[str, Problem]]:

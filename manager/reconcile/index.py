@@ -1,7 +1,7 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
 Each object is one string: "<uid> <resourceVersion> <t or -><retention> [=<controller UID>] [/<finalizer>...] <holding>...".
-A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>". Field managers and finalizers are stored as
+A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K]". Field managers and finalizers are stored as
 numbers, because all targets of a parent have the same ones.
 """
 
@@ -141,7 +141,7 @@ class TargetIndex:
             parts += [f"/{self._number(name)}" for name in live.finalizers]
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
-            parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}")
+            parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}{'K' if hold.keeps else ''}")
         return " ".join(parts)
 
     def _unpack(self, line: str) -> Live:
@@ -162,7 +162,10 @@ class TargetIndex:
         rest = text.lstrip(digits)
         manager = self._names[int(text[: -len(rest)])]
         (fields, _, keys) = rest[3:].rpartition(":")
-        return Holding(manager, _WORDS[rest[0]], fields, _PROTECTIONS.get(rest[1], ""), rest[2] == "L", int(keys))
+        count = int(keys.removesuffix("K"))
+        return Holding(
+            manager, _WORDS[rest[0]], fields, _PROTECTIONS.get(rest[1], ""), rest[2] == "L", count, keeps=keys.endswith("K")
+        )
 
     def _number(self, name: str) -> int:
         number = self._numbers.get(name)

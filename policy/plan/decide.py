@@ -192,7 +192,10 @@ def _compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created:
 
     if _retains_keys(mine, desired):
         return Reason.KEPT_SINCE_UPGRADE if spares_keys(mine, desired) else Reason.CHANGED
-    return Reason.CHANGED if _origin_differs(mine, desired, owner) else Reason.UNCHANGED
+    if _origin_differs(mine, desired, owner):
+        return Reason.CHANGED
+    # As a repair, this annotation waits for no wave, and starts no rollout after an upgrade.
+    return Reason.UNCHANGED if mine.keeps == desired.states_keep else Reason.DRIFTED
 
 
 def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor) -> Decision:
@@ -233,7 +236,8 @@ def _decide_unmet_condition(item: Item, desired: Desired, live: Live, owner: Own
     if mine is None:
         return replace(skipped, verb=Verb.SKIP if restored_origin(item, owner) is None else Verb.ADOPT, remark=True)
     stale = item.record is not None and item.record.policy.protect != desired.policy.protect
-    return replace(skipped, remark=stale or _origin_differs(mine, desired, owner))
+    annotations_differ = _origin_differs(mine, desired, owner) or mine.keeps != desired.states_keep
+    return replace(skipped, remark=stale or annotations_differ)
 
 
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:

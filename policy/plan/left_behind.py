@@ -4,11 +4,14 @@ from collections.abc import Collection, Sequence
 from enum import StrEnum
 from shlex import join
 
+from apis.kind import EVERY, parents
 from apis.meta import Key, Manifest, Ref
 from policy.kube.cluster_objects import belongs_to_cluster
+from policy.kube.contents import may_have_data
+from policy.plan.containers import is_container
 from policy.plan.failures import counted
 from policy.plan.restore import VELERO_LABEL, was_restored
-from policy.ssa.ownership import observe
+from policy.ssa.ownership import Holding, observe
 from policy.ssa.permit_marks import permit_marks
 from policy.ssa.retention import Retention
 
@@ -18,14 +21,23 @@ NOTE_BYTES = 1024
 
 def release_command(key: Key) -> str:
     """The shell command that unlocks one target."""
+    return join(["copyhold", "release", *_arguments(key)])
+
+
+def delete_command(key: Key) -> str:
+    """The shell command that deletes one unlocked target."""
+    return join(["kubectl", "delete", *_arguments(key)])
+
+
+def _arguments(key: Key) -> list[str]:
     kind = f"{key.kind}.{key.group}" if key.group else key.kind
-    return join(["copyhold", "release", kind, key.name, *(["--namespace", key.namespace] if key.namespace else [])])
+    return [kind, key.name, *(["--namespace", key.namespace] if key.namespace else [])]
 
 
 def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bool = False) -> str:
     """The note of the Event. It ends with the command, so that it can be pasted.
 
-    A target does not show its `policy.deletion`, so the note suggests deleting only if no target is to be orphaned.
+    A target shows only its last applied policy, so the note suggests deleting only if no target is to be orphaned.
     """
     head = f"{cause}, so Copyhold left {counted(len(keys), 'target')} behind."
     if len(keys) == 1:
@@ -33,7 +45,7 @@ def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bo
         if len(note.encode()) <= NOTE_BYTES:
             return note
 
-    option = " With --delete, the command deletes the objects that the parent created." if deletable else ""
+    option = " With --delete, the command deletes the objects that the parent created, except data." if deletable else ""
     selection = f"--parent {parent}" if parent else "--all"
     return f"{head}{option} To unlock, run: copyhold release {selection}"
 
@@ -43,8 +55,15 @@ class Cleanup(StrEnum):
 
     UNLOCK = "unlock"
     DELETE = "delete"
+    GUARDED = "unlock, because its group had deletion: Orphan or confirmDeletion"
+    DATA = "unlock, because it may contain data"
     PERMIT = "skip, because the controller must still revoke a permit's access"
     RESTORED = "skip, because it was restored from a backup, and its parent may follow"
+
+    @property
+    def unlocks(self) -> bool:
+        """Whether the object stays without the parent's labels and annotations."""
+        return self in (Cleanup.UNLOCK, Cleanup.GUARDED, Cleanup.DATA)
 
 
 def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str], parent: str, *, delete: bool) -> Cleanup:
@@ -67,4 +86,16 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
     created = marks.get(parent) == "created" and all(origin.created for origin in origins if origin.parent == parent)
     retained = live.retention is not Retention.DELETE or any(hold.orphans for hold in live.holdings)
     kept = living or belongs_to_cluster(key) or retained
-    return Cleanup.DELETE if delete and created and not kept else Cleanup.UNLOCK
+    return _deletion_of(key, live.holdings) if delete and created and not kept else Cleanup.UNLOCK
+
+
+def _deletion_of(key: Key, holdings: Sequence[Holding]) -> Cleanup:
+    """No object proves that its data may be deleted: a change to Orphan and --confirm-data-deletion count without an apply.
+
+    Template instances have neither, but their Namespaces and CRDs may contain the targets of other parents.
+    """
+    if any(hold.keeps for hold in holdings):
+        return Cleanup.GUARDED
+    without_groups = {f"{kind.field_manager}/{kind.kind.lower()}" for kind in parents(EVERY) if not kind.traits.has_groups}
+    is_certain = not is_container(key) and all(hold.house in without_groups for hold in holdings)
+    return Cleanup.DATA if may_have_data(key) and not is_certain else Cleanup.DELETE

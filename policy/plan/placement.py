@@ -10,6 +10,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
+from policy.kube.contents import may_have_data
 from policy.ssa.fields import at, steps
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
@@ -149,7 +150,15 @@ def place(
         nulls=gone,
         own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
+        states_keep=_is_guarded(where) and not may_have_data(ref.key),  # `release --delete` keeps data in any case
     )
+
+
+def _is_guarded(where: Place) -> bool:
+    """Whether the group restricts deletions, and no other annotation shows that."""
+    if where.policy.deletion is Deletion.ORPHAN:
+        return not where.library and not where.trusted
+    return where.policy.confirm_deletion
 
 
 def _digest_input(manifest: Manifest, where: Place) -> Manifest:

@@ -29,7 +29,7 @@ from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.fields import at
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, Origin, origins, protection_in, unguarded
-from policy.ssa.payload import digest_of, is_mark
+from policy.ssa.payload import KEEP, digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
 
 MANAGER_PREFIX = f"{GROUP}/"
@@ -90,6 +90,7 @@ class Holding:
     lists: bool = False  # it has merged entries into lists (`policy.mergeLists`)
     data_keys: int = field(default=0, compare=False)  # how many keys it owns in DATA_FIELDS
     orphans: bool = field(default=False, compare=False)  # see `Desired.states_orphan`; the index omits it
+    keeps: bool = False  # see `Desired.states_keep`
 
     @property
     def parent(self) -> str:
@@ -198,10 +199,13 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                     f"{LISTS_PREFIX}{uid}" in annotations,
                 )
                 keys = sum([len(own) - ("." in own) for name in _OWNED_DATA if (own := fields.get(name))])
-                orphans = f"{ORPHAN_PREFIX}{uid}" in annotations and is_library(holder)
+                stated = annotations.get(f"{ORPHAN_PREFIX}{uid}")
+                orphans = stated not in (None, KEEP) and is_library(holder)
+                keeps = stated == KEEP and f"f:{ORPHAN_PREFIX}{uid}" in fields["f:metadata"].get("f:annotations", ())
                 # The digest includes the time, because a late apply from before a crash may change values without changing the
                 # fields.
-                yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists, keys, orphans)
+                digest = digest_of([fields, entry.get("time")])
+                yield Holding(holder, labels[label], digest, protection, lists, keys, orphans, keeps)
 
 
 def _holders(manager: str, labels: Manifest) -> Sequence[str]:

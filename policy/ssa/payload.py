@@ -63,6 +63,9 @@ ANNOTATION_PREFIXES = (
 )
 _PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 
+KEEP = "keep"
+"""The value of the orphan annotation that only keeps `copyhold release --delete` from deleting a target."""
+
 PLAIN = WriteOptions()
 """Plain server-side apply."""
 
@@ -96,6 +99,7 @@ class Desired:
     peers: tuple[tuple[str, tuple[str, ...]], ...] = ()  # other parents' field managers, and where their manifests differ
     as_source: SourceUse | None = None  # set if the parent also reads the object
     groups: tuple[GroupRef, ...] = (NO_GROUP,)  # those that render it, in the order of `sources`
+    states_keep: bool = False  # its orphan annotation has the value KEEP
 
     @property
     def group_id(self) -> str:
@@ -216,6 +220,8 @@ def marks(
         )
     if desired.states_orphan:
         annotations[f"{ORPHAN_PREFIX}{parent}"] = "true"
+    elif desired.states_keep:
+        annotations[f"{ORPHAN_PREFIX}{parent}"] = KEEP
     if desired.until:
         annotations[f"{ACTIVE_UNTIL_PREFIX}{parent}"] = desired.until
     if desired.policy.protect:

@@ -1,0 +1,34 @@
+"""`copyhold release --delete` passes the rules without the parent and its inventory."""
+
+import pytest
+
+from tests.scenario.remedies.commands import run
+from tests.scenario.removal.manifests import CONFIRM, ORPHAN, binding, claim, exists, namespace, once
+from tests.support.stage import group
+
+__all__ = ["run"]
+
+
+@pytest.mark.essential
+def test_release_deletes_only_unguarded_configuration_and_access(stage, run):
+    manager = stage.manager()
+    space = stage.name("made")
+    plain, orphan, confirmed = (binding("alice", name=name, namespace=space) for name in ("plain", "orphan", "confirmed"))
+    data = namespace(stage), claim(namespace=stage.home)
+    parent = once(stage, "owner", group(*data, orphan, confirmed), group(plain, policy=ORPHAN))
+    stage.ready(
+        stage.edit(parent, resources=[group(*data, plain), group(orphan, policy=ORPHAN), group(confirmed, policy=CONFIRM)])
+    )
+    once(stage, "other", group(claim("theirs", space), policy=ORPHAN))
+    mark = manager.so_far()
+    stage.nudge(parent)
+    assert [sent for sent in manager.writes_since(mark) if "rolebindings" in sent.path] == []
+
+    manager.stop()
+    stage.api.merge_patch(parent, {"metadata": {"finalizers": None}}).expect(200)
+    stage.delete(parent)
+    output = run("release", "--parent", parent["metadata"]["uid"], "--delete", "--yes")
+    assert [exists(stage, target) for target in (plain, orphan, confirmed, *data)] == [False, True, True, True, True]
+    assert f"{space}/theirs" in output
+    assert f"kubectl delete PersistentVolumeClaim data --namespace {stage.home}" in output
+    stage.api.delete(data[1]).expect(200, 202)
