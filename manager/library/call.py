@@ -18,8 +18,8 @@ from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.library import cascade, errors, report
-from manager.library.cluster import OwnerCluster
-from manager.library.expiry import note_ends, prune_ended
+from manager.library.cluster import DATA_KEPT, OwnerCluster
+from manager.library.expiry import note_ends, prune_ended, without_kept_data
 from manager.library.loading import is_large, is_lost, load
 from manager.library.objects import GivenOwner
 from manager.library.protection import find_protection, is_installed
@@ -39,6 +39,7 @@ from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput
 from manager.render.coercion import Schemas
 from policy.inventory import INLINE
+from policy.kube.contents import has_data
 from policy.kube.timestamps import format_time, parse_time
 from policy.owner_status import ITEMS, ready_in
 from policy.plan.decide import Decision, Owner, Verb
@@ -106,13 +107,14 @@ class Call:
             plan_ctx, state = await load(cluster, self.schemas, parent, groups)
             ended = await note_ends(plan_ctx, state, groups, now)
             state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=self.given.orphaning))
+            ended = await without_kept_data(plan_ctx, state, ended, now)
         except (Blocked, Invalid) as problem:
             return [], [(parent.ref, problem)]
         removals = [await _preview(cluster, each, ended.owner) for each in ended.decisions]
         for decision in ended.decisions:
             state.put(decision.key, None)
         targets, problems = await _predict(cluster, plan_ctx, state, now)
-        return [*removals, *targets], problems
+        return [await _unless_outdated(cluster, target) for target in (*removals, *targets)], problems
 
     async def reconcile(self, done: Report) -> None:
         """Fill in the report. Raises Stale if another client has changed the inventory, and Unavailable."""
@@ -192,6 +194,7 @@ class Call:
         self, cluster: OwnerCluster, plan_ctx: PlanContext, state: ParentState, ended: Plan, done: Report, attempt: int
     ) -> Result:
         parent = state.parent
+        cluster.has_data = lambda key: has_data(state.records.get(key))
         if cluster.protection.locked and any(record.policy.protect for record in state.records.values()):
             done.warnings = [cluster.protection.locked, *(each for each in done.warnings if each != cluster.protection.warning)]
         wanted: dict[Key, Ref] = {}
@@ -203,7 +206,7 @@ class Call:
                 done.writes.append(outcome)
 
         def event(_parent: Parent, _type: str, reason: Reason, note: str) -> None:
-            if reason == Reason.TARGETS_LEFT_BEHIND:
+            if reason in (Reason.TARGETS_LEFT_BEHIND, Reason.CONTAINS_ORPHAN):
                 done.warnings.append(note)
 
         def status(facts: StatusInput) -> Manifest:
@@ -239,6 +242,12 @@ class Call:
         if state.parent.kind.finalizer in state.parent.finalizers:
             with suppress(Blocked):  # without their CRD or the permission, the caller has created no TargetRecords
                 await state.inventory.drop_unused()
+
+
+async def _unless_outdated(cluster: OwnerCluster, target: PlannedTarget) -> PlannedTarget:
+    if target.deletes_data and await cluster.has_newer_spec():
+        return PlannedTarget(target.decision.postponed(Reason.STALE, DATA_KEPT), Preview())
+    return target
 
 
 async def _predict(

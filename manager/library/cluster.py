@@ -1,12 +1,14 @@
 """The cluster as the reconciler sees it in one call: the owner looks like a parent, and requests use the caller's identity."""
 
+import asyncio
+from collections.abc import Callable
 from datetime import UTC, datetime
 from textwrap import indent
 from typing import Any
 
 from apis.intent import CALLER
-from apis.meta import FINALIZER, GROUP, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Rejected
+from apis.meta import FINALIZER, GROUP, Key, Manifest
+from apis.problems import Blocked, Forbidden, Gone, Rejected, Stale
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor, Applied, Resource
@@ -16,6 +18,8 @@ from manager.library.protection import Protection
 from manager.reconcile.denials import LibraryReader
 from policy.kube.timestamps import format_time
 from policy.owner_status import SCHEMA, as_parent, owner_patch, pruned_fields, sample
+
+DATA_KEPT = "it may contain data, and the owner has a newer generation: read the owner again, and rebuild the groups"
 
 
 class OwnerCluster(ApiCluster, LibraryReader):
@@ -33,8 +37,12 @@ class OwnerCluster(ApiCluster, LibraryReader):
         self._where: tuple[Resource, str, str] | None = None
         self._owner: Manifest = {}  # as it was last read or written
         self._generation = given.generation
+        self._knows_deletion = given.deleting
         self._checked: set[bool] = set()
         self._refreshed = False
+        self.has_data: Callable[[Key], bool] = lambda _key: False  # until the call has loaded the inventory
+        self._rereading = asyncio.Lock()
+        self._reread: Manifest | None = None
 
     async def open(self) -> tuple[Resource, Manifest | None]:
         """The owner's resource, and the owner as it is stored. Raises InvalidOwner, and the problems of reading."""
@@ -59,6 +67,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
             self._check_status(resource)
         stored = metadata.get("generation", 0)
         self._generation = min(self._generation or stored, stored)
+        self._knows_deletion = self._given.deleting or (self._generation == stored and "deletionTimestamp" in metadata)
         return resource, self._owner or None
 
     def _check_status(self, resource: Resource) -> None:
@@ -140,6 +149,22 @@ class OwnerCluster(ApiCluster, LibraryReader):
                 raise
             message = f"namespace {namespace} does not exist: create it, or add it to the targets"
             raise Blocked(Reason.ABSENT, message) from problem
+
+    async def delete(self, resource: Resource, namespace: str, name: str, **options: Any) -> bool:
+        """Delete an object. Raises Stale for data if the caller's copy of the owner is outdated."""
+        if self.has_data(Key(resource.group, resource.kind, namespace, name)) and await self.has_newer_spec():
+            raise Stale(DATA_KEPT)
+        return await super().delete(resource, namespace, name, **options)
+
+    async def has_newer_spec(self) -> bool:
+        """Whether the owner was edited after the caller has read it. This reads the owner once in a call."""
+        assert self._where is not None  # noqa: S101 - `open` has set it
+        async with self._rereading:
+            if self._reread is None:
+                self._reread = await super().get(*self._where, metadata=True) or self._owner
+        metadata = self._reread["metadata"]
+        newly_deleted = "deletionTimestamp" in metadata and not self._knows_deletion  # that increments the generation too
+        return bool(metadata.get("generation", 0) > self._generation + newly_deleted)
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """Create a TargetRecord, if the owner's status can refer to it."""

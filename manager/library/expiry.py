@@ -2,14 +2,19 @@
 
 from collections.abc import Sequence
 from datetime import datetime
+from itertools import filterfalse
 
 from apis.intent import Group
 from apis.meta import Key
+from apis.reasons import Reason
 from manager.reconcile.apply import ApplyHooks, apply_plan
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import propose_nothing
+from manager.reconcile.stakes import protect_data
 from manager.reconcile.state import ParentState
+from policy.kube.contents import has_data
+from policy.plan.decision import Decision, Verb
 from policy.plan.expiry import has_ended, with_ends
 from policy.plan.order import Plan
 
@@ -21,15 +26,45 @@ async def note_ends(plan_ctx: PlanContext, state: ParentState, groups: Sequence[
 
 
 async def prune_ended(ctx: ReconcileContext, state: ParentState, plan: Plan) -> Result:
-    """Execute the plan from `note_ends`. The reconcile saves the records, and reports the targets that remain."""
+    """Execute the plan from `note_ends`. The reconcile saves the records, and reports the targets that remain.
+
+    Access ends before the checks for data, which take requests and can fail.
+    """
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+
+    async def checked(part: Plan) -> Plan:
+        allowed = await without_kept_data(plan_ctx, state, part, ctx.clock.now())
+        if orphaned := [removal for removal in allowed.removals if removal.reason == Reason.CONTAINS_ORPHAN]:
+            state.put_removals(allowed.having(orphaned))
+            # After a crash, nothing else would show that they have contained an orphan.
+            await state.save({"conditions": state.parent.status.get("conditions", [])})
+        return allowed
 
     async def again(stale: frozenset[Key]) -> Plan:
-        return await _plan(ctx.scheduler.plan_context(state.parent), state, stale, ctx.clock.now())
+        return await checked(await _plan(plan_ctx, state, stale, ctx.clock.now()))
 
     async def unsaved() -> None:
         """Save nothing, because a removal needs no record in advance."""
 
-    return await apply_plan(ctx, state, plan, ApplyHooks(unsaved, again))
+    hooks = ApplyHooks(unsaved, again)
+    result = await apply_plan(ctx, state, plan.having(filterfalse(_needs_checks, plan.decisions)), hooks)
+    result.merge(await apply_plan(ctx, state, await checked(plan.having(filter(_needs_checks, plan.decisions))), hooks))
+    return result
+
+
+async def without_kept_data(plan_ctx: PlanContext, state: ParentState, plan: Plan, now: datetime) -> Plan:
+    """The plan for ended targets after the rules for data. The deletions that wait are left to the reconcile. Only reads."""
+    prompt = list(filterfalse(_needs_checks, plan.decisions))
+    checked = plan.having(filter(_needs_checks, plan.decisions))
+    pruned = {decision.key for decision in prompt}
+    remaining = {key: record for key, record in state.records.items() if key not in pruned}
+    ended = {decision.key for decision in checked.decisions}
+    judged = await protect_data(plan_ctx, state.parent, checked, remaining, ended, now)
+    return plan.having((*prompt, *judged.removals))
+
+
+def _needs_checks(decision: Decision) -> bool:
+    return decision.verb == Verb.ORPHAN or (decision.writes and has_data(decision.item.record))
 
 
 async def _plan(plan_ctx: PlanContext, state: ParentState, keys: frozenset[Key], now: datetime) -> Plan:

@@ -38,7 +38,7 @@ class Policy:
     ready_expr: str | None = None
     """A CEL expression over `object` and `now` that is true if a target is healthy. It implies `wait`."""
     confirm_deletion: bool = False
-    """Makes every deletion wait for the annotation `copyhold.dev/confirm-prune` on the owner. It does not delay `until`."""
+    """Makes every deletion wait for the annotation `copyhold.dev/confirm-prune` on the owner. After `until`, only data waits."""
 
     def __post_init__(self) -> None:
         if isinstance(self.merge_lists, Iterable) and not isinstance(self.merge_lists, str):

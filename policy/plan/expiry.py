@@ -9,6 +9,7 @@ from apis.intent import Deletion, Group, Policy
 from apis.meta import Key
 from apis.problems import Invalid
 from apis.record import Record
+from policy.kube.contents import has_data
 from policy.kube.timestamps import parse_time
 from policy.plan.placement import check_document
 
@@ -42,12 +43,21 @@ def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datet
         for stated in stated_keys([group]):
             if record := records.get(stated) or records.get(stated._replace(namespace="")):
                 result[record.key] = _with_until(record, group.policy, now)
-    return result
+    return {key: _without_confirmation(record, now) for key, record in result.items()}
+
+
+def _without_confirmation(record: Record, now: datetime) -> Record:
+    """After its end, only data waits for a confirmation. Any other object may grant access."""
+    if not has_ended(record.policy, now) or has_data(record):
+        return record
+    return replace(record, policy=replace(record.policy, confirm_deletion=False))
 
 
 def _with_until(record: Record, policy: Policy, now: datetime) -> Record:
     if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):  # the reconciler does not see this group
         record = record.orphaning()
+    if policy.confirm_deletion and has_ended(policy, now):
+        record = replace(record, policy=replace(record.policy, confirm_deletion=True))
     if record.policy.until == policy.until:
         return record
     return replace(record, policy=replace(record.policy, until=policy.until))
