@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     "--delete",
     is_flag=True,
     help="With --parent: delete the objects that it created and no other parent manages. It keeps those that were applied"
-    " with deletion: Orphan or confirmDeletion, and those that may contain data, including Secrets and ConfigMaps.",
+    " with deletion: Orphan or confirmDeletion, and volumes, StatefulSets, Namespaces, CRDs and custom resources.",
 )
 @click.option(
     "--force", is_flag=True, help="Also remove the labels and annotations of existing parents. They may apply them again."

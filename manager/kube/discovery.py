@@ -139,7 +139,7 @@ class Discovery:
 
     async def served(self) -> tuple[Resource, ...]:
         """Every kind, each in its preferred version."""
-        known = self._known or await self.refresh()
+        known = await self._recent() if self._outdated or self._known is None else self._known
         return tuple(versions[0] for versions in known.kinds.values())
 
     async def gone(self, group: str, kind: str) -> bool:

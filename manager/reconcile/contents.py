@@ -45,6 +45,7 @@ async def live_contents(reader: ClusterReader, containers: Set[Key], actor: Acto
                 if labels_of(item).keys() & {MANAGED, ORPHANED}:
                     found.extend((key, item) for key in containers_of(Ref.of(item).key, resource.plural) if key in containers)
 
+    reader.doubt()
     for resource in await reader.served():
         if Key(*CRD, "", f"{resource.plural}.{resource.group}") in containers:
             await gathered(search(resource, *query) for query in everywhere)

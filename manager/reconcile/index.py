@@ -1,6 +1,6 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
-Each object is one string: "<uid> <resourceVersion> <t or -><retention> [=<controller UID>] [/<finalizer>...] <holding>...".
+Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...".
 A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K]". Field managers and finalizers are stored as
 numbers, because all targets of a parent have the same ones.
 """
@@ -134,7 +134,7 @@ class TargetIndex:
             self._synced.discard((group, kind))
 
     def _pack(self, live: Live) -> str:
-        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention]
+        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention + ("o" if live.orphaned else "")]
         if live.controller:
             parts.append(f"={live.controller}")
         if live.finalizers:
@@ -156,7 +156,16 @@ class TargetIndex:
                 finalizers.append(self._names[int(part[1:])])
             else:
                 holds.append(self._holding(part))
-        return Live(uid, version, flags[0] == "t", tuple(holds), tuple(finalizers), controller, retention=_RETENTIONS[flags[1]])
+        return Live(
+            uid,
+            version,
+            flags[0] == "t",
+            tuple(holds),
+            tuple(finalizers),
+            controller,
+            retention=_RETENTIONS[flags[1]],
+            orphaned=flags[2:] == "o",
+        )
 
     def _holding(self, text: str) -> Holding:
         rest = text.lstrip(digits)

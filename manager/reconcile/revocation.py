@@ -95,7 +95,10 @@ async def _remove_people(
                 await _apply_without(ctx, state, owner, decision, people)
         except Problem as problem:
             # The API server's message may quote a value that the manifest has from a Secret.
-            message = f"the binding cannot be changed ({problem.reason}): correct the cause in the condition Ready"
+            remedy = "check the admission rules for bindings, and the condition Ready"
+            if problem.reason == Reason.FORBIDDEN:
+                remedy = "grant the ServiceAccount patch on the binding, and bind on its role"
+            message = f"the binding cannot be changed ({problem.reason}): {remedy}"
             failed[decision.key] = Revocation(people, problem.reason, message)
         else:
             removed.append(f"{some(sorted(map(str, people)))} from {decision.key}")
@@ -120,14 +123,10 @@ async def _apply_without(
 
     # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
     state.put(key, replace(record, payload=digest_of(sorted(map(str, people)))))
+    body = orjson.dumps(without_people(found, people, owner))
+    manager = field_manager(owner.manager)
     applied = await ctx.cluster.apply(
-        resource_for(decision),
-        key.namespace,
-        key.name,
-        orjson.dumps(without_people(found, people, owner)),
-        manager=field_manager(owner.manager),
-        force=True,
-        actor=actor_for(owner),
+        resource_for(decision), key.namespace, key.name, body, manager=manager, force=True, actor=actor_for(owner)
     )
     if key in state.records and (mine := observe(applied.object).held_by(owner.manager)):
         state.put(key, replace(state.records[key], fields=mine.fields))

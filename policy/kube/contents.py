@@ -35,11 +35,6 @@ def has_data(record: Record | None) -> bool:
     return record is not None and (record.generated or not is_stateless(record.key))
 
 
-def may_have_data(key: Key) -> bool:
-    """`has_data` for an object without a record."""
-    return has_values(key) or not is_stateless(key)
-
-
 def keeps_claims(live: Manifest) -> bool:
     """Whether the object is a StatefulSet whose claims outlive it. A new one of the same name uses them again."""
     retention = text_at(live, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted")

@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import NamedTuple
 
 from apis.intent import Deletion
-from apis.meta import Key
+from apis.meta import Key, text_at
 from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.timestamps import parse_time
@@ -23,6 +23,7 @@ MAX_PEOPLE = 20
 
 _WAITS = {
     Reason.CORDONED: "the parent is cordoned: set spec.cordoned: false",
+    Reason.CONDITION_NOT_MET: "policy.condition is false, so the binding is not updated: move it to a group without a condition",
     Reason.UNRESOLVED: "the parent cannot render, so it cannot tell who has left: correct the error in the condition Ready",
     Reason.ORPHAN_UNMATCHED: "the group may have changed to deletion: Orphan: correct the error in the condition Ready",
     Reason.NAMESPACE_CORDONED: "Capsule has cordoned the namespace: uncordon its Tenant",
@@ -34,6 +35,7 @@ _WAITS = {
 }
 """The causes for which withdrawn access waits without a limit, with their remedies."""
 
+_OLD_ROLE = "the binding still has its previous role: follow the remedy in the condition Ready"
 _TAKEN = "another client has changed the subjects: remove those who have left from the binding, or set policy.force: true"
 
 
@@ -61,11 +63,13 @@ class Verdict(NamedTuple):
 
 
 def is_unapplied(decision: Decision) -> bool:
-    """Whether a rendered target has a manifest that it still has to receive."""
+    """Whether a rendered target has a manifest that it has not received."""
     desired = decision.item.desired
     record = decision.item.record
-    if desired is None or decision.reason == Reason.CONDITION_NOT_MET:
+    if desired is None:
         return False
+    if decision.reason == Reason.CONDITION_NOT_MET:
+        return record is not None and bool(record.uid) and record.payload != desired.digest
     return record is None or not record.uid or record.payload != desired.digest
 
 
@@ -91,14 +95,23 @@ class AccessRule:
         record = self.facts.records.get(decision.key)
         wanted = names_in(decision.item.desired) if decision.item.known else self._words_of_spec
         withdrawn = frozenset(person for person in subjects.people if person.name not in wanted)
-        if record is None or not withdrawn:
+        left_to_users = decision.item.condition is False and subjects.taken
+        if record is None or left_to_users:
             return Verdict()
+        if cause in (Reason.INVALID, Reason.RECREATE_BLOCKED) and _changes_role(decision, subjects) and not subjects.taken:
+            staying = subjects.people - withdrawn
+            return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)
+        return self._divide(unfinished, record, withdrawn, taken=subjects.taken) if withdrawn else Verdict()
 
+    def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, taken: bool) -> Verdict:
+        decision, cause = unfinished
+        if decision.item.condition is False:
+            cause = Reason.CONDITION_NOT_MET
         if decision.item.desired is None and decision.key in self.facts.unmatched:
             cause = Reason.ORPHAN_UNMATCHED
         if cause in _WAITS:
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
-        if subjects.taken:
+        if taken:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
         if cause == Reason.HANDOVER_PENDING and self._is_newly_offered(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))
@@ -117,6 +130,11 @@ class AccessRule:
     def _words_of_spec(self) -> frozenset[str]:
         """The names that a parent still states, although it cannot render."""
         return frozenset(_words(self.facts.parent.object.get("spec")))
+
+
+def _changes_role(decision: Decision, subjects: Subjects) -> bool:
+    desired = decision.item.desired
+    return desired is not None and text_at(desired.manifest, "roleRef", "name") != subjects.role
 
 
 def _words(value: object) -> Iterator[str]:

@@ -10,7 +10,7 @@ from apis.meta import Key
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import Record
-from policy.kube.contents import has_data
+from policy.kube.contents import has_data, is_stateless
 from policy.plan.changes import with_record
 from policy.plan.confirmations import is_confirmed
 from policy.plan.containers import Content, Stay
@@ -19,6 +19,7 @@ from policy.plan.failures import some
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.removal import without_waiting
+from policy.ssa.ownership import Live
 from policy.tenancy import Tenancy, matches, terminating
 
 
@@ -81,23 +82,33 @@ class DataRule:
 
     def _judge(self, decision: Decision, owner: Owner, contents: Sequence[Content]) -> Decision:
         record = decision.item.record
-        if decision.verb != Verb.REMOVE or record is None:
+        if record is None or not decision.writes:
             return decision
+        if decision.verb != Verb.REMOVE:
+            return replace(decision, labels_orphan=True) if self._leaves_unguarded(decision, record) else decision
         if orphans := _names(contents, Stay.ORPHAN):
             message = f"it is orphaned, because {orphans} must stay: delete it when you no longer need its contents"
             orphaned = with_record(decision, record.orphaning())
             return replace(orphaned, verb=Verb.ORPHAN, reason=Reason.CONTAINS_ORPHAN, message=message)
 
-        wait = self._wait(record, contents)
+        wait = self._wait(record, contents, decision.item.live)
         if wait is None:
             return decision
         return without_waiting(decision) if owner.blocks_namespace else decision.postponed(*wait)
 
-    def _wait(self, record: Record, contents: Sequence[Content]) -> tuple[Reason, str] | None:
+    def _leaves_unguarded(self, decision: Decision, record: Record) -> bool:
+        """Whether another parent could delete shared data that this one would not have deleted by itself."""
+        if is_stateless(decision.key) or not any(hold.mark == "created" for hold in decision.item.held):
+            return False
+        return decision.verb == Verb.ORPHAN or bool(self.why_confirmed(record))
+
+    def _wait(self, record: Record, contents: Sequence[Content], live: Live | None) -> tuple[Reason, str] | None:
         rendered = _names(contents, Stay.RENDERED)
         if rendered and not is_confirmed(record, Reason.CONFIRMATION_PENDING):
             return Reason.CONFIRMATION_PENDING, f"its deletion would also delete {rendered}: remove these targets first"
         setting = self.why_confirmed(record)
+        if not setting and live is not None and live.orphaned and has_data(record):
+            setting = "it had deletion: Orphan or confirmDeletion in an earlier parent"
         if setting and not is_confirmed(record, Reason.PRUNE_BLOCKED):
             return Reason.CONFIRMATION_PENDING, setting
         if waiting := _names(contents, Stay.WAITING):

@@ -99,7 +99,7 @@ class Decision:
     created: bool = False
     remark: bool = False  # skipped by its condition, but Copyhold's labels and annotations must still be updated
     former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
-    labels_orphan: bool = False  # the orphaned object gets a label, which keeps its Namespace or CRD from being deleted
+    labels_orphan: bool = False  # the object gets a label that protects it from another parent, and keeps its container
 
     @property
     def key(self) -> Key:

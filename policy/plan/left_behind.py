@@ -7,7 +7,7 @@ from shlex import join
 from apis.kind import EVERY, parents
 from apis.meta import Key, Manifest, Ref
 from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import may_have_data
+from policy.kube.contents import is_stateless
 from policy.plan.containers import is_container
 from policy.plan.failures import counted
 from policy.plan.restore import VELERO_LABEL, was_restored
@@ -98,4 +98,4 @@ def _deletion_of(key: Key, holdings: Sequence[Holding]) -> Cleanup:
         return Cleanup.GUARDED
     without_groups = {f"{kind.field_manager}/{kind.kind.lower()}" for kind in parents(EVERY) if not kind.traits.has_groups}
     is_certain = not is_container(key) and all(hold.house in without_groups for hold in holdings)
-    return Cleanup.DATA if may_have_data(key) and not is_certain else Cleanup.DELETE
+    return Cleanup.DELETE if is_stateless(key) or is_certain else Cleanup.DATA

@@ -10,7 +10,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import may_have_data
+from policy.kube.contents import is_stateless
 from policy.ssa.fields import at, steps
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
@@ -150,7 +150,7 @@ def place(
         nulls=gone,
         own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
-        states_keep=_is_guarded(where) and not may_have_data(ref.key),  # `release --delete` keeps data in any case
+        states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 
 

@@ -94,7 +94,8 @@ def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[s
 def _judge_timing(
     decision: Decision, record: Record, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]
 ) -> Decision:
-    may_return = facts.may_return(record) and not is_confirmed(record, Reason.PRUNE_BLOCKED)
+    is_waiting = source_deadline(record) is not None and not facts.parent.deleting  # a source may return in several steps
+    may_return = (is_waiting or facts.may_return(record)) and not is_confirmed(record, Reason.PRUNE_BLOCKED)
     if may_return:
         decision = _await_source(decision, facts)
     if facts.postponed(decision):

@@ -35,6 +35,7 @@ class Subjects:
     people: frozenset[Person] = frozenset()
     has_workloads: bool = False
     taken: bool = False  # a client that is no parent owns the list, and the parent may not overwrite it
+    role: str = ""
 
     @property
     def only_people(self) -> bool:
@@ -67,7 +68,9 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
         taken = not all(manager.startswith(MANAGER_PREFIX) for manager in managers)
 
     people = list(map(_person, subjects))
-    return Subjects(frozenset(filter(None, people)), has_workloads=None in people, taken=taken)
+    return Subjects(
+        frozenset(filter(None, people)), has_workloads=None in people, taken=taken, role=text_at(found, "roleRef", "name")
+    )
 
 
 def names_in(desired: Desired | None) -> frozenset[str]:

@@ -119,7 +119,8 @@ class Findings:
         for decision in planned.plan.decisions:
             unit = decision.source.unit
             is_served = unit in found or unit == SHARED
-            if is_served and decision.source.policy.rollout is Pace.WAVES:
+            is_freed = isinstance(decision.source, Record) and self.current_groups.is_immediate(decision.source)
+            if is_served and not is_freed and decision.source.policy.rollout is Pace.WAVES:
                 found.setdefault(unit, []).append(_target(decision))
 
         for unit in set(units) - {SHARED}:

@@ -18,6 +18,7 @@ from apis.meta import (
     MANAGED,
     ORIGIN_PREFIX,
     ORPHAN_PREFIX,
+    ORPHANED,
     PARENT_PREFIX,
     PROTECTED,
     TARGET_PREFIX,
@@ -120,6 +121,7 @@ class Live:
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
     replications: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `replication_of`
     foreign_reference: bool = field(default=False, compare=False)  # only if it was read: a non-parent client set `controller`
+    orphaned: bool = False  # it has the label ORPHANED
 
     def held_by(self, manager: str) -> Holding | None:
         """The holding of this holder, if managedFields prove one."""
@@ -158,6 +160,7 @@ def summarize(manifest: Manifest) -> Live:
         controller=(controller_of(manifest) or {}).get("uid", "") if "ownerReferences" in metadata else "",
         retention=retention_of(metadata),
         generation=metadata.get("generation", 0),
+        orphaned=ORPHANED in (metadata.get("labels") or ()),
     )
 
 

@@ -73,8 +73,8 @@ def test_one_command_deletes_the_created_targets_and_unlocks_the_adopted_ones(
     assert release(*deleting).exit_code == 2
     stage.api.delete(created).expect(403)
     assert "unlocked: 1, deleted: 0, skipped: 0" in release("--all", "--namespace", second, "--yes").stdout
-    assert "unlocked: 2, deleted: 0, skipped: 0" in release(*deleting, "--yes").stdout
-    assert [stage.api.delete(each).status for each in (created, adopted, unlocked, other)] == [200, 200, 200, 403]
+    assert "unlocked: 1, deleted: 1, skipped: 0" in release(*deleting, "--yes").stdout
+    assert [stage.api.delete(each).status for each in (created, adopted, unlocked, other)] == [404, 200, 200, 403]
 
 
 def test_a_service_account_without_its_binding_keeps_the_parent_waiting(stage: Stage) -> None:

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import orjson
 
-from apis.meta import ORPHANED, Key
+from apis.meta import ORPHANED, Key, Manifest
 from apis.problems import Blocked, Invalid, Stale
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
@@ -77,9 +77,12 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     if decision.reason == Reason.RESTORED:
         return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision
-    if found := await try_read(options.cluster, owner, decision, required=has_merged(decision)):
+    if found := await try_read(options.cluster, owner, decision, required=has_merged(decision) or decision.labels_orphan):
         check_unchanged(decision, found)
-        decision = await patch(options.cluster, owner, decision, pinned(found, leave(found, member(decision, owner)))) or decision
+        operations = leave(found, member(decision, owner))
+        if decision.labels_orphan:
+            operations += _orphan_label(found)
+        decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision
 
     live = decision.item.live
     record = decision.item.record
@@ -118,14 +121,18 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
         operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
     if decision.labels_orphan:
-        if not found["metadata"].get("labels"):
-            operations.append({"op": "add", "path": "/metadata/labels", "value": {}})
-        operations.append({"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"})
+        operations += _orphan_label(found)
     if len(operations) > 1:
         found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)
         )
     return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1)
+
+
+def _orphan_label(found: Manifest) -> list[Manifest]:
+    if found["metadata"].get("labels"):
+        return [{"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"}]
+    return [{"op": "add", "path": "/metadata/labels", "value": {ORPHANED: "true"}}]
 
 
 def _check_as_planned(key: Key, planned: Live, found: Live, owner: Owner) -> None:

@@ -8,6 +8,7 @@ import json
 from base64 import b64decode
 from contextlib import contextmanager
 from functools import partial
+from time import monotonic
 
 import pytest
 from anyio.from_thread import start_blocking_portal
@@ -51,13 +52,16 @@ class Upgraded:
         self.controller = self.call(opened.upgrade)
         self.changed = opened.changed()
         self._minutes = 0
+        self._recorded_at = monotonic()  # moves back as the clock is advanced
 
     def at(self, hours, minutes=0):
         """Move the clock to this time after the recording, and wait until every parent has been reconciled."""
         step = hours * 60 + minutes - self._minutes
         assert step >= 0, "an earlier test has moved the clock further"
         self._minutes += step
-        self.call(self.controller.advance, step * 60)
+        seconds = max(self._minutes * 60 - (monotonic() - self._recorded_at), 0)  # the clock also runs during the tests
+        self._recorded_at -= seconds
+        self.call(self.controller.advance, seconds)
         self.call(rest, self.controller)
 
     def versions(self, target):

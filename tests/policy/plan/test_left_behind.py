@@ -48,13 +48,13 @@ def target(
 @pytest.mark.parametrize(
     ("manifest", "living", "with_all", "with_delete"),
     [
-        pytest.param(target(), (), Cleanup.UNLOCK, Cleanup.DATA, id="created"),
+        pytest.param(target(), (), Cleanup.UNLOCK, Cleanup.DELETE, id="created"),
         pytest.param(target("adopted"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="adopted"),
         pytest.param(target(origin="adopted"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="forged label"),
         pytest.param(target(), ("q",), Cleanup.UNLOCK, Cleanup.UNLOCK, id="shared"),
         pytest.param(target(name="kube-root-ca.crt"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="needed by the cluster"),
         pytest.param(target(annotations={"helm.sh/resource-policy": "keep"}), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="kept"),
-        pytest.param(target(applied="2026-01-01T00:00:00Z"), (), Cleanup.RESTORED, Cleanup.DATA, id="restored"),
+        pytest.param(target(applied="2026-01-01T00:00:00Z"), (), Cleanup.RESTORED, Cleanup.DELETE, id="restored"),
         pytest.param(target(applied=""), (), Cleanup.RESTORED, Cleanup.UNLOCK, id="restored without managedFields"),
         pytest.param(target(title="ResourcePermit/solar/p"), (), Cleanup.PERMIT, Cleanup.PERMIT, id="temporary access"),
     ],
@@ -78,8 +78,8 @@ def test_the_restored_target_of_an_instance_keeps_its_label(applied: str) -> Non
     [
         ("globaltenantresource", "Service", Cleanup.DELETE),
         ("globaltenantresource", "PersistentVolumeClaim", Cleanup.DATA),
-        ("example.com/database", "Secret", Cleanup.DATA),
-        ("templateinstance", "Secret", Cleanup.DELETE),
+        ("example.com/database", "PersistentVolumeClaim", Cleanup.DATA),
+        ("templateinstance", "PersistentVolumeClaim", Cleanup.DELETE),
         ("templateinstance", "Namespace", Cleanup.DATA),
     ],
 )

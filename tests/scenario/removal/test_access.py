@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from apis.meta import TENANT_LABEL
+from apis.meta import RBAC, TENANT_LABEL
 from apis.problems import Unavailable
 from manager.reconcile.interruption import Interruption
 from tests.scenario.removal.manifests import (
@@ -136,6 +136,7 @@ def test_immediate_frees_the_access_that_waits_for_its_wave(stage, spec):
     fleet.change(version("2", REFUSED), group(staying, policy={"rollout": "Immediate"}))
     eventually(lambda: [subjects(stage, fleet.spaces[1], name) for name in ("team", "both")] == [None, ["carol"]])
     assert fleet.values().endswith("1")
+    eventually(lambda: "RoleBinding" not in stage.condition(fleet.parent)["message"])
 
 
 def test_a_write_that_hangs_delays_no_revocation(stage, monkeypatch):
@@ -230,3 +231,30 @@ def test_a_cordoned_parent_without_a_tenant_reports_its_access(stage):
     stage.ready(stage.edit(parent, cordoned=True))
     stage.api.merge_patch(ref("v1", "Namespace", space), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
     reports(stage, parent, "RevocationPending", "User alice")
+
+
+@pytest.mark.essential
+def test_a_missing_permission_to_remove_a_subject_is_reported(stage):
+    manager = stage.manager(patience=0)
+    parent, space = distribute(stage, group(binding("alice", "bob", role="cluster-admin")))
+    weak = stage.service_account("weak")
+    stage.grant(weak, [{"apiGroups": [RBAC], "resources": ["rolebindings"], "verbs": ["*"]}])
+    stage.edit(parent, resources=[group(binding("bob", role="cluster-admin"))], serviceAccount={"name": weak.name}, **BLOCKED)
+    assert "User alice" in reports(stage, parent, "RevocationPending", "bind on its role")
+    stage.grant(weak, [{"apiGroups": [RBAC], "resources": ["clusterroles"], "verbs": ["bind"]}])
+    later(manager, seconds=30)
+    eventually(lambda: subjects(stage, space) == ["bob"])
+
+
+@pytest.mark.parametrize(
+    ("policy", "changed", "text"),
+    [({"condition": "object == null"}, binding("bob"), "policy.condition"), ({}, binding("alice", role="edit"), "previous role")],
+)
+def test_a_binding_that_its_policy_keeps_unchanged_is_reported(stage, policy, changed, text):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(binding("alice"), policy=policy))
+    stage.edit(parent, resources=[group(changed, policy=policy)])
+    assert "User alice" in reports(stage, parent, "RevocationPending", text)
+    assert subjects(stage, space) == ["alice"]
+    stage.ready(stage.edit(parent, resources=[group(changed, policy={"recreate": True})]))
+    assert "RevocationPending" not in str(stage.read(parent)["status"])

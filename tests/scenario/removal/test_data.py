@@ -5,12 +5,14 @@ import yaml
 
 from tests.scenario.removal.manifests import (
     CONFIRM,
+    ORPHAN,
     binding,
     claim,
     confirm,
     deleted,
     distribute,
     exists,
+    for_tenant,
     reports,
     subjects,
 )
@@ -77,6 +79,9 @@ def test_only_data_waits_for_a_deleted_tenant(stage):
     stage.delete(ref(VERSION, "Tenant", stage.name("solar")))
     reports(stage, parent, "SourcePending")
     assert subjects(stage, space) is None
+    stage.tenant()  # without the selected label
+    stage.nudge(parent)
+    assert exists(stage, claim(namespace=space))
     later(manager, minutes=2)
     deleted(stage, claim(namespace=space))
 
@@ -142,3 +147,15 @@ def test_a_confirmation_does_not_cover_the_next_deletion(stage):
         confirm(stage, parent)
         stage.ready(parent)
         assert not exists(stage, config_map(old, namespace=space))
+
+
+@pytest.mark.parametrize("policy", [CONFIRM, ORPHAN], ids=["confirm", "orphan"])
+def test_shared_data_needs_a_confirmation_after_its_careful_parent_has_left(stage, policy):
+    stage.manager(patience=0)
+    careful, space = distribute(stage, group(claim(), policy=policy))
+    other = for_tenant(stage, "other", group(claim()))
+    stage.ready(other)
+    stage.delete(careful)
+    stage.api.delete(other)
+    confirm(stage, other, "an earlier parent")
+    deleted(stage, claim(namespace=space))

@@ -4,7 +4,7 @@ import pytest
 
 from tests.scenario.remedies.commands import run
 from tests.scenario.removal.manifests import CONFIRM, ORPHAN, binding, claim, exists, namespace, once
-from tests.support.stage import group
+from tests.support.stage import config_map, group
 
 __all__ = ["run"]
 
@@ -13,7 +13,9 @@ __all__ = ["run"]
 def test_release_deletes_only_unguarded_configuration_and_access(stage, run):
     manager = stage.manager()
     space = stage.name("made")
-    plain, orphan, confirmed = (binding("alice", name=name, namespace=space) for name in ("plain", "orphan", "confirmed"))
+    plain = config_map("plain", namespace=space)
+    orphan = config_map("orphan", namespace=space)
+    confirmed = binding("alice", namespace=space)
     data = namespace(stage), claim(namespace=stage.home)
     parent = once(stage, "owner", group(*data, orphan, confirmed), group(plain, policy=ORPHAN))
     stage.ready(
@@ -22,7 +24,7 @@ def test_release_deletes_only_unguarded_configuration_and_access(stage, run):
     once(stage, "other", group(claim("theirs", space), policy=ORPHAN))
     mark = manager.so_far()
     stage.nudge(parent)
-    assert [sent for sent in manager.writes_since(mark) if "rolebindings" in sent.path] == []
+    assert [sent for sent in manager.writes_since(mark) if space in sent.path] == []
 
     manager.stop()
     stage.api.merge_patch(parent, {"metadata": {"finalizers": None}}).expect(200)
