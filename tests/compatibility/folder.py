@@ -17,7 +17,7 @@ from click.testing import CliRunner
 
 from apis.intent import Identity
 from apis.kind import EVERY
-from apis.meta import ORIGIN_PREFIX
+from apis.meta import ORIGIN_PREFIX, ORPHAN_PREFIX
 from manager.app.connect import endpoint
 from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LocalWebhook
@@ -117,13 +117,20 @@ def _same(stored: Manifest, live: Manifest) -> bool:
             records = [replace(record, fields="", last_apply="") for record in decode(shard).values()]
             manifest = manifest | {"data": records, "digest": None, "metadata": manifest["metadata"] | {"generation": None}}
         annotations = manifest["metadata"].get("annotations", {})
-        annotations = {key: value for key, value in annotations.items() if not key.startswith(ORIGIN_PREFIX)}
+        annotations = {
+            key: value for key, value in annotations.items() if not key.startswith(ORIGIN_PREFIX) and not is_keep(key, value)
+        }
         return manifest | {
             "status": None,
             "metadata": manifest["metadata"] | {"resourceVersion": None, "managedFields": managers, "annotations": annotations},
         }
 
     return content(stored) == content(live) and _contains(live.get("status"), stored.get("status"))
+
+
+def is_keep(key: str, value: str) -> bool:
+    """Whether this is the annotation that 0.4.0 adds to the targets with `deletion: Orphan`."""
+    return key.startswith(ORPHAN_PREFIX) and value == "keep"
 
 
 def _contains(live: Any, stored: Any) -> bool:

@@ -10,7 +10,7 @@ import pytest
 
 from apis.meta import ORIGIN_PREFIX
 from manager.app.inprocess import rest
-from tests.compatibility.folder import Opened, name, open_archive, unpack
+from tests.compatibility.folder import Opened, is_keep, name, open_archive, unpack
 from tests.compatibility.record_data import NAMESPACE, PERMITS, binding, is_ready, parents, permit, reaches
 from tests.compatibility.recordings import each_release
 from tests.support.api import Api, Manifest, eventually, ref
@@ -37,9 +37,17 @@ async def test_an_upgrade_changes_no_content(opened: Opened) -> None:
     rewritten = [stored != live for stored, live in zip(targets, now, strict=True)]
     had_origin = list(map(_has_origin, targets))
     needs_origin = [any("tenantresource/" in holder for holder in holders(each)) for each in targets]
-    assert rewritten == [needs and not had for needs, had in zip(needs_origin, had_origin, strict=True)]
+    assert list(map(_has_keep, now)) == [target["metadata"]["name"] == "orphaned" for target in targets]
+    gains_keep = [_has_keep(live) and not _has_keep(stored) for stored, live in zip(targets, now, strict=True)]
+    assert rewritten == [
+        gains or (needs and not had) for gains, needs, had in zip(gains_keep, needs_origin, had_origin, strict=True)
+    ]
     assert list(map(_has_origin, now)) == [needs or had for needs, had in zip(needs_origin, had_origin, strict=True)]
     assert len(controller.states) == len(parents()) + len(PERMITS)
+
+
+def _has_keep(target: Manifest) -> bool:
+    return any(is_keep(key, value) for key, value in target["metadata"].get("annotations", {}).items())
 
 
 def _has_origin(target: Manifest) -> bool:
