@@ -114,7 +114,7 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
     Targets with a condition are excluded, because they may contain generated data.
     """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
-    free = _free_names(wanted, taken)
+    free = _free_targets(wanted, taken)
 
     names: dict[Key, str] = {}
     for record, change in sorted(withdrawn, key=lambda pair: (-pair[1].number, pair[0].policy.rollout is Pace.WAVES)):
@@ -125,28 +125,36 @@ def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Ke
             names[key] = names.get(earlier, earlier.name)
         elif record.reason != Reason.CONDITION_NOT_MET:
             place = *key[:3], record.unit
-            # A replaced Immediate target waits for its wave, which no unrelated target of another group should cause.
-            paces = (Pace.IMMEDIATE,) if record.policy.rollout is Pace.IMMEDIATE else tuple(Pace)
-            prefixes = ("", hashed[1]) if hashed else ("",)
-            pools = (free.get((*place, pace, prefix)) for prefix in prefixes for pace in paces)
-            if found := next(filter(None, pools), None):
-                names[key] = found.pop()
+            pools = [free.get((*place, prefix), []) for prefix in (("", hashed[1]) if hashed else ("",))]
+            if name := _take_name(record, pools):
+                names[key] = name
     return names
 
 
-def _free_names(wanted: Mapping[Key, Decision], taken: set[Key]) -> dict[tuple[str, ...], list[str]]:
-    """The names of the targets that can replace another, by kind, namespace, unit, pace and the prefix of a hashed name."""
-    free: dict[tuple[str, ...], list[str]] = {}
+def _take_name(record: Record, pools: list[list[Desired | Record]]) -> str:
+    """A replaced Immediate target waits for its wave, which a new target of another group with waves must not cause."""
+    for pool in pools:
+        for position in reversed(range(len(pool))):
+            new = pool[position]
+            is_slower = record.policy.rollout is Pace.IMMEDIATE and new.policy.rollout is Pace.WAVES
+            if not is_slower or new.group_id == record.group_id:
+                return pool.pop(position).key.name
+    return ""
+
+
+def _free_targets(wanted: Mapping[Key, Decision], taken: set[Key]) -> dict[tuple[str, ...], list[Desired | Record]]:
+    """The targets that can replace another, by kind, namespace, unit and the prefix of a hashed name."""
+    free: dict[tuple[str, ...], list[Desired | Record]] = {}
     for key, decision in wanted.items():
         if key in taken or decision.source.policy.condition:
             continue
         before = decision.item.record
-        place = *key[:3], decision.source.unit, decision.source.policy.rollout
+        place = *key[:3], decision.source.unit
         if before is None or _counts_as_new(before):
-            free.setdefault((*place, ""), []).append(key.name)
+            free.setdefault((*place, ""), []).append(decision.source)
         elif before.ok and (hashed := _HASHED.fullmatch(key.name)):
             # A copied source is created before the old one is deleted.
-            free.setdefault((*place, hashed[1]), []).append(key.name)
+            free.setdefault((*place, hashed[1]), []).append(decision.source)
     return free
 
 

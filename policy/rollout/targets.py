@@ -110,12 +110,15 @@ class Waiting:
         has_new_tenant = record is not None and record.tenant not in ("", desired.tenant)
         return not has_new_tenant
 
+    def _is_immediate(self, record: Record) -> bool:
+        return record.policy.rollout is Pace.IMMEDIATE or self.current_groups.is_immediate(record)
+
     def _removal_waits(self, record: Record) -> bool:
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
         if tenant_has_left:
             return False
-        if record.policy.rollout is Pace.IMMEDIATE and is_replaced(record):
-            return not grants_access(record.key)  # the targets that wait for their wave may still use the old name
+        if is_replaced(record) and not grants_access(record.key) and self._is_immediate(record):
+            return True  # the targets that wait for their wave may still use the old name
         if self.current_groups.is_immediate(record):
             return False
         if is_withdrawn_in_waves(record):
