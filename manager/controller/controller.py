@@ -21,6 +21,7 @@ from manager.common.pacing import paced
 from manager.common.progress import Progress, ended
 from manager.controller.cache import Cache, is_ready
 from manager.controller.informers import Informers
+from manager.controller.overdue import OverdueParents, revoke_queued
 from manager.controller.queue import Queue, Work
 from manager.controller.scheduler import ReplicaScheduler, kinds_of
 from manager.controller.triggers import Listeners, Triggers
@@ -34,6 +35,7 @@ from manager.reconcile.hooks import Prune
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.live import resource_of
+from manager.reconcile.outlook import has_bindings
 from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import InstanceSource
 from manager.reconcile.prune import prune_all
@@ -163,6 +165,7 @@ class Controller:
         self._tasks: list[asyncio.Task[None]] = []
         self._replaced: set[asyncio.Task[Any] | None] = set()  # workers that end after their current reconcile
         self._progress = Progress()
+        self._overdue = OverdueParents(self.queue, self._revoke_queued)
         self._draining: dict[int, Callable[[str], bool]] = {}
         self._halts: Counter[str] = Counter()  # consecutive reconciles that ended before the status was written
 
@@ -174,7 +177,7 @@ class Controller:
         lines = [*self.options.families] + [TENANTS] * TENANT_WORKERS
         lines *= self.options.workers
         lines += [URGENT] * URGENT_WORKERS
-        work = [*map(self._work, lines), self.queue.review(), *(task() for task in self.extensions.tasks)]
+        work = [*map(self._work, lines), self.queue.review(), self._overdue.run(), *(task() for task in self.extensions.tasks)]
         self._tasks.extend(map(asyncio.create_task, work))
 
     async def stop(self) -> None:
@@ -196,6 +199,7 @@ class Controller:
         """Prepare to release a shard: start no reconcile of its parents, and wait for the running ones."""
         self._draining[shard] = belongs
         await self.queue.ended(belongs)
+        await self._overdue.ended(belongs)
 
     def lost(self, shard: int, belongs: Callable[[str], bool]) -> None:
         """Discard the state of the parents in a shard that this replica has lost, because another replica may now change them."""
@@ -233,6 +237,7 @@ class Controller:
         while worker not in self._replaced:
             uid, work = await self.queue.take(line)
             try:
+                await self._overdue.ended(uid.__eq__)
                 with self._progress.of(uid):
                     with self.elector.writing(uid):
                         await self._attempt(uid, work)
@@ -247,6 +252,16 @@ class Controller:
 
         self._replaced.remove(worker)
         self._tasks = [task for task in self._tasks if task is not worker]
+
+    async def _revoke_queued(self, uid: str) -> None:
+        parent = self.cache.parents.get(uid)
+        if parent is None or not parent.traits.has_groups or not parent.status.get("size") or not self._leads(parent):
+            return
+        with self.elector.writing(uid):
+            state = await self._state(unpacked(parent), self.extensions.reconcilers[parent.kind])
+            if has_bindings(state):
+                await revoke_queued(self.ctx, state)
+        self._pack_state(uid)
 
     def _pack_state(self, uid: str) -> None:
         """Mark the parent's state for indexing by the triggers, and compress it."""

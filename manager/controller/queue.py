@@ -4,6 +4,7 @@ import asyncio
 from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Hashable, Iterable, Set
 from dataclasses import dataclass, field
+from time import monotonic
 from typing import Generic, TypeVar
 
 from policy.plan.backoff import follow
@@ -20,6 +21,7 @@ class Work:
 
     whole: bool = False
     units: set[str] = field(default_factory=set)
+    since: float = field(default_factory=monotonic, compare=False)
 
     def __bool__(self) -> bool:
         return self.whole or bool(self.units)
@@ -77,6 +79,15 @@ class Queue(Generic[K]):
     def running(self) -> Set[K]:
         """The keys that workers have taken."""
         return self._running
+
+    def overdue(self, seconds: float) -> list[K]:
+        """The keys whose work has waited this long, and that no worker has."""
+        latest = monotonic() - seconds
+        return [key for key, work in self._work.items() if work.since <= latest and key not in self._running]
+
+    def is_waiting(self, key: K) -> bool:
+        """Whether a key has work, and no worker."""
+        return key in self._work and key not in self._running
 
     def add(self, key: K, units: Iterable[str] | None = None) -> None:
         """Queue these units of a key, or everything if None."""

@@ -24,6 +24,7 @@ from manager.reconcile.rollout import Waves
 from manager.reconcile.selection import all_units
 from manager.reconcile.sources import Reads
 from manager.reconcile.state import ParentState
+from manager.transport.client import REVOKING
 from policy.kube.contents import is_binding
 from policy.plan.access import Unfinished
 from policy.plan.batching import batch_size
@@ -36,7 +37,7 @@ from policy.plan.removal import Facts
 from policy.tenancy import Tenancy
 
 SLOW = 20.0
-"""Seconds after which withdrawn access no longer waits for the running reconcile."""
+"""Seconds after which withdrawn access no longer waits for a running or a queued reconcile."""
 
 
 def has_bindings(state: ParentState) -> bool:
@@ -76,6 +77,11 @@ async def look_ahead(ctx: ReconcileContext, state: ParentState, *, can_render: b
     outlook = Outlook(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
     if not has_bindings(state):
         return outlook
+    if state.parent.deleting:
+        bindings = frozenset(filter(is_binding, state.records))
+        plan = (await propose_nothing(plan_ctx, state.parent, state.records, PlanRequest(ctx.clock.now(), only=bindings))).plan
+        return Outlook(plan.owner, plan_ctx.tenancy, removals=list(plan.removals))
+
     try:
         intent = state.parent.intent()
         outlook.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
@@ -159,8 +165,9 @@ async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, st
     """End the withdrawn access that the steps of this reconcile have not reached. A later step reports what remains."""
     outlook = await look_ahead(ctx, state)
     removals = Plan(outlook.owner, tuple(outlook.removals))
-    limited = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now())
-    unfinished, result = await prune_people(ctx, state, outlook, limited.plan, save, stopped)
+    if not state.parent.deleting:
+        removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now()).plan
+    unfinished, result = await prune_people(ctx, state, outlook, removals, save, stopped)
     if not stopped():
         await revoke(ctx, state, outlook.owner, unfinished)
     for decision in outlook.bindings:
@@ -188,6 +195,7 @@ async def revoking_if_slow(
         return
 
     async def repeat() -> None:
+        REVOKING.set(True)  # the hanging writes may have all other connections
         while True:
             await asyncio.sleep(SLOW)
             try:

@@ -44,6 +44,9 @@ GATE_PERIOD = 0.25
 URGENT: ContextVar[bool] = ContextVar("urgent", default=False)
 """Whether the requests of this task, and of the tasks that it starts, are urgent."""
 
+REVOKING: ContextVar[bool] = ContextVar("revoking", default=False)
+"""Like `URGENT`, with connections of its own: tenants cause these requests, so they must not delay the urgent ones."""
+
 READ_TIMEOUT = 90.0
 IDLE = 50.0
 """Seconds after which an idle connection is not reused.
@@ -85,7 +88,7 @@ class Client:
         self._checking: asyncio.Handle | None = None
         self._check_at = inf
         self._change: asyncio.Event | None = None
-        self._urgent: Client | None = None
+        self._reserved: dict[ContextVar[bool], Client] = {}
 
     async def request(
         self,
@@ -103,7 +106,8 @@ class Client:
         `path` and `query` must be percent-encoded. `headers` are complete lines that end with CRLF. `timeout` is in seconds.
         `late` sends a write without checking the gate. Raises Unavailable, or Invalid if the request is not valid HTTP.
         """
-        if URGENT.get() and not self._closing and (other := self._urgent_client()) is not self:
+        is_reserved = URGENT.get() or REVOKING.get()
+        if is_reserved and not self._closing and (other := self._reserved_client()) is not self:
             return await other.request(method, path, query=query, headers=headers, body=body, timeout=timeout, late=late)
         loop = asyncio.get_running_loop()
         deadline = loop.time() + timeout
@@ -165,8 +169,9 @@ class Client:
         """Refuse new requests, wait up to `grace` seconds for the running ones, and close every connection."""
         self._closing = True
         self._bursts.deliver()
-        if self._urgent is not None and self._urgent is not self:
-            await self._urgent.close(grace)
+        for other in self._reserved.values():
+            if other is not self:
+                await other.close(grace)
         while self._waiters:
             waiter = self._waiters.popleft()
             if not waiter.done():
@@ -200,11 +205,12 @@ class Client:
             + body
         )
 
-    def _urgent_client(self) -> "Client":
-        if self._urgent is None:
-            self._urgent = Client(self.endpoint, connections=self._limit, gate=self._gate)
-            self._urgent._urgent = self._urgent
-        return self._urgent
+    def _reserved_client(self) -> "Client":
+        purpose = URGENT if URGENT.get() else REVOKING
+        if purpose not in self._reserved:
+            other = Client(self.endpoint, connections=self._limit, gate=self._gate)
+            other._reserved[purpose] = self._reserved[purpose] = other
+        return self._reserved[purpose]
 
     def _check_gate(self, label: str) -> bool:
         """Raise Unavailable if the gate is closed. Returns whether the gate has a time limit."""

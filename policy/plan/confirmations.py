@@ -61,7 +61,7 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
             yield reason, _keeping_message(kept)
     if kept := list(records.with_reason(Reason.CONFIRMATION_PENDING)):
         remedy = f"to confirm exactly these deletions, and lose any data in them, {annotate}{_digest(parent, kept)}"
-        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; to keep them, render them with deletion: Orphan; {remedy}"
+        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; to keep an old target, render it with deletion: Orphan; {remedy}"
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{_digest(parent, kept)}"
         yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"

@@ -105,7 +105,10 @@ class DataRule:
     def _wait(self, record: Record, contents: Sequence[Content], live: Live | None) -> tuple[Reason, str] | None:
         rendered = _names(contents, Stay.RENDERED)
         if rendered and not is_confirmed(record, Reason.CONFIRMATION_PENDING):
-            return Reason.CONFIRMATION_PENDING, f"its deletion would also delete {rendered}: remove these targets first"
+            return (
+                Reason.CONFIRMATION_PENDING,
+                f"its deletion would also delete {rendered}: first remove its contents from their parents",
+            )
         setting = self.why_confirmed(record)
         if not setting and live is not None and live.orphaned and has_data(record):
             setting = "it had deletion: Orphan or confirmDeletion in an earlier parent"

@@ -472,13 +472,14 @@ async def test_each_request_keeps_its_own_deadline_and_its_own_gate(monkeypatch:
 
 
 @on_both_loops
-async def test_an_urgent_request_does_not_wait_behind_slow_writes() -> None:
+@pytest.mark.parametrize("purpose", [client_module.URGENT, client_module.REVOKING], ids=["urgent", "revoking"])
+async def test_an_urgent_request_does_not_wait_behind_slow_writes(purpose) -> None:
     """A revocation gets a connection although a slow admission webhook occupies all others."""
     server = Server()
     server.script = [server.silent(), server.answering(then=OK)]
 
     async def urgently() -> int:
-        client_module.URGENT.set(True)
+        purpose.set(True)
         return (await http.request("DELETE", "/")).status
 
     async with server, client(server, connections=1) as http:

@@ -1,6 +1,7 @@
 """A person's withdrawn access ends within a minute, or the status says whose it is."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -258,3 +259,27 @@ def test_a_binding_that_its_policy_keeps_unchanged_is_reported(stage, policy, ch
     assert subjects(stage, space) == ["alice"]
     stage.ready(stage.edit(parent, resources=[group(changed, policy={"recreate": True})]))
     assert "RevocationPending" not in str(stage.read(parent)["status"])
+
+
+@pytest.mark.parametrize("how", ["edit", "delete"])
+def test_parents_that_occupy_all_workers_delay_no_revocation(stage, monkeypatch, how):
+    def withdraw():
+        stage.edit(cordoned, resources=[group(OTHER)], cordoned=True)
+        if how == "edit":
+            stage.edit(parent, resources=[group(OTHER)])
+        else:
+            stage.api.delete(parent)
+        stage.gone(binding(namespace=space))
+        seen.extend(subjects(stage, space, name) for name in ("robot", "kept"))
+
+    seen = []
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    it = Interleaved(stage, lambda call: call.creates and call.name == "hanging", withdraw)
+    it.manager.options = replace(it.manager.options, workers=1)
+    it.start()
+    parent, space = distribute(stage, group(binding("alice"), binding("robot", name="robot")))
+    cordoned = for_tenant(stage, "cordoned", group(binding("bob", name="kept")))
+    stage.ready(cordoned)
+    stage.ready(for_tenant(stage, "slow", group(config_map("hanging"))))
+    assert seen == [["robot"], ["bob"]]
+    stage.gone(binding(name="robot", namespace=space))
