@@ -22,12 +22,11 @@ MAX_JUMPS = 100
 KILL_RATE = 1 / 80
 """The chance that a replica dies before a write, and again after it."""
 
-WATCHED = frozenset({"ConfigMap", "Secret", "Namespace", "GlobalTenantResource", "TenantResource"})
-"""The kinds that a history changes."""
-
 
 class Watches:
     """Wraps a cluster, and records the resourceVersions of the stage's objects that each watch has delivered."""
+
+    kinds = frozenset({"ConfigMap", "Secret", "Namespace", "GlobalTenantResource", "TenantResource"})  # that a history changes
 
     def __init__(self, inner, mark):
         self._inner, self._mark = inner, mark
@@ -63,7 +62,7 @@ class Watches:
     async def current(self, tasks):
         """Whether the watches of these tasks have delivered what the API server has now."""
         listed = filter(None, map(self._delivered.get, tasks))  # a kind that is not served has no list
-        watches = [(query, versions) for query, versions in listed if query[0].kind in WATCHED]
+        watches = [(query, versions) for query, versions in listed if query[0].kind in self.kinds]
         lists = await asyncio.gather(*(self._inner.list(*query[:2], **query[2] | {"metadata": True}) for query, _ in watches))
         return all(versions == self._versions(listing.items) for (_, versions), listing in zip(watches, lists, strict=True))
 

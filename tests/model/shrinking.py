@@ -12,11 +12,11 @@ VARIABLE = "COPYHOLD_MODEL_HISTORY"
 KILLS = "COPYHOLD_MODEL_KILLS"
 
 
-def shrink(failure, run):
-    """Remove steps as long as the history fails."""
+def shrink(failure, run, possible=None):
+    """Remove steps as long as the history fails. `possible` removes the steps that depended on a removed one."""
     tried = {show(failure.history)}
     while True:
-        for candidate in (_possible(each) for each in _shorter(failure.history)):
+        for candidate in map(possible or _possible, _shorter(failure.history)):
             if candidate and show(candidate) not in tried and len(tried) <= MAX_RUNS:
                 tried.add(show(candidate))
                 if shorter := run(candidate):
@@ -26,10 +26,10 @@ def shrink(failure, run):
             return failure
 
 
-def report(failure, server, kills=0):
+def report(failure, server, kills=0, tests="tests/model/test_histories.py"):
     """The broken rule, the history, and the command that replays it on the `embedded` or the `real` server."""
     text, seed = show(failure.history), f" {KILLS}={kills}" if kills else ""
-    command = f"{VARIABLE}='{text}'{seed} .venv/bin/pytest tests/model -k 'replayed and {server}'"
+    command = f"{VARIABLE}='{text}'{seed} .venv/bin/pytest {tests} -k 'replayed and {server}'"
     return f'{failure.rule}\n\n    "{text}",\n\n{command}'
 
 

@@ -1,0 +1,61 @@
+"""Histories in which data, access or a wait is at stake. Each runs as it is, and the generator adds random steps to it."""
+
+PLOTS = {
+    # Data.
+    "a Namespace contains an Orphan claim": "add p box 1 default + add p claim 1 orphan; delete p",
+    "a Namespace contains an orphaned claim": "add p box 1 default + add p claim 1 orphan; drop p claim; drop p box",
+    "a Namespace contains a claim of another parent": "add p box 1 default + add q claim 1 default; delete p",
+    "a Namespace contains a claim of each namespace": "add p box 1 default + add a claim 1 orphan; drop p box",
+    "a Namespace contains an unconfirmed claim": "add p box 1 default + add p claim 1 confirm; delete p",
+    "the label of a namespace arrives late": (
+        "add a claim 1 default + label n2 green + label n3 green; lag namespaces 5 + label n1 green + select a green"
+    ),
+    "the label of a Tenant arrives late": (
+        "leave n3 + leave n4 + add a claim 1 default; lag tenants 5 + label tenant green + tenants a green"
+    ),
+    "a change to Orphan arrives late": "add a claim 1 default; lag globals 5 + policy a claim orphan + leave n2",
+    "a change to Orphan arrives after a deletion": "add a claim 1 default; lag globals 5 + policy a claim orphan + delete a",
+    "a source is missing briefly": "add p box 1 sourced; vanish source + pass 6 + appear source; vanish source",
+    "a Tenant is missing briefly": "leave n3 + leave n4 + add a claim 1 default; vanish tenant + pass 6 + appear tenant",
+    "the name of a claim has a typo": "add a claim 1 default + add a config 1 default; rename a claim claim2",
+    "each deletion needs a confirmation": "add a claim 1 confirm; leave n2; confirm a; delete a",
+    "a template with a claim fails": "add a claim 1 wait; policy a claim broken; leave n2",
+    # Access.
+    "a binding is removed with a bad image": "add a team ann default + add a app 1 default; drop a team + set a app bad",
+    "a binding is removed during an outage": (
+        "add a team ann default + add a config 1 default; outage n2 on + drop a team + set a config 2"
+    ),
+    "the next parent of a binding is cordoned": (
+        "add a team ann default + add a config 1 default; add b team bob default + cordon b + drop a team"
+    ),
+    "a person leaves while a dependency fails": (
+        "add a team ann,ops default + add b claim 1 wait; depend a b + set a team ann; drop a team"
+    ),
+    "a person leaves a binding that is refused": "add a team ann,bob default; set a team ann,refused",
+    "a binding has a person and a ServiceAccount": (
+        "add a team ann,robot default + add a app 1 default; drop a team + set a app bad"
+    ),
+    "a finalizer keeps a binding": "add a team ann default; pin n2 team + leave n2",
+    "the replacement of a binding is refused": "add a team ann,bob default; rename a team team2 + set a team2 ann,refused",
+    "a binding becomes Immediate during a halt": (
+        "add a team ann default + add a config 1 default;"
+        "rollout a on + set a team none + set a config refused + pass 6 + policy a team immediate"
+    ),
+    "a person leaves in waves": "add a team ann,bob default; rollout a on + set a team ann",
+    "a person leaves a cordoned parent": "add c team ann,bob default; cordon c + set c team ann",
+    "a person leaves a parent that cannot render": "add a team ann,bob default; policy a team broken + set a team ann",
+    # Waits.
+    "a deleted parent waits for a finalizer": "add a claim 1 default; pin n2 claim + delete a; unpin",
+    "a deleted parent waits for another parent": "add a config 1 default; add b config 1 default + cordon b + delete a",
+    "the next parent of a TenantResource is cordoned": "add c config 1 default; add b config 1 default + cordon b + destroy n1",
+    "the namespace of unconfirmed targets is deleted": "add c claim 1 confirm + add c team ann confirm; destroy n1",
+    "a mounted copy is renamed": "add a secret 1 immediate + add a app 1 default; rollout a on + rename a secret secret2",
+    "a namespace leaves during a confirmed wave": (
+        "add a config 1 default + add a config2 1 default + add a config3 1 default; drop a config3;"
+        "rollout a on + drop a config2 + confirm a + leave n4 + confirm a"
+    ),
+    "a second removal follows a confirmed one in a restarted rollout": (
+        "add a config 1 default + add a config2 1 default + add a claim 1 default; rollout a on + drop a config;"
+        "drop a config2 + confirm a + rename a claim claim2"
+    ),
+}
