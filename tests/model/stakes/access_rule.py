@@ -32,8 +32,13 @@ class AccessRule:
         for (key, person), since in self._withdrawn.items():
             reports = (report for word, report in ledger.snapshot.reports.items() if word in self._owners(key))
             named = any(person in report.condition("RevocationPending").get("message", "") for report in reports)
-            if ledger.now - since > MINUTE and not named:
+            if ledger.now - since > MINUTE and not named and not self._is_unknowable(key, person):
                 yield f"access: no condition says that {person} is still in {key}"
+
+    def _is_unknowable(self, key, person):
+        """A parent that cannot render does not know in which binding its spec names a person."""
+        parents = (self._ledger.world.parents[word] for word in self._owners(key))
+        return any(person in group.people for parent in parents if parent.is_broken for group in parent.groups.values())
 
     def _lockouts(self):
         """A watch may deliver an old spec, so only a person who was never withdrawn is certain to keep the access."""

@@ -54,13 +54,15 @@ class Cluster:
             case ("pin", space, name) if snapshot.is_alive(Key(space, name)):
                 self._patch(reference(self.stage, name, space), finalizers=[PIN])
             case ("unpin",):
-                self.unpin(snapshot)
+                self._remove_finalizers(key for key, found in snapshot.objects.items() if found.pinned)
 
-    def unpin(self, snapshot):
-        """Remove the finalizers of the step `pin`."""
-        for key, found in snapshot.objects.items():
-            if found.pinned:
-                self._patch(reference(self.stage, key.name, key.space), finalizers=None)
+    def close(self):
+        """Remove the finalizers that would keep the namespaces after the test."""
+        self._remove_finalizers(key for key, found in self.snapshot().objects.items() if found.pinned or key.is_data)
+
+    def _remove_finalizers(self, keys):
+        for key in keys:
+            self.api.merge_patch(reference(self.stage, key.name, key.space), {"metadata": {"finalizers": None}}).expect(200, 404)
 
     def snapshot(self):
         """Read everything, once Kubernetes has done its part of each deletion."""
@@ -97,7 +99,7 @@ class Cluster:
 
         finalizers = metadata.get("finalizers", [])
         if terminating and finalizers == [CLAIM_PROTECTION]:  # the test servers do not run the controller that removes it
-            self.api.merge_patch(reference(self.stage, name, space), {"metadata": {"finalizers": None}}).expect(200, 404)
+            self._remove_finalizers([Key(space, name)])
         managers = {entry["manager"].rpartition("/")[2] for entry in metadata.get("managedFields", ())}
         volumes = item["spec"]["template"]["spec"].get("volumes", ()) if stem(name) == "app" else ()
         snapshot.objects[Key(space, name)] = Object(

@@ -65,7 +65,7 @@ class DataRule:
     def _may_return(self, word, key):
         ledger = self._ledger
         entry = ledger.entry(word, key)
-        if not key.is_data or entry.unwanted_since is None:
+        if not key.is_data or entry.confirmed or entry.unwanted_since is None:
             return False
         unwanted_for = ledger.now - entry.unwanted_since
         recent = {source for source in ledger.world.missing if unwanted_for <= ledger.age("vanish", source) < 2 * MINUTE}

@@ -51,7 +51,7 @@ class Play:
 
     def __init__(self, stage):
         self._cluster = Cluster(stage)
-        stage.stack.callback(lambda: self._cluster.unpin(self._cluster.snapshot()))
+        stage.stack.callback(self._cluster.close)
         self._replica = Replica(stage)
         self._ledger = Ledger()
         self._data = DataRule(self._ledger)

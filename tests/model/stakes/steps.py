@@ -8,7 +8,7 @@ The clock stands still at `+`, and adjacent edits of one parent are one request.
 from contextlib import suppress
 from copy import deepcopy
 
-from tests.model.stakes.world import BOX, HOME, LOCAL, UNSCOPED, Group, Parent, World, stem
+from tests.model.stakes.world import BOX, HOME, LOCAL, UNSCOPED, Group, Key, Parent, World, stem
 from tests.model.world import Unclear, need
 
 STEPS = {}
@@ -67,7 +67,8 @@ def _words(parent, name, policy):
 @_step
 def _add(world, parent, name, value, policy):
     """Add a group, and create the parent if necessary. `bad` is never healthy, and the API server refuses `refused`."""
-    need(name != BOX or parent in UNSCOPED)
+    has_box = any(world.wanted(word, Key(BOX, BOX)) for word in world.parents)
+    need(name == BOX or has_box if parent in UNSCOPED else name != BOX)
     need(stem(name) != "secret" or parent not in (*UNSCOPED, LOCAL))
     need(parent != LOCAL or HOME not in world.destroyed)
     world.parents.setdefault(parent, Parent())
