@@ -63,7 +63,7 @@ class AccessRule:
         ledger = self._ledger
         for word in self._owners(key):
             managed = ledger.world.wanted(word, key) and ledger.snapshot.objects[key].owners
-            orphaned = not managed and "orphan" in ledger.entry(word, key).ever | ledger.policy(word, key)
+            orphaned = not managed and "orphan" in ledger.entry(word, key).ever
             if orphaned or self._grants(word, key, person):
                 return False
         return True
@@ -74,27 +74,33 @@ class AccessRule:
     def _may_keep(self, word, key, person):
         world = self._ledger.world
         parent = world.parents[word]
-        if (parent.cordoned and not parent.deleted) or self._awaits_confirmation(word, key):
+        if (parent.cordoned and not parent.deleted) or self._awaits_budget(word, key):
             return True
         if not world.serves(word, key.space):
             return False
         return parent.is_broken or self._awaits_wave(word, key) or self._awaits_replacement(word, key, person)
 
-    def _awaits_confirmation(self, word, key):
+    def _awaits_budget(self, word, key):
         ledger = self._ledger
         report = ledger.snapshot.reports[word]
         if ledger.world.wanted(word, key) or not (report.condition("PruneBlocked") and report.offer(CONFIRM_PRUNE)):
             return False
-        may_exceed_budget = not ledger.world.parents[word].deleted and ledger.removals[word] > FLOOR
-        return may_exceed_budget or "confirm" in ledger.entry(word, key).ever | ledger.policy(word, key)
+        return not ledger.world.parents[word].deleted and ledger.removals[word] > FLOOR
 
     def _awaits_wave(self, word, key):
         ledger = self._ledger
         parent = ledger.world.parents[word]
         entry = ledger.entry(word, key)
         immediate = any(group.title == entry.title and "immediate" in group.policy for group in parent.groups.values())
-        pending = ledger.snapshot.reports[word].status.get("rollout", {}).get("pending", ())
-        return parent.rollout and not immediate and any(name.startswith(f"{key.space}-") for name in pending)
+        if immediate or not parent.rollout:
+            return False
+
+        report = ledger.snapshot.reports[word]
+        pending = {name.partition("-")[0] for name in report.status.get("rollout", {}).get("pending", ())}
+        if report.awaits_dependency:  # the status has no new rollout, and no wave follows the first
+            members = sorted(filter(ledger.snapshot.is_active, ledger.world.members))
+            pending.update(members[1:])
+        return key.space in pending
 
     def _awaits_replacement(self, word, key, person):
         ledger = self._ledger

@@ -12,8 +12,8 @@ from tests.model.stakes.world import BOX, KINDS, NAMESPACES, PARENTS, World, ste
 from tests.model.steps import parse
 from tests.model.world import Unclear
 
-WEIGHTS = {"add": 6, "set": 4, "drop": 3, "policy": 3, "rename": 2, "confirm": 3, "pass": 3, "leave": 2, "join": 4, "appear": 5}
-WEIGHTS |= {"uncordon": 3, "rollout": 2, "destroy": 0.3, "tenants": 0.3, "select": 0.5, "delete": 0.7}
+WEIGHTS = {"add": 5, "set": 6, "drop": 4, "policy": 5, "rename": 3, "confirm": 3, "pass": 3, "leave": 2, "join": 4, "appear": 5}
+WEIGHTS |= {"uncordon": 3, "rollout": 2, "destroy": 0.3, "tenants": 0.3, "select": 0.5, "unpin": 0.3, "outage": 0.4, "label": 0.4}
 """How often a kind is drawn. The default is 1."""
 
 VALUES = {
@@ -42,7 +42,7 @@ def generate(seed):
     history = []
     for planned in [*plot, *[()] * FURTHER_BURSTS]:
         slots = list(planned)
-        for _ in range(random.randint(1, 3)):
+        for _ in range(random.randint(1, 4)):
             slots.insert(random.randint(0, len(slots)), None)
         burst = []
         for slot in slots:

@@ -42,6 +42,8 @@ class Ledger:
         for word in self.world.parents:
             self._note_targets(word)
         for (word, key), entry in self.entries.items():
+            if group := self.world.parents[word].groups.get(key.name):
+                entry.ever |= group.policy
             if entry.unwanted_since is None and not self.world.wanted(word, key):
                 entry.unwanted_since = now
                 self.removals[word] += 1
@@ -58,7 +60,7 @@ class Ledger:
             group = self.world.wanted(word, key)
             old = self.entry(word, key)
             policy = group.policy if seen else group.policy & old.policy
-            self.entries[word, key] = Entry(policy, old.ever | group.policy, group.title, None, old.confirmed and not seen, data)
+            self.entries[word, key] = Entry(policy, old.ever, group.title, None, old.confirmed and not seen, data)
 
     def confirm(self, word):
         """A digest is opaque, so a confirmation counts for everything that the parent does not want now."""

@@ -14,7 +14,6 @@ PLOTS = {
         "leave n3 + leave n4 + add a claim 1 default; lag tenants 5 + label tenant green + tenants a green"
     ),
     "a change to Orphan arrives late": "add a claim 1 default; lag globals 5 + policy a claim orphan + leave n2",
-    "a change to Orphan arrives after a deletion": "add a claim 1 default; lag globals 5 + policy a claim orphan + delete a",
     "a source is missing briefly": "add p box 1 sourced; vanish source + pass 6 + appear source; vanish source",
     "a Tenant is missing briefly": "leave n3 + leave n4 + add a claim 1 default; vanish tenant + pass 6 + appear tenant",
     "the name of a claim has a typo": "add a claim 1 default + add a config 1 default; rename a claim claim2",
@@ -44,6 +43,20 @@ PLOTS = {
     "a person leaves in waves": "add a team ann,bob default; rollout a on + set a team ann",
     "a person leaves a cordoned parent": "add c team ann,bob default; cordon c + set c team ann",
     "a person leaves a parent that cannot render": "add a team ann,bob default; policy a team broken + set a team ann",
+    "a person leaves in waves while a dependency fails": "add a team ann,bob default; rollout a on + depend a b + set a team ann",
+    "a binding is removed beside a broken Orphan group": (
+        "add a team ann default + add a config 1 default; drop a team + policy a config orphan,broken"
+    ),
+    "two parents drop a person and disagree": (
+        "add a team ann,bob default + add b team ann,bob default; set a team ann + set b team ann,ops"
+    ),
+    "the other parent of a kept binding leaves": (
+        "add a team ann default + add b team ann default; cordon a + drop a team + delete b"
+    ),
+    "the other parent of a binding never named the person": (
+        "add a team ann default + add b team robot default; rollout a on + drop a team + confirm a"
+    ),
+    "a cordoned TenantResource loses its Tenant": "add c team ann default; cordon c; leave n1",
     # Waits.
     "a deleted parent waits for a finalizer": "add a claim 1 default; pin n2 claim + delete a; unpin",
     "a deleted parent waits for another parent": "add a config 1 default; add b config 1 default + cordon b + delete a",

@@ -36,6 +36,11 @@ class Report(NamedTuple):
         return self.is_current and self.condition("Ready").get("status") == "True"
 
     @property
+    def awaits_dependency(self):
+        """Whether `dependsOn` blocks the parent."""
+        return self.condition("Ready").get("reason", "").startswith("Dependency")
+
+    @property
     def text(self):
         """The messages of all conditions."""
         return " | ".join(filter(None, (condition.get("message") for condition in self.status.get("conditions", ()))))

@@ -75,14 +75,15 @@ def remedy(ledger, word):
 
 def _for_parent(ledger, word):
     world = ledger.world
-    reason = ledger.snapshot.reports[word].condition("Ready").get("reason", "")
+    report = ledger.snapshot.reports[word]
+    reason = report.condition("Ready").get("reason")
     if reason == "NoTenant" and "tenant" in world.missing:
         return [("appear", "tenant")]
     if reason == "NoTenant" and HOME not in world.members:
         return [("join", HOME)]
     dependency = ledger.snapshot.reports.get(world.parents[word].dependency)
     is_met = dependency is not None and dependency.is_ready and word != LOCAL
-    return [("depend", word, "none")] if reason.startswith("Dependency") and not is_met else []
+    return [("depend", word, "none")] if report.awaits_dependency and not is_met else []
 
 
 def _for_groups(ledger, word):
