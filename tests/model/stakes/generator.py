@@ -23,9 +23,10 @@ VALUES = {
     "config": ("1", "1", "2", "refused", "none"),
     "app": ("1", "1", "2", "bad"),
     "secret": ("1",),
+    "unwatched": ("1",),
 }
 
-NAMES = (*KINDS, "claim", "claim2", "team", "team2", "config2")
+NAMES = (BOX, "claim", "claim", "claim2", "team", "team", "team2", "config", "config2", "app", "secret")
 ALL_WATCHES = (*WATCHES.values(), *KINDS)
 LAGS = ("2", "5", "9")
 FURTHER_BURSTS = 3

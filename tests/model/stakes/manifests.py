@@ -92,6 +92,8 @@ def _target(stage, word, parent, name):
             target["subjects"] = [_subject(stage, subject) for subject in value.split(",") if subject != "refused"]
         case "config":
             target["data"] = {"v": value}
+        case "unwatched":
+            target["template"] = {"spec": {"containers": [{"name": "app", "image": value}]}}
         case "app":
             secrets = sorted(other for other in parent.groups if stem(other) == "secret")
             volumes = [{"name": secret, "secret": {"secretName": secret}} for secret in secrets]

@@ -59,10 +59,17 @@ PLOTS = {
     "a cordoned TenantResource loses its Tenant": "add c team ann default; cordon c; leave n1",
     # Waits.
     "a deleted parent waits for a finalizer": "add a claim 1 default; pin n2 claim + delete a; unpin",
+    "no watch reports the end of a finalizer": "add a unwatched 1 default; pin n2 unwatched + delete a + pass 6 + unpin",
     "a deleted parent waits for another parent": "add a config 1 default; add b config 1 default + cordon b + delete a",
     "the next parent of a TenantResource is cordoned": "add c config 1 default; add b config 1 default + cordon b + destroy n1",
     "the namespace of unconfirmed targets is deleted": "add c claim 1 confirm + add c team ann confirm; destroy n1",
     "a mounted copy is renamed": "add a secret 1 immediate + add a app 1 default; rollout a on + rename a secret secret2",
+    "a renamed copy stops being Immediate": (
+        "add a secret 1 immediate + add a app 1 default; rollout a on + rename a secret secret2 + policy a secret2 default"
+    ),
+    "a renamed copy becomes Immediate": (
+        "add a secret 1 default + add a app 1 default; rollout a on + rename a secret secret2 + policy a secret2 immediate"
+    ),
     "a namespace leaves during a confirmed wave": (
         "add a config 1 default + add a config2 1 default + add a config3 1 default; drop a config3;"
         "rollout a on + drop a config2 + confirm a + leave n4 + confirm a"

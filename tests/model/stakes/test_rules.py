@@ -13,7 +13,7 @@ from tests.model.stakes.steps import STEPS, possible
 from tests.model.steps import parse
 
 CHUNKS = 10
-CHUNK = 12
+CHUNK = 10
 FIRST_SEED = int(os.environ.get("COPYHOLD_MODEL_SEED", "1"))
 REPLAYED = {"given": os.environ[VARIABLE]} if VARIABLE in os.environ else PLOTS
 

@@ -23,6 +23,7 @@ KINDS = {
     "config": "ConfigMap",
     "app": "Deployment",
     "secret": "Secret",
+    "unwatched": "PodTemplate",  # the controller may not watch this kind
 }
 """The kind of a target by its name, which may end in a digit. The `app` of a parent mounts its `secret`."""
 
