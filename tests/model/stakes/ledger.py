@@ -60,12 +60,14 @@ class Ledger:
             group = self.world.wanted(word, key)
             old = self.entry(word, key)
             policy = group.policy if seen else group.policy & old.policy
-            self.entries[word, key] = Entry(policy, old.ever, group.title, None, old.confirmed and not seen, data)
+            confirmed = old.confirmed and (not seen or self.snapshot.reports[word].asks_about(key))
+            self.entries[word, key] = Entry(policy, old.ever, group.title, None, confirmed, data)
 
     def confirm(self, word):
-        """A digest is opaque, so a confirmation counts for everything that the parent does not want now."""
+        """A digest is opaque. It counts for the unwanted objects, and for those that a lagging status still asks about."""
+        report = self.snapshot.reports[word]
         for (owner, key), entry in self.entries.items():
-            if owner == word and not self.world.wanted(word, key):
+            if owner == word and (report.asks_about(key) or not self.world.wanted(word, key)):
                 entry.confirmed = True
 
     def entry(self, word, key):

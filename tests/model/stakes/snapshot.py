@@ -54,6 +54,14 @@ class Report(NamedTuple):
         items = (item for item in self.status.get("processedItems", ()) if item["name"].partition("-")[0] == name)
         return {item["status"]["reason"] for item in items} - {"Succeeded"}
 
+    def asks_about(self, key):
+        """Whether the status says that the removal of an object needs a confirmation."""
+        for item in self.status.get("processedItems", ()):
+            names = item.get("namespace", item["name"]), item["name"]
+            if tuple(name.partition("-")[0] for name in names) == key:
+                return item["status"]["reason"] in ("PruneBlocked", "ConfirmationPending")
+        return False
+
     def offer(self, annotation):
         """A new value that a condition advises for this annotation, or None."""
         present = self.manifest["metadata"].get("annotations", {}).get(annotation)
