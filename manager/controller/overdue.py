@@ -8,6 +8,7 @@ from apis.problems import Problem
 from manager.controller.queue import Queue
 from manager.reconcile import outlook
 from manager.reconcile.actions.outcome import never
+from manager.reconcile.apply import unsaved
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.logs import logger
@@ -61,9 +62,6 @@ class OverdueParents:
 
 async def revoke_queued(ctx: ReconcileContext, state: ParentState) -> None:
     """End the withdrawn access of one parent. Its queued reconcile saves the records."""
-
-    async def unsaved() -> None:
-        """Save nothing, because a removal needs no record in advance."""
 
     parent = state.parent
     if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):

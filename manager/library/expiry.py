@@ -7,7 +7,7 @@ from itertools import filterfalse
 from apis.intent import Group
 from apis.meta import Key
 from apis.reasons import Reason
-from manager.reconcile.apply import ApplyHooks, apply_plan
+from manager.reconcile.apply import ApplyHooks, apply_plan, unsaved
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import propose_nothing
@@ -42,9 +42,6 @@ async def prune_ended(ctx: ReconcileContext, state: ParentState, plan: Plan) -> 
 
     async def again(stale: frozenset[Key]) -> Plan:
         return await checked(await _plan(plan_ctx, state, stale, ctx.clock.now()))
-
-    async def unsaved() -> None:
-        """Save nothing, because a removal needs no record in advance."""
 
     hooks = ApplyHooks(unsaved, again)
     result = await apply_plan(ctx, state, plan.having(filterfalse(_needs_checks, plan.decisions)), hooks)

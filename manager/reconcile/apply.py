@@ -42,6 +42,10 @@ Save = Callable[[], Awaitable[None]]
 """Saves the current records together with a status."""
 
 
+async def unsaved() -> None:
+    """The `Save` of a plan that only removes targets, which needs no record in advance."""
+
+
 @dataclass(frozen=True, slots=True)
 class Turns:
     """The lock and the write slots that the concurrent batches of one parent share. Any batch can take a free slot."""

@@ -12,7 +12,7 @@ from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.resources import SERVICE_ACCOUNTS
-from manager.reconcile.apply import finish
+from manager.reconcile.apply import finish, unsaved
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import Hooks, Prune
 from manager.reconcile.logs import logger
@@ -116,9 +116,6 @@ def _is_being_deleted(record: Record) -> bool:
 
 async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Parent, prune: Prune) -> None:
     """Prune the targets of a parent that was deleted while it had no finalizer. Nothing can be saved, so there is one attempt."""
-
-    async def unsaved() -> None:
-        """Save nothing, because the parent may not exist any more."""
 
     metadata = {"deletionTimestamp": format_time(ctx.clock.now())} | last.object["metadata"]
     state.use(Parent(last.kind, last.object | {"metadata": metadata}))

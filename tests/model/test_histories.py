@@ -12,6 +12,7 @@ from tests.model.shrinking import KILLS, VARIABLE, report, shrink
 from tests.model.steps import parse
 
 REGRESSIONS = [
+    "add a x 1 once; overwrite n1 x; policy a x once,orphan; policy a x force,orphan",
     "add a x 1 default; add b x 2 default; drop a x",
     "add a x 1 default; rename a x y refused",
     "add a x 1 once; add b x 1 once; drop a x",

@@ -20,7 +20,7 @@ from manager.reconcile.ssa import (
     resource_for,
     write,
 )
-from policy.plan.decide import Decision, Owner
+from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.records import applied_record, joined_record, settle
 from policy.plan.write_options import marks_update
 from policy.ssa.ownership import Live, field_manager, observe, summarize
@@ -136,5 +136,12 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
     mine = after.held_by(owner.manager)
     if record is not None and mine is not None:
-        record = replace(record, fields=mine.fields, account=owner.account, created=decision.created)
+        fields = record.fields if _had_drifted(decision, owner) else mine.fields  # a true condition must still repair it
+        record = replace(record, fields=fields, account=owner.account, created=decision.created)
     return Outcome(decision, record, live=after, wrote=True)
+
+
+def _had_drifted(decision: Decision, owner: Owner) -> bool:
+    record = decision.item.record
+    before = decision.item.live and decision.item.live.held_by(owner.manager)
+    return decision.verb == Verb.SKIP and record is not None and before is not None and before.fields != record.fields
