@@ -3,7 +3,8 @@
 from base64 import b64decode
 from typing import Any
 
-from manager.stakater.generated.store import RENDERING_OF
+from manager.stakater.generated.store import DATA_KEY, RENDERING_OF
+from policy.stakater.generated.stored import decode
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of
 from tests.support.templates import TemplateStage, labelled
@@ -108,6 +109,14 @@ class Database:
         """Restart the controller, and return the paths of the Secrets and ConfigMaps that it then writes."""
         manager = self.stage.managers[-1]
         mark = manager.so_far()
+        capabilities = self._capabilities()
         manager.restart().idle()
         self.stage.ready(self.instance, timeout=60)
-        return [sent.path for sent in manager.writes_since(mark) if "/secrets" in sent.path or "/configmaps" in sent.path]
+        paths = [sent.path for sent in manager.writes_since(mark) if "/secrets" in sent.path or "/configmaps" in sent.path]
+        # A chart's rendering stores the cluster's APIs, to which other tests on the same server may have added.
+        has_new_apis = bool(capabilities) and capabilities != self._capabilities()
+        return [path for path in paths if not (has_new_apis and "/copyhold-rendering-" in path)]
+
+    def _capabilities(self) -> list[object]:
+        secrets = self.renderings() if "helm" in (self.template.get("spec") or self.template["resources"]) else []
+        return [decode(b64decode(secret["data"][DATA_KEY])).basis.capabilities for secret in secrets]

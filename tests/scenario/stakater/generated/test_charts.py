@@ -278,7 +278,7 @@ def test_a_chart_follows_new_apis_and_a_partial_discovery_prunes_nothing(stage: 
 def test_an_api_that_the_chart_does_not_use_changes_nothing(stage: TemplateStage, publish: Publish) -> None:
     database = publish("v1", installed=f"empty {LOOKUP} | not").install()
     widgets.install(stage, widgets.definition(stage, widgets.version()))
-    assert [path for path in database.restart() if database.space in path] == []
+    assert database.restart() == []
 
 
 def test_values_are_compared_only_in_their_own_threads(
