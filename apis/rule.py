@@ -44,7 +44,7 @@ class Ruled(Model):
     @classmethod
     def _null_is_the_default(cls, data: Any) -> Any:
         """Replace a null field (an empty `policy:`, for example) with its default, as the API server does."""
-        if not isinstance(data, dict):
+        if not isinstance(data, dict) or None not in data.values():
             return data
         defaulted = {field.alias for field in cls.model_fields.values() if field.default not in (None, (), PydanticUndefined)}
         return {key: value for key, value in data.items() if value is not None or key not in defaulted}

@@ -113,9 +113,12 @@ class RecordIndex(Tracked[Key, Record]):
 
     def with_reason(self, *reasons: Reason) -> Iterator[Record]:
         """The records that have one of these reasons. It is fast for the reasons of failures, and for those in KEPT."""
-        found = [tally for tally in self.counts if tally.reason in reasons]
-        records = self if any(tally.ok for tally in found) else self.failed if found else {}
-        records = self.kept if KEPT.issuperset(reasons) else records
+        if KEPT.issuperset(reasons):
+            records: Mapping[Key, Record] = self.kept
+        elif found := [tally for tally in self.counts if tally.reason in reasons]:
+            records = self if any(tally.ok for tally in found) else self.failed
+        else:
+            return iter(())
         return (record for record in records.values() if record.reason in reasons)
 
 

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
+from operator import attrgetter
 
 from apis.intent import Intent
 from apis.kind import Parent
@@ -181,24 +182,25 @@ class _Tally:
 async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks, *, last: bool) -> _Tally:
     """Execute a plan once. In the `last` attempt, a stale target counts as failed."""
     tally = _Tally(unsent={decision.key for decision in plan.writes})
-    before = {decision.key: state.records.get(decision.key) for decision in plan.decisions}
+    before = {key: state.records.get(key) for key in map(attrgetter("item.key"), plan.decisions)}
     checks = HealthChecks(ctx, state, plan.owner)
 
     state.in_flight.update(tally.unsent)
     try:
         async for outcome in execute(_options(ctx, state, hooks), plan):
             decision = outcome.decision
+            key = decision.key
             if (record := stamped(decision, outcome.record, plan)) is not outcome.record:
                 outcome = replace(outcome, record=record)
             # Keep a record that an urgent batch has changed, unless this write came after it.
-            if outcome.wrote or state.records.get(decision.key) is before[decision.key]:
+            if outcome.wrote or state.records.get(key) is before[key]:
                 _settle(ctx, state, outcome, tally.result)
                 checks.add(outcome)
             if outcome.wrote and is_repair(decision):
-                state.retries.repaired(decision.key, ctx.clock.monotonic())
+                state.retries.repaired(key, ctx.clock.monotonic())
             tally.count(outcome, last=last)
-            if decision.key in tally.stale:  # no urgent batch may decide about it before it is planned again
-                state.in_flight.add(decision.key)
+            if key in tally.stale:  # no urgent batch may decide about it before it is planned again
+                state.in_flight.add(key)
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
 

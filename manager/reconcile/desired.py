@@ -11,7 +11,7 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.pacing import paced
-from manager.kube.interfaces import ClusterReader, Resource
+from manager.kube.interfaces import ClusterReader
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
@@ -64,6 +64,7 @@ async def render(
     ]
 
     refs = group_refs(intent)
+    in_controller = inputs.parent.traits.in_controller
     documents: list[tuple[Document, Place]] = []
     answers = await _render_pairs(plan_ctx, inputs, intent, pairs, now)
     async for (unit, group, index), answer in paced(zip(pairs, answers, strict=True)):
@@ -78,6 +79,7 @@ async def render(
             _report_findings(inputs, unit, group, group_ref, answer)
             group_ref = inputs.bases.with_basis(unit, group, group_ref)
 
+        reads_secrets = group.reads_secrets
         for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
             where = Place(
                 unit,
@@ -89,9 +91,9 @@ async def render(
                 until=intent.gate.until if intent.gate else "",
                 trusted=bool(group.rendered) or group.instance is not None,
                 elsewhere=group.instance is not None and group.instance.elsewhere,
-                write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
-                immutable=bool(group.rendered) and inputs.parent.traits.in_controller,
-                library=not inputs.parent.traits.in_controller,
+                write_options=replace(document.write_options, secret=True) if reads_secrets else document.write_options,
+                immutable=bool(group.rendered) and in_controller,
+                library=not in_controller,
                 group=group_ref,
             )
             documents.append((document, where))
@@ -178,7 +180,7 @@ async def _to_targets(
             if document.scalars:
                 manifest = await plan_ctx.schemas.coerce(ref, manifest, document.scalars, where.source)
             nullable = await plan_ctx.schemas.nullable(ref, manifest)
-            targets.append(place(ref, manifest, KindInfo(found.plural, found.namespaced, found.verbs), where, nullable))
+            targets.append(place(ref, manifest, found, where, nullable))
         except Problem as problem:
             result.fail(where.unit.key, problem, where.source, ref, where.group)
             _record_fault(result, ref, where.unit.key, where.unit.tenant, problem, records)
@@ -187,15 +189,15 @@ async def _to_targets(
 
 async def _look_up_kinds(
     reader: ClusterReader, documents: Iterable[tuple[Document, Place]]
-) -> dict[tuple[str, str], Resource | Problem]:
+) -> dict[tuple[str, str], KindInfo | Problem]:
     wanted = {(document.manifest.get("apiVersion"), document.manifest.get("kind")) for document, _ in documents}
     kinds = [(version, kind) for version, kind in wanted if isinstance(version, str) and isinstance(kind, str)]
     answers = await asyncio.gather(*(reader.resource(version, kind) for version, kind in kinds), return_exceptions=True)
-    found: dict[tuple[str, str], Resource | Problem] = {}
+    found: dict[tuple[str, str], KindInfo | Problem] = {}
     for kind, answer in zip(kinds, answers, strict=True):
         if isinstance(answer, BaseException) and not isinstance(answer, Problem):
             raise answer
-        found[kind] = answer
+        found[kind] = answer if isinstance(answer, Problem) else KindInfo(answer.plural, answer.namespaced, answer.verbs)
     return found
 
 

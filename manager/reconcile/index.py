@@ -6,6 +6,7 @@ numbers, because all targets of a parent have the same ones.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
 from string import digits
 from sys import intern
 from typing import Any
@@ -39,6 +40,7 @@ class TargetIndex:
         self._names: list[str] = []  # field managers and finalizers
         self._numbers: dict[str, int] = {}
         self._endings: dict[str, Ending] = {}  # by UID, the oldest first
+        self._holding = lru_cache(maxsize=256)(self._parse_holding)  # the copies of a target mostly have equal ones
 
     def synced(self, group: str, kind: str) -> bool:
         """Whether the kind has been listed completely, and its watch is still running."""
@@ -167,7 +169,7 @@ class TargetIndex:
             orphaned=flags[2:] == "o",
         )
 
-    def _holding(self, text: str) -> Holding:
+    def _parse_holding(self, text: str) -> Holding:
         rest = text.lstrip(digits)
         manager = self._names[int(text[: -len(rest)])]
         (fields, _, keys) = rest[3:].rpartition(":")

@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 from apis.intent import Identity
 from apis.meta import Key
 from apis.record import Record
+from apis.values import value_class
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
 from manager.reconcile.rendered import RenderedInstance
@@ -42,7 +43,7 @@ class AllExcept(Set[Key]):
         return frozenset(keys)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LastPlan:
     """The results of the most recent plans of a parent. Only the methods of `ParentState` replace it."""
 

@@ -117,7 +117,8 @@ class LiveReader:
 
     def held(self, live: Live | None, manager: str) -> tuple[Holding, ...]:
         """The other existing parents that own this object, according to its managedFields."""
-        return () if live is None else tuple(hold for hold in live.others(manager) if may_exist(hold.manager, self.exists))
+        holdings = live.holdings if live else ()
+        return tuple([hold for hold in holdings if hold.manager != manager and may_exist(hold.manager, self.exists)])
 
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
         """Whether an existing related parent created this object. Both its label and its record must confirm that."""

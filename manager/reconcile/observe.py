@@ -117,10 +117,11 @@ async def _desired_items(
     known = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
     known.update(observed)
 
+    manager = parent.manager
     at_once: dict[Key, Item] = {}
     asked_for: list[Desired] = []
     async for target in paced(desired):
-        item = None if (key := target.key) in known else _cached_item(live_reader, parent, target, records.get(key), request)
+        item = None if (key := target.key) in known else _cached_item(live_reader, manager, target, records.get(key), request)
         if item is None:
             asked_for.append(target)
         else:
@@ -156,14 +157,14 @@ def _with_field_path(verdict: bool | Problem, target: Desired) -> bool | Problem
 
 
 def _cached_item(
-    live_reader: LiveReader, parent: Parent, target: Desired, record: Record | None, request: PlanRequest
+    live_reader: LiveReader, manager: str, target: Desired, record: Record | None, request: PlanRequest
 ) -> Item | None:
     """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
     key = target.key
     told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
-    if not told or (live is not None and live.held_by(parent.manager) is None):
+    if not told or (live is not None and live.held_by(manager) is None):
         return None
-    held = live_reader.held(live, parent.manager)
+    held = live_reader.held(live, manager)
     return Item(key, target, live, record, held=held, namespace_terminating=live_reader.place_is_going(key))
 
 

@@ -43,7 +43,7 @@ SLOW = 20.0
 def has_bindings(state: ParentState) -> bool:
     """Whether the rule for access applies to any target of a parent."""
     traits = state.parent.traits
-    return traits.has_groups and any(tally.exists and is_binding(tally.key) for tally in state.records.counts)
+    return traits.has_groups and any(is_binding(tally.key) for tally in state.records.counts)
 
 
 @dataclass(slots=True)

@@ -10,6 +10,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.record import Record
+from apis.values import value_class
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import CreatedBy
@@ -54,7 +55,7 @@ class Refresh(Protocol):
         """The context in which these namespaces (None means all) and their Tenants are current."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlanContext:
     """Everything that the planner reads besides the parent. The controller and `copyhold plan` both build one."""
 

@@ -177,6 +177,8 @@ class Pruning:
     async def _with_claims(self, plan_ctx: PlanContext, plan: Plan) -> Plan:
         peers = Peers(plan_ctx, self.state.parent, self.facts.now)
         facts = replace(self.facts, claims=await peers.claims(plan))
+        if not facts.claims:
+            return plan
         plan = judge(plan, facts)
         if any(needs_poll(decision, facts) for decision in plan.decisions):
             self.result.requeue_after(WHOLE, SHORT_WAIT)

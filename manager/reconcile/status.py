@@ -1,7 +1,7 @@
 """Builds the status of a native parent. As in kstatus, Stalled means that an edit is needed, and Reconciling means progress."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any
 
 from apis.intent import Identity, ScopeKind
@@ -10,6 +10,7 @@ from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import AUTHOR, Reason
 from apis.record import MESSAGE_LIMIT, SHARED, Record
+from apis.values import value_class
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from policy.health.rules import is_awaited
@@ -34,7 +35,7 @@ MAX_CONFIRMATION = 64
 """How many characters of a confirmation the status stores. A digest is shorter."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StatusInput:
     """Everything that a parent's status is built from."""
 

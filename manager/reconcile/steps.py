@@ -12,6 +12,7 @@ from apis.reasons import Reason
 from manager.reconcile.actions.outcome import Stopped
 from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.outlook import has_bindings
 from manager.reconcile.plan_context import NO_UNIT, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.prune import prune, remaining_bindings
@@ -151,11 +152,13 @@ class Steps:
         self.state.retries.reset(WHOLE)
         self.waves.accept(proposal, units)
         self.ctx.scheduler.watch(proposal)
+        if has_bindings(self.state):
+            self._note_unrendered(proposal, units)
 
-        if self._bindings or self._unplanned:
-            for key in self.state.records.of(units):
-                self._bindings.pop(key, None)
-                self._unplanned.discard(key)
+    def _note_unrendered(self, proposal: Proposal, units: Units) -> None:
+        for key in self.state.records.of(units):
+            self._bindings.pop(key, None)
+            self._unplanned.discard(key)
         unrendered = (decision for decision in open_bindings(proposal) if decision.item.desired is None)
         self._bindings |= {decision.key: Unfinished(decision, decision.reason) for decision in unrendered}
 
@@ -171,7 +174,8 @@ class Steps:
         turns = Turns(self._turns.recording) if step.batch.urgent else self._turns
         hooks = ApplyHooks(self.save, partial(self._plan_again, step.planned), turns=turns, stopped=stopped)
         self.result.merge(await apply_plan(self.ctx, state, plan, hooks))
-        self._note_unapplied(step.planned.plan)
+        if has_bindings(state):
+            self._note_unapplied(step.planned.plan)
         for unit, problem in step.planned.problems:
             self.result.merge(retry(state, unit, [problem]))
         return Written(step.batch, batch_size(self.intent, state.records, state.inventory.layout))

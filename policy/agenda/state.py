@@ -1,11 +1,12 @@
 """The work that remains in a reconcile, and how each result changes it."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import Enum, auto
 
 from apis.meta import Key
 from apis.record import SHARED
+from apis.values import value_class
 from policy.agenda.results import (
     Batch,
     BudgetChecked,
@@ -47,7 +48,7 @@ class Phase(Enum):
     DONE = auto()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Backlog:
     """The units that wait for a batch."""
 
@@ -67,7 +68,7 @@ class Backlog:
         return Backlog(self.urgent - units, current, self.later - units, self.growing - units)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Agenda:
     """The state of one reconcile. Widening starts again with an empty one."""
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 from apis.meta import RBAC, Key, Manifest
 from apis.problems import Invalid
@@ -33,7 +34,7 @@ def rank(key: Key) -> int:
     return RANKS.get(key[:2], LAST)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Plan:
     """The decisions for a parent's targets, in execution order."""
 
@@ -41,12 +42,12 @@ class Plan:
     decisions: tuple[Decision, ...]
     number: int = 0  # see `policy.plan.changes`; 0 for a parent that applies all of its targets or none
 
-    @property
+    @cached_property
     def removals(self) -> tuple[Decision, ...]:
         """The decisions that prune a target."""
         return tuple(decision for decision in self.decisions if decision.verb in PRUNES)
 
-    @property
+    @cached_property
     def writes(self) -> tuple[Decision, ...]:
         """The decisions that write to a target."""
         return tuple(decision for decision in self.decisions if decision.writes)

@@ -60,8 +60,8 @@ def check_document(manifest: Manifest, source: str) -> Ref:
 
     _check_metadata(metadata, what)
     _check_lists(metadata, what)
-    for field in ("data", "stringData"):
-        if manifest["kind"] == "Secret" and not isinstance(manifest.get(field) or {}, dict):
+    for field in ("data", "stringData") if manifest["kind"] == "Secret" else ():
+        if not isinstance(manifest.get(field) or {}, dict):
             raise Invalid(Reason.INVALID, f"{what}: {field} is not a map")
     _check_encoded(manifest, what)
     if not metadata.get("name"):
@@ -169,6 +169,8 @@ def _digest_input(manifest: Manifest, where: Place) -> Manifest:
 def _extra_digest_inputs(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
     """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
+    if not (gone or where.until or where.policy.merge_lists or write_options.owner or write_options.ignore or write_options.salt):
+        return []
     inputs = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
     inputs["mergeLists"] = where.policy.merge_lists
     used = {name: value for name, value in inputs.items() if value}

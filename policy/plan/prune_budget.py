@@ -178,7 +178,7 @@ def within_budget(
     plan: Plan, parent: Parent, records: Mapping[Key, Record], recent: Sequence[Pruned], now: datetime
 ) -> LimitedPlan:
     """`limit` with the confirmation of this parent, if its kind has a budget."""
-    if not parent.kind.prune_budget:
+    if not parent.kind.prune_budget or not plan.removals:
         return LimitedPlan(plan)
     confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
     expired = parent.status.get("expiredConfirmation", "")

@@ -143,5 +143,5 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
 
 def _had_drifted(decision: Decision, owner: Owner) -> bool:
     record = decision.item.record
-    before = decision.item.live and decision.item.live.held_by(owner.manager)
+    before = decision.item.live.held_by(owner.manager) if decision.item.live else None
     return decision.verb == Verb.SKIP and record is not None and before is not None and before.fields != record.fields
