@@ -40,7 +40,6 @@ class TargetIndex:
         self._names: list[str] = []  # field managers and finalizers
         self._numbers: dict[str, int] = {}
         self._endings: dict[str, Ending] = {}  # by UID, the oldest first
-        self._holding = lru_cache(maxsize=256)(self._parse_holding)  # the copies of a target mostly have equal ones
 
     def synced(self, group: str, kind: str) -> bool:
         """Whether the kind has been listed completely, and its watch is still running."""
@@ -169,14 +168,9 @@ class TargetIndex:
             orphaned=flags[2:] == "o",
         )
 
-    def _parse_holding(self, text: str) -> Holding:
+    def _holding(self, text: str) -> Holding:
         rest = text.lstrip(digits)
-        manager = self._names[int(text[: -len(rest)])]
-        (fields, _, keys) = rest[3:].rpartition(":")
-        count = int(keys.removesuffix("K"))
-        return Holding(
-            manager, _WORDS[rest[0]], fields, _PROTECTIONS.get(rest[1], ""), rest[2] == "L", count, keeps=keys.endswith("K")
-        )
+        return _parse_holding(self._names[int(text[: -len(rest)])], rest)
 
     def _number(self, name: str) -> int:
         number = self._numbers.get(name)
@@ -184,3 +178,12 @@ class TargetIndex:
             number = self._numbers[name] = len(self._names)
             self._names.append(name)
         return number
+
+
+@lru_cache(maxsize=256)  # the copies of a target mostly have equal holdings
+def _parse_holding(manager: str, text: str) -> Holding:
+    (fields, _, keys) = text[3:].rpartition(":")
+    count = int(keys.removesuffix("K"))
+    return Holding(
+        manager, _WORDS[text[0]], fields, _PROTECTIONS.get(text[1], ""), text[2] == "L", count, keeps=keys.endswith("K")
+    )
