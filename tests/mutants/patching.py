@@ -4,10 +4,10 @@ import ast
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from functools import cache
+from functools import cache, cached_property
 from inspect import unwrap
 from pkgutil import resolve_name
-from types import FunctionType
+from types import FunctionType, MethodType
 
 import pytest
 
@@ -32,7 +32,10 @@ def patched(functions: Iterable[Function]) -> Iterator[None]:
 @cache
 def _versions(function: Function) -> tuple[FunctionType, FunctionType]:
     member = resolve_name(str(function))
-    imported = unwrap(member.fget if isinstance(member, property) else member)
+    match member:
+        case property(fget=inner) | cached_property(func=inner) | MethodType(__func__=inner):
+            member = inner
+    imported = unwrap(member)
     defined: dict[str, FunctionType] = {}
     exec(compile(function.source, f"<{function}>", "exec"), imported.__globals__, defined)
     return imported, defined[imported.__name__]

@@ -5,8 +5,18 @@ import sys
 
 import pytest
 
-from tests.mutants.scope import OUTPUT, ROOT
+from policy.plan.prune_budget import is_blocked
+from tests.mutants.patching import REACHED, patched, with_probes
+from tests.mutants.scope import OUTPUT, ROOT, functions
 from tests.support.tether import tethered
+
+
+def test_every_function_of_the_scope_can_be_replaced():
+    REACHED.clear()
+    with patched(list(map(with_probes, functions()))):
+        is_blocked(None)
+    assert REACHED
+    REACHED.clear()
 
 
 @pytest.mark.soak
