@@ -55,8 +55,6 @@ def _confirm(waiting: list[Record], reason: Reason, digest: RemovalDigest) -> di
 
 def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]:
     """The type and the message of a condition for each cause that delays a deletion."""
-    if not records.kept and not records.failed:
-        return
     annotate = f"annotate the parent with {CONFIRM_PRUNE}="
     for reason in (Reason.HANDOVER_PENDING, Reason.SOURCE_PENDING, Reason.CONTENTS_PENDING):
         if kept := list(records.with_reason(reason)):
