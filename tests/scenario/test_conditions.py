@@ -100,7 +100,10 @@ def test_the_deletion_policy_changes_while_the_condition_is_false(stage: Stage) 
     stage.ready(parent)
     item = status(stage, parent, f"ConfigMap {stage.home}/x")
     assert (item["message"], item["policy"]["deletion"]) == (SKIPPED, "Orphan")
-    assert stage.read(before) == before
+    live = stage.read(before)
+    assert live["metadata"]["annotations"].pop(f"orphan.copyhold.dev/{parent['metadata']['uid']}") == "keep"
+    live["metadata"] |= {name: before["metadata"][name] for name in ("resourceVersion", "managedFields")}
+    assert live == before
     stage.delete(parent)
     left = stage.read(before)
     assert (left["metadata"]["uid"], left["data"]) == (before["metadata"]["uid"], {"text": "first"})

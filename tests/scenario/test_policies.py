@@ -306,7 +306,8 @@ def test_edited_deletion_policy_decides_how_a_target_is_cleaned_up(stage: Stage)
     stage.edit(parent, resources=[group(here(stage, "x", a="1"), policy=ORPHAN)])
     stage.ready(parent)
     eventually(lambda: stage.items(parent)[f"ConfigMap {stage.home}/x"]["status"]["policy"]["deletion"] == "Orphan")
-    assert [sent for sent in manager.writes_since(mark) if "configmaps" in sent.path] == []
+    assert [sent.method for sent in manager.writes_since(mark) if "configmaps" in sent.path] == ["PATCH"]
+    assert f"orphan.copyhold.dev/{parent['metadata']['uid']}" in marks(stage.read(here(stage, "x")))
     stage.delete(parent)
     left = stage.read(here(stage, "x"))
     assert (left["data"], marks(left)) == ({"a": "1"}, set())
