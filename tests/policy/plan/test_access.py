@@ -104,3 +104,11 @@ def test_withdrawn_people_leave_or_are_reported(desired, cause, facts, ending, w
 )
 def test_an_orphaned_binding_is_not_withdrawn(recorded, facts, withdrawn):
     assert rule(recorded).concerns(decision(recorded=recorded, **facts)) == withdrawn
+
+
+@pytest.mark.parametrize(("role", "waits"), [("admin", False), ("view", True)])
+def test_a_refused_change_of_the_role_is_reported(role, waits):
+    desired = binding(ALICE)
+    refused = decision(replace(desired, manifest=desired.manifest | {"roleRef": {"name": role}}))
+    found = subjects_of(desired.manifest | {"roleRef": {"name": "admin"}}, refused, OWNER)
+    assert bool(rule().judge(Unfinished(refused, Reason.INVALID), found).waiting) == waits

@@ -1,0 +1,103 @@
+"""The reads and the requeues on which the rules for data depend, in memory."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.meta import ORPHANED
+from apis.reasons import Reason
+from manager.controller.cache import Cache
+from manager.controller.current_tenancy import current_tenancy
+from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from manager.reconcile.actions.outcome import ExecuteOptions
+from manager.reconcile.actions.removing import orphan
+from manager.reconcile.contents import OtherContents
+from manager.reconcile.prune import poll_removals, prune, prune_all
+from policy.plan.confirmations import confirm, is_confirmed
+from policy.plan.containers import Stay
+from policy.plan.decide import Decision, Verb
+from policy.plan.order import Plan
+from policy.ssa.ownership import observe
+from policy.tenancy import TenantSource
+from tests.support.build import OTHER, OWNER, hold, item, live, parent, record, want
+from tests.support.objects import Objects
+from tests.support.pruning import MAP, NOW, Scene, save_nothing
+
+SPACE = want("solar-dev", kind="Namespace", namespace="")
+
+
+async def test_the_parents_that_reach_a_namespace_are_asked_for_its_contents():
+    async def records_of(_other):
+        return {MAP.key: record().orphaning()}
+
+    scene = Scene()
+    other = scene.add_parent(parent("other", uid=OTHER))
+    plan_ctx = replace(scene.plan_ctx, records_of=records_of, reaching=lambda names: [other] if names == {"solar-dev"} else [])
+    [content] = await OtherContents(plan_ctx, parent(), None, NOW).recorded({SPACE.key})
+    assert (content.container, content.stay) == (SPACE.key, Stay.ORPHAN)
+
+
+async def test_an_orphan_that_has_lost_its_labels_is_labelled():
+    scene = Scene()
+    found = scene.add_target(MAP)
+    decision = Decision(item(None, observe(found), record()), Verb.ORPHAN, Reason.NOT_WANTED, labels_orphan=True)
+    await orphan(ExecuteOptions(scene.cluster, lambda: NOW), OWNER, decision)
+    assert scene.read(MAP)["metadata"]["labels"] == {ORPHANED: "true"}
+
+
+async def test_a_target_that_an_api_group_takes_out_of_the_plan_is_not_pruned():
+    scene = Scene()
+    state = await scene.state(parent(), record())
+    scene.add_target(MAP, state.parent)
+    await prune_all(scene.ctx, state, save_nothing, adjust=lambda plan: plan.having(()))
+    assert scene.read(MAP) is not None
+    await prune_all(scene.ctx, state, save_nothing)
+    assert scene.read(MAP) is None
+
+
+@pytest.mark.parametrize(
+    ("target", "reason", "polled"),
+    [
+        (MAP, Reason.TERMINATING, True),
+        (SPACE, Reason.CONTENTS_PENDING, True),
+        (SPACE, Reason.CONFIRMATION_PENDING, True),
+        (MAP, Reason.CONFIRMATION_PENDING, False),
+    ],
+)
+async def test_a_wait_that_no_event_ends_is_polled(target, reason, polled):
+    scene = Scene()
+    state = await scene.state(parent(), record(target, reason=reason))
+    assert poll_removals(scene.ctx, state).after == ({"solar-dev": 1.0} if polled else {})
+
+
+async def test_a_newer_status_of_a_capsule_tenant_replaces_the_cached_one():
+    cluster = Objects(NAMESPACES, CAPSULE_TENANTS)
+    cached = cluster.put(CAPSULE_TENANTS, {"metadata": {"name": "solar", "uid": "t"}})
+    cache = Cache(tenants={"solar": cached}, tenant_source=TenantSource.CAPSULE)
+    assert await current_tenancy(cluster, cache, None, all_tenants=True) is cache.tenancy
+    cluster.put(CAPSULE_TENANTS, cached | {"status": {"size": 1}})
+    world = await current_tenancy(cluster, cache, None, all_tenants=True)
+    assert (world.source, world.tenants["solar"]["status"]) == (TenantSource.CAPSULE, {"size": 1})
+
+
+async def test_unknown_tenants_stay_unknown_when_a_namespace_is_corrected():
+    cluster = Objects(NAMESPACES)
+    cluster.put(NAMESPACES, {"metadata": {"name": "new"}})
+    world = await current_tenancy(cluster, Cache(tenants_unknown="not served"), {"new"}, all_tenants=True)
+    assert (list(world.namespaces), world.unknown) == (["new"], "not served")
+
+
+async def test_many_namespaces_are_corrected_from_one_list():
+    cluster = Objects(NAMESPACES)
+    for name in "abcdef":
+        cluster.put(NAMESPACES, {"metadata": {"name": name}})
+    world = await current_tenancy(cluster, Cache(tenants_unknown="not served"), set("abcde"), all_tenants=True)
+    assert sorted(world.namespaces) == list("abcde")
+
+
+async def test_a_confirmation_is_recorded_while_its_removal_is_delayed():
+    scene = Scene()
+    state = await scene.state(parent(), record())
+    removal = Decision(item(None, live(hold()), confirm(record(), Reason.PRUNE_BLOCKED)), Verb.REMOVE, Reason.NOT_WANTED)
+    await prune(replace(scene.ctx, patience=1.0), state, Plan(OWNER, (removal,)), save_nothing)
+    assert is_confirmed(state.records[MAP.key], Reason.PRUNE_BLOCKED)
