@@ -39,6 +39,7 @@ class Reason(StrEnum):
     CONTENTS_PENDING = "ContentsPending"  # the deletion of a Namespace or CRD waits for the removal of targets in it
     CONTAINS_ORPHAN = "ContainsOrphan"  # a Namespace or CRD is orphaned, because an object in it must never be deleted
     TAKE_OVER = "TakeOver"  # the parent takes the object from another tool (`creation: TakeOver`)
+    HANDED_OVER = "HandedOver"  # the parent inherits the fields of another parent that no longer renders the target
     CLEANED_UP = "CleanedUp"  # Kubernetes has deleted the finished Job, and its manifest is unchanged
 
     # Failures, ordered by who must act.
@@ -134,6 +135,7 @@ class Reason(StrEnum):
     CORDONED = "Cordoned"
     ACTIVE = "Active"
     DELETING = "Deleting"
+    OTHER_WRITERS = "OtherWriters"  # a target that was taken over has content of another client, or a Helm release
     CLOSED_SINCE_UPGRADE = "ClosedSinceUpgrade"  # an earlier release excluded these namespaces, so only an edit includes them
     REGENERATED_ON_EDIT = "RegeneratedOnEdit"  # an edit would replace the generated values in a Secret of a Template instance
     GENERATED_VALUES_UNVERIFIED = "GeneratedValuesUnverified"  # a field may not match the template or the kept values

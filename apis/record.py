@@ -61,6 +61,8 @@ class Record:
     group_id: str = ""  # `GroupRef.id` of the group that last rendered it
     basis: str = ""  # if its group reads its namespace: a digest of the group's other inputs; otherwise SHARED_SOURCES or ""
     generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else
+    original: bool = False  # only with `creation: TakeOver`: the object did not exist, so it was not taken over
+    note: str = ""  # what a takeover has left with other clients
 
     @property
     def key(self) -> Key:

@@ -102,6 +102,8 @@ def _item(record: Record, limit: int) -> Manifest:
         resourceGroup=record.group_id,
         basis=record.basis,
         generated=record.generated,
+        original=record.original,
+        note=record.note,
         payload=record.payload,
         fields=record.fields,
         seen=str(record.seen),
@@ -166,6 +168,8 @@ def _record_of(item: Manifest) -> Record:
         group_id=intern(text("resourceGroup", "")),
         basis=intern(text("basis", "")),
         generated=text("generated", False),
+        original=text("original", False),
+        note=intern(text("note", "")),
     )
     return _with_until(record, policy["until"]) if "until" in policy else record
 
@@ -348,6 +352,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
     rare = {  # earlier releases ignore them
         "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
+        "notes": [(at, record.note) for at, record in enumerate(ordered) if record.note],
         "groups": group_ids if any(group_ids) else [],
         "bases": bases if any(bases) else [],
     }
@@ -377,6 +382,8 @@ def decode(shard: Shard) -> dict[Key, Record]:
         records = [_record(row, strings, group_id, basis) for row, group_id, basis in zip(rows, group_ids, bases, strict=True)]
         for at, change in body.get("changes", ()):
             records[at] = replace(records[at], change=_decode_change(change))
+        for at, note in body.get("notes", ()):
+            records[at] = replace(records[at], note=intern(note))
         for at, until in body.get("ends", ()):
             records[at] = _with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
@@ -401,6 +408,7 @@ def _flags(record: Record) -> int:
         | (policy.rollout is Pace.IMMEDIATE) << 6
         | policy.confirm_deletion << 7
         | record.generated << 8
+        | record.original << 9
     )
 
 
@@ -431,6 +439,7 @@ def _record(row: Row, strings: list[str], group_id: str, basis: str) -> Record:
         group_id=intern(group_id),
         basis=intern(basis),
         generated=bool(flags & 256),
+        original=bool(flags & 512),
     )
 
 

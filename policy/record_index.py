@@ -36,13 +36,14 @@ class Tally(NamedTuple):
 class RecordIndex(Tracked[Key, Record]):
     """The records by key. The inventory drains the changed keys when it saves."""
 
-    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "units", "unjudged")
+    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "notes", "units", "unjudged")
 
     def __init__(self, entries: Mapping[Key, Record] | None = None) -> None:
         self.units: dict[str, dict[Key, None]] = {}  # the keys of each unit
         self.elsewhere: dict[str, dict[str, int]] = {}  # by namespace and unit: the targets outside their unit's namespace
         self.failed: dict[Key, Record] = {}  # the records that are not `ok`
         self.kept: dict[Key, Record] = {}  # the records with a reason in KEPT
+        self.notes: dict[Key, str] = {}
         self.latest = 0  # no change of a record has had a higher number
         self.counts: dict[Tally, int] = {}
         self.unjudged: dict[str, int] = {}  # by kind: the records with UNJUDGED_NOTE
@@ -91,6 +92,10 @@ class RecordIndex(Tracked[Key, Record]):
             _add(self.elsewhere.setdefault(key.namespace, {}), record.unit, step)
             if not self.elsewhere[key.namespace]:
                 del self.elsewhere[key.namespace]
+        if record.note and step > 0:
+            self.notes[key] = record.note
+        elif record.note:
+            del self.notes[key]
         if record.change is not None:
             self.latest = max(self.latest, record.change.number)
         if record.reason in KEPT and step > 0:

@@ -133,6 +133,10 @@ class ProcessedItem(Ruled):
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None
     """True for a Secret or ConfigMap with a condition. It counts as data, because it may have generated values."""
+    original: bool | None = None
+    """True if the policy is `creation: TakeOver`, and there was no object to take over."""
+    note: str | None = None
+    """What a takeover has left: the content of other field managers, or a Helm release."""
     payload: str | None = None
     """A digest of the applied manifest."""
     fields: str | None = None

@@ -24,7 +24,7 @@ from manager.render.pool import Renderer
 from policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, prepared, prunes, status_account
 from policy.capsule.model import NATIVE_KINDS
 from policy.capsule.rbac import account_of
-from policy.ssa.predecessor import listed_targets, manager_prefix, without_predecessor
+from policy.ssa.predecessor import is_replicated, listed_targets, manager_prefix
 
 MOST_OBSTACLES = 20
 """The maximum number of reasons that a refusal lists."""
@@ -203,7 +203,7 @@ class HandOver:
             while waiting:
                 key = waiting[-1]
                 found = await self.cluster.get(resources[key.group, key.kind], key.namespace, key.name, metadata=True)
-                if found is not None and without_predecessor(found, move.prefix):
+                if found is not None and is_replicated(found, move.prefix):
                     return f"Copyhold has not taken {key} {state}"
                 waiting.pop()
             return ""

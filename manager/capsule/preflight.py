@@ -26,6 +26,7 @@ from policy.capsule.hand_over import UPGRADE, argument, status_account, unrender
 from policy.capsule.rbac import account_of
 from policy.plan.decide import Decision, Owner
 from policy.rbac.permissions import WRITE
+from policy.ssa.fields import at, steps
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
 from policy.ssa.predecessor import Predecessor, listed_targets, manager_prefix
@@ -87,7 +88,9 @@ class Preflight:
         if target.reason == Reason.FIELD_TAKEN and target.preview.taken:
             taken = ", ".join(f"{path} ({manager})" for path, manager in target.preview.taken.items())
             return f"another field manager owns {taken} with another value: set spec.settings.force, or remove the field"
-        if changed := [change.path for change in target.preview.changes]:
+        # The fields that the transfer removes are Capsule's own metadata, or are checked below.
+        dropped = {change.path for change in target.preview.changes if at(desired.manifest, steps(change.path)) is None}
+        if changed := [change.path for change in target.preview.changes if change.path not in dropped]:
             return f"Copyhold would change {', '.join(changed[:5])}: {_ALIGN}"
         if target.count not in ("adopt", "apply"):
             return target.message or target.reason
@@ -95,7 +98,7 @@ class Preflight:
         copied = any(".namespacedItems[" in source for source in desired.sources)
         if lost and not (copied and all(path.startswith(".metadata.") for path in lost)):
             return f"Capsule applies {', '.join(lost[:5])}, but Copyhold would not: {_ALIGN}"
-        self.warnings += [f"the copies of {key.kind} {key.name} keep {path}, but new copies will not have it" for path in lost]
+        self.warnings += [f"the copies of {key.kind} {key.name} lose {path}, because Copyhold does not copy it" for path in lost]
         return ""
 
     async def _missing_permissions(self, targets: Sequence[Desired], created: dict[Key, bool]) -> list[str]:

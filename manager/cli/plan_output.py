@@ -14,7 +14,7 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
       account: NAMESPACE/NAME          # the impersonated ServiceAccount
       problem: {reason, message}       # what blocks the parent
       notes: [text]
-      warnings: [text]                 # the groups that would delete data without a confirmation
+      warnings: [text]                 # what a takeover leaves; the groups that would delete data without a confirmation
       waves:                           # with spec.rollout
       - wave, units                    # the number, and the namespaces or tenants
         stage: text                    # only with spec.rollout.stages

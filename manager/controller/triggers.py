@@ -221,8 +221,17 @@ class Triggers:
             if key not in state.in_flight:
                 moved = before is not None and after is not None and before.version != after.version
                 self.compare(state, key, after, changed=moved)
+                self._compare_writers(state, key, before, after)
             elif after is None and before is not None:
                 state.in_flight.note_deleted(before.uid)  # the pending response is older than this deletion
+
+    def _compare_writers(self, state: ParentState, key: Key, before: Live | None, after: Live | None) -> None:
+        """Queue the unit of a target whose `Record.note` may have changed."""
+        if before is None or after is None or before.writers == after.writers:
+            return
+        record = state.records.get(key)
+        if record is not None and (record.note or after.taken_from):
+            self.queue.add(state.parent.uid, (record.unit,))
 
     def compare(self, state: ParentState, key: Key, live: Live | None, *, changed: bool = False) -> None:
         """Queue the unit of a target that differs from its record. `changed` means that another client has just written it."""

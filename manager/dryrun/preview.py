@@ -10,6 +10,7 @@ it from managedFields, without the server's defaults.
 | `taken` | Adopt, Apply | fields of other field managers: a Conflict, or the fields that `force` takes over |
 | `falls` | Release | fields that no other field manager owns |
 | `recreated` | Apply | the object would be deleted and created again (`policy.recreate`) |
+| `note` | Adopt, Apply | the next `Record.note`, if the apply inherits fields |
 | `problem` | Create, Adopt, Apply | why the server would reject the write |
 """
 
@@ -22,16 +23,18 @@ from apis.problems import Blocked, Conflict, Gone, Problem, Rejected
 from manager.kube.interfaces import Cluster
 from manager.reconcile.denials import Denials
 from manager.reconcile.live import resource_of
-from manager.reconcile.ssa import actor_for, check_recreate, send_apply, stored_entries
+from manager.reconcile.ssa import actor_for, send_apply, stored_entries
+from manager.reconcile.transfer import PlannedTransfer
+from manager.reconcile.writing import check_recreate
 from policy.plan.decide import Decision, Owner, Verb, to_apply
 from policy.plan.rejections import claim, leftovers, recreates, with_remedy
+from policy.plan.transfers import after_transfer, may_inherit, predicted_note
 from policy.plan.write_options import PreparedApply, as_sole_owner, lacks_owner, looks, prepare_apply, reclaimed_entries, without
 from policy.ssa.agreement import disputed
 from policy.ssa.fields import step
 from policy.ssa.merge_lists import Lists
-from policy.ssa.payload import SERVER_SET, Desired, is_mark
+from policy.ssa.payload import SERVER_SET, is_mark
 from policy.ssa.simulate import falling, held_by_others, simulate_apply
-from policy.ssa.take_over import remnants
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
     from manager.dryrun.folder import Folder
@@ -58,6 +61,7 @@ class Preview:
     falls: tuple[str, ...] = ()
     problem: Problem | None = None
     recreated: bool = False
+    note: str | None = None
 
     def without_values(self) -> "Preview":
         """The same preview with only the paths of the changes."""
@@ -111,7 +115,13 @@ class DryRun:
             return _simulate(decision, owner, before)  # the patch that precedes the apply has no dry run
         try:
             writing = _prepare(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))
-            applied = await send_apply(self._cluster, owner, writing, dry_run=True)
+            if before is not None and may_inherit(decision, owner):
+                transfer = await PlannedTransfer.of(self._cluster, owner, decision, before)
+                after = await transfer.dry_run()
+                note = predicted_note(decision, transfer.after)
+            else:
+                after = (await send_apply(self._cluster, owner, writing, dry_run=True)).object
+                note = None
         except Conflict as problem:
             wiped = lacks_owner(decision, problem)
             return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields)
@@ -126,7 +136,7 @@ class DryRun:
         if before is None:
             return Preview()
         taken = _taken_fields(writing, before, owner) if decision.forces else {}
-        return _compare(before, without(applied.object, _removed_paths(decision, desired, before)), taken)
+        return replace(_compare(before, without(after, desired.nulls), taken), note=note)
 
     async def _preview_rejected(self, problem: Rejected, decision: Decision, owner: Owner, before: Manifest) -> Preview:
         """Preview a rejected apply that the controller would fix by recreating the object or by taking fields.
@@ -155,11 +165,6 @@ def _prepare(decision: Decision, owner: Owner, before: Manifest | None, stored: 
     return replace(writing, body=writing.body | {"metadata": metadata})
 
 
-def _removed_paths(decision: Decision, desired: Desired, live: Manifest) -> tuple[tuple[str, ...], ...]:
-    """The paths that a patch before or after the apply removes."""
-    return (*desired.nulls, *(remnants(live, desired.manifest) if decision.removes_remnants else ()))
-
-
 def _taken_fields(writing: PreparedApply, live: Manifest, owner: Owner) -> dict[str, str]:
     """The fields of other field managers that the apply changes, apart from merged lists."""
     return {path: name for path, name in held_by_others(writing.body, live, owner.manager).items() if path not in writing.merged}
@@ -175,16 +180,17 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         entries = reclaimed_entries(decision, owner, live)
         live = live | {"metadata": live["metadata"] | {"managedFields": entries}}
         live = as_sole_owner(decision, owner, live)
+    inherits = may_inherit(decision, owner)
+    inherited = after_transfer(decision, owner, live)[0] if inherits else live
     try:
-        writing = _prepare(decision, owner, live)
+        writing = _prepare(decision, owner, inherited)
     except Blocked as problem:
         return Preview(problem=problem)
-    taken = disputed(desired, _taken_fields(writing, live, owner))
+    taken = disputed(desired, _taken_fields(writing, live if decision.forces else inherited, owner))
     if taken and not decision.forces:
         return Preview(taken=taken)
-    return _compare(
-        live, without(simulate_apply(live, writing.body, owner.manager), _removed_paths(decision, desired, live)), taken
-    )
+    after = without(simulate_apply(inherited, writing.body, owner.manager), desired.nulls)
+    return replace(_compare(live, after, taken), note=predicted_note(decision, inherited) if inherits else None)
 
 
 # From files.

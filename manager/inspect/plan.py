@@ -41,6 +41,7 @@ from policy.account import Accounts, with_recorded
 from policy.plan.data_warnings import data_warnings
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
+from policy.plan.takeovers import describe_notes
 from policy.record_index import indexed
 from policy.rollout.progress import Progress, Requests
 from policy.rollout.revision import begin
@@ -192,8 +193,9 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
     report = await _build_report(planner, prediction, PlanState.PLANNED, proposal, notes)
-    if not planner.confirms_data:
-        report = replace(report, warnings=data_warnings(proposal.plan))
+    takeovers = describe_notes({target.decision.key: target.note for target in report.targets if target.note})
+    unguarded = () if planner.confirms_data else data_warnings(proposal.plan)
+    report = replace(report, warnings=(*takeovers, *unguarded))
     if intent.rollout is None:
         return report
     await (survey := Survey(intent, intent.rollout)).add(parent, proposal, reads)

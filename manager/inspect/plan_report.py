@@ -19,6 +19,7 @@ from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
 from policy.plan.prune_budget import deletes_data
 from policy.plan.recreation import replaces_data
+from policy.plan.takeovers import takeover_note
 
 QUIET = (
     KEPT
@@ -65,6 +66,14 @@ class PlannedTarget:
     def message(self) -> str:
         """The message of the failure, or else of the decision."""
         return str(self.preview.problem) if self.preview.problem is not None else self.decision.message
+
+    @property
+    def note(self) -> str:
+        """What a takeover leaves with other clients."""
+        item = self.decision.item
+        if self.preview.note is not None:
+            return self.preview.note
+        return takeover_note(item, item.live) if item.desired and self.decision.created else ""
 
     @property
     def recreates(self) -> bool:

@@ -371,6 +371,16 @@ class ApiCluster:
         response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=orjson.dumps(manifest))
         return with_kind(resource, parse_object(request, response))
 
+    async def check_patch(
+        self, resource: Resource, namespace: str, name: str, operations: Operations, *, actor: Actor | None, sensitive: bool
+    ) -> Manifest:
+        """A server-side dry run of a JSON patch that stands for an apply. Returns the whole object."""
+        request = request_info("PATCH", resource, namespace, name, apply=True, sensitive=sensitive)
+        headers = _JSON_PATCH + _JSON + self.acting(actor)
+        path = object_path(resource, namespace, name)
+        response = await self._send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(operations))
+        return with_kind(resource, parse_object(request, response))
+
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
         """A server-side dry run of a create. Raises its errors except AlreadyExists, which the server checks last."""
         namespace, name = manifest["metadata"].get("namespace") or "", manifest["metadata"]["name"]

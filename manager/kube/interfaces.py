@@ -192,6 +192,12 @@ class Cluster(ClusterReader, Protocol):
         """Create an object as the controller. Raises Stale if it exists."""
         ...
 
+    async def check_patch(
+        self, resource: Resource, namespace: str, name: str, operations: list[Manifest], *, actor: Actor | None, sensitive: bool
+    ) -> Manifest:
+        """A server-side dry run of a JSON patch that stands for an apply. Returns the whole object."""
+        ...
+
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
         """A server-side dry run of a create. Raises its errors except AlreadyExists, which the server checks last."""
         ...

@@ -282,7 +282,7 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
 
     if isinstance(outcome.problem, Conflict):
         ctx.observer.conflict(state.parent)
-    if outcome.wrote and decision.verb == Verb.ORPHAN and decision.message:  # orphaned in spite of its policy
+    if outcome.wrote and decision.verb in (Verb.ORPHAN, Verb.RELEASE) and decision.message:  # orphaned in spite of its policy
         ctx.observer.event(state.parent, "Warning", decision.reason, f"{decision.key}: {decision.message}")
     ctx.scheduler.settled(state, outcome)
     ctx.observer.settled(state, outcome)

@@ -2,7 +2,7 @@
 
 Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...".
 A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K]". Field managers and finalizers are stored as
-numbers, because all targets of a parent have the same ones.
+numbers, because all targets of a parent have the same ones. An object with other writers has their JSON after a tab.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -11,6 +11,8 @@ from string import digits
 from sys import intern
 from typing import Any
 
+import orjson
+
 from apis.intent import Protection
 from apis.meta import Key, Manifest, older
 from apis.reasons import Reason
@@ -18,6 +20,7 @@ from apis.record import Record
 from policy.kube.jobs import Ending, ending_of
 from policy.ssa.ownership import Holding, Live, summarize
 from policy.ssa.retention import Retention
+from policy.ssa.writers import Writer
 
 ENDINGS = 20_000
 """The number of deleted Jobs whose result is kept. The next reconcile of a Job's parent stores the result."""
@@ -58,7 +61,7 @@ class TargetIndex:
         number = self._number(manager)
         mine = f"{number}c", f"{number}a"
         for key, record in records.items():
-            uid, _, flags, *rest = (self._line(key) or "  t").split(" ")
+            uid, _, flags, *rest = (self._line(key) or "  t").partition("\t")[0].split(" ")
             intact = uid == record.uid and flags[0] != "t" and record.reason == Reason.SUCCEEDED
             fields = [part[len(mine[0]) + 2 :].rpartition(":")[0] for part in rest if part.startswith(mine)]
             if record.uid and not (intact and fields == [record.fields]):
@@ -143,9 +146,14 @@ class TargetIndex:
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
             parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}{'K' if hold.keeps else ''}")
-        return " ".join(parts)
+        line = " ".join(parts)
+        if live.taken_from or live.writers:
+            line += "\t" + orjson.dumps([live.taken_from, *map(tuple, live.writers)]).decode()
+        return line
 
     def _unpack(self, line: str) -> Live:
+        line, _, others = line.partition("\t")
+        taken_from, writers = _parse_writers(others)
         uid, version, flags, *rest = line.split(" ")
         controller = ""
         finalizers = []
@@ -166,6 +174,8 @@ class TargetIndex:
             controller,
             retention=_RETENTIONS[flags[1]],
             orphaned=flags[2:] == "o",
+            taken_from=taken_from,
+            writers=writers,
         )
 
     def _holding(self, text: str) -> Holding:
@@ -187,3 +197,9 @@ def _parse_holding(manager: str, text: str) -> Holding:
     return Holding(
         manager, _WORDS[text[0]], fields, _PROTECTIONS.get(text[1], ""), text[2] == "L", count, keeps=keys.endswith("K")
     )
+
+
+@lru_cache(maxsize=256)
+def _parse_writers(text: str) -> tuple[str, tuple[Writer, ...]]:
+    taken_from, *writers = orjson.loads(text) if text else [""]
+    return taken_from, tuple(map(Writer._make, writers))

@@ -164,8 +164,9 @@ def _cached_item(
     told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
     if not told or (live is not None and live.held_by(manager) is None):
         return None
-    held = live_reader.held(live, manager)
-    return Item(key, target, live, record, held=held, namespace_terminating=live_reader.place_is_going(key))
+    if live_reader.held(live, manager):  # another parent may offer it
+        return None
+    return Item(key, target, live, record, namespace_terminating=live_reader.place_is_going(key))
 
 
 async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:

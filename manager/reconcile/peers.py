@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Mapping, Set
 from dataclasses import replace
 from datetime import datetime
-from itertools import chain
+from itertools import chain, compress
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
@@ -15,7 +15,7 @@ from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
 from apis.reasons import Reason
 from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
-from manager.reconcile.live import current_resource, resource_of
+from manager.reconcile.live import current_resource, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import Sample, sample, unit_for
 from manager.reconcile.sources import Source
@@ -28,6 +28,7 @@ from policy.plan.order import Plan
 from policy.plan.removal import Claim
 from policy.plan.subjects import Subjects, names_in
 from policy.ssa.agreement import differences
+from policy.ssa.hand_over import needs_fields
 from policy.ssa.payload import Desired, identity_only, normalise
 
 TENANT_SECONDS = 10.0
@@ -90,8 +91,8 @@ class Peers:
         return result
 
     async def claims(self, plan: Plan) -> dict[Key, list[Claim]]:
-        """The claims on the objects that a plan would delete, or leave to tenants' parents. Raises the problems of reading."""
-        deleted = {removal.key: removal for removal in plan.removals if removal.verb == Verb.REMOVE}
+        """The claims on the objects that a plan would delete or release. Raises the problems of reading."""
+        removals = {removal.key: removal for removal in plan.removals if removal.verb in (Verb.REMOVE, Verb.RELEASE)}
         shared = [removal for removal in plan.removals if removal.reason == Reason.HELD_BY_ANOTHER]
 
         claims = {}
@@ -99,12 +100,12 @@ class Peers:
         for removal, barred in zip(shared, unpermitted, strict=True):
             if barred:
                 claims[removal.key] = barred
-                deleted[removal.key] = removal
-        if not deleted:
+                removals[removal.key] = replace(removal, verb=Verb.REMOVE)
+        if not removals:
             return claims
 
-        for other in filter(_may_take_over, await self.reaching({key.namespace for key in deleted})):
-            for key, claim in (await self._claims_of(other, plan.owner, deleted)).items():
+        for other in filter(_may_take_over, await self.reaching({key.namespace for key in removals})):
+            for key, claim in (await self._claims_of(other, plan.owner, removals)).items():
                 claims.setdefault(key, []).append(claim)
         return claims
 
@@ -153,29 +154,42 @@ class Peers:
                 found[listed.uid] = Parent(kind, live)
         return found
 
-    async def _claims_of(self, other: Parent, owner: Owner, deleted: Mapping[Key, Decision]) -> dict[Key, Claim]:
-        found, named = await self._sample(other, deleted.keys())
+    async def _claims_of(self, other: Parent, owner: Owner, removals: Mapping[Key, Decision]) -> dict[Key, Claim]:
+        found, named = await self._sample(other, removals.keys())
         kin = other.kind.kin == self._parent.kind.kin
         title = self._title_of(other)
         idle = await self._idle_conditions(found)
 
         keys = []
         for key, desired in found.desired.items():
-            if desired.policy.condition not in idle and _can_join(desired, deleted[key], kin=kin):
+            if desired.policy.condition not in idle and _can_join(desired, removals[key], kin=kin):
                 keys.append(key)
         for key, problem in found.unknown.items():
             named_by_kin = kin and key in named
             if named_by_kin or isinstance(problem, Unavailable):
                 keys.append(key)
+        needed = await gathered(self._is_needed(other, owner, removals[key], found.desired.get(key)) for key in keys)
+        keys = list(compress(keys, needed))
         if keys:
             self.sources.update(found.sources)
 
         claims = {}
-        permissions = await gathered(self._may_create(other, owner, deleted[key]) for key in keys)
+        permissions = await gathered(self._may_create(other, owner, removals[key]) for key in keys)
         for key, permitted in zip(keys, permissions, strict=True):
             rendered = key in found.desired
             claims[key] = Claim(other.uid, title, other.kind.namespaced, rendered, rendered or key in named, permitted)
         return claims
+
+    async def _is_needed(self, other: Parent, owner: Owner, removal: Decision, desired: Desired | None) -> bool:
+        """Whether a removal would take something that the other parent renders."""
+        if removal.verb == Verb.REMOVE:
+            return True
+        if not (owner.traits.native_status and other.traits.has_groups):
+            return False  # an instance neither offers nor inherits fields
+        reader = self._plan_ctx.reader
+        resource = await current_resource(reader, resource_of(removal.source))
+        found = await read_metadata(reader, resource, removal.key, actor_for(owner))
+        return found is not None and needs_fields(found, owner.manager, other.manager, desired)
 
     async def _idle_conditions(self, found: Sample) -> set[str]:
         """The conditions that are false for an absent object, and therefore create nothing."""
@@ -287,4 +301,7 @@ def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:
     """Whether a parent can take over the existing object. If not, it can only create the object after its deletion."""
     if desired.write_options.owner is not None and decision.item.live and decision.item.live.controller:
         return False
-    return kin or (desired.policy.creation is Creation.MERGE and not desired.policy.condition)
+    if kin and decision.created:
+        return True
+    adopts = desired.policy.creation is Creation.MERGE or (kin and desired.policy.creation is Creation.TAKE_OVER)
+    return adopts and not desired.policy.condition

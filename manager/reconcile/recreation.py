@@ -11,8 +11,9 @@ from apis.record import Record
 from manager.reconcile.contents import OtherContents, recorded_in
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.plan_context import PlanContext
-from manager.reconcile.ssa import RecreateGuard, actor_for
+from manager.reconcile.ssa import actor_for
 from manager.reconcile.state import ParentState
+from manager.reconcile.writing import RecreateGuard
 from policy.plan.containers import is_container, own_stay
 from policy.plan.decision import Decision, Owner
 from policy.plan.recreation import check_empty

@@ -70,7 +70,7 @@ class Retries:
         """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
         since = self.unwanted.pop(decision.key, now)
         has_waited = decision.item.record is not None and decision.item.record.reason in _AFTER_DELAY
-        is_delayed = decision.verb == Verb.REMOVE and not has_waited
+        is_delayed = decision.verb in (Verb.REMOVE, Verb.RELEASE) and not has_waited
         remaining = since + delay - now
         if not is_delayed or remaining <= TIMER_SLACK:
             return 0.0

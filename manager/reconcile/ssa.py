@@ -1,25 +1,19 @@
-"""Sends one server-side apply, including the reads, patches and second attempts that a target may require."""
+"""Sends one server-side apply, including the reads and patches that a target may require."""
 
-from collections.abc import Awaitable, Callable, Container, Iterable
-from dataclasses import dataclass, replace
+from collections.abc import Awaitable, Container, Iterable
+from dataclasses import replace
 from functools import lru_cache
 
 import orjson
 
 from apis.intent import Identity
 from apis.meta import Manifest, Ref
-from apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
-from apis.reasons import Reason
+from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from manager.kube.resources import QUOTAS
-from manager.reconcile.live import listed, read_metadata, resource_of
-from policy.kube.quota import fits_instead, may_exceed
-from policy.plan.decide import Decision, Owner, Verb, to_apply
-from policy.plan.recreation import check_confirmed
-from policy.plan.rejections import claim, leftovers, recreates, with_remedy
+from manager.reconcile.live import read_metadata, resource_of
+from policy.plan.decide import Decision, Owner, to_apply
 from policy.plan.write_options import (
     PreparedApply,
-    lacks_owner,
     looks,
     may_release_maps,
     prepare_apply,
@@ -29,28 +23,12 @@ from policy.plan.write_options import (
     records_added_fields,
     without_former_controller,
 )
-from policy.ssa.agreement import disputed
+from policy.ssa.agreement import as_stored, disputed, without_managers
 from policy.ssa.entries import entries_of, pinned, replacing
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import unguarded
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
-from policy.ssa.payload import identity_only, payload
-from policy.ssa.take_over import ending_claims
-
-OBSTACLES = 2
-"""The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""
-
-
-@dataclass(frozen=True, slots=True)
-class RecreateGuard:
-    """The checks of `policy.recreate` that need more than the target. `check` raises a Problem if the target must stay."""
-
-    check: Callable[[Owner, Decision], Awaitable[None]] | None = None
-    confirms_data: bool = False  # the flag --confirm-data-deletion
-
-
-UNGUARDED = RecreateGuard()
-"""For the kinds of parents that have no `policy.recreate`."""
+from policy.ssa.payload import identity_only
 
 
 def actor_for(owner: Owner) -> Actor | None:
@@ -74,43 +52,6 @@ def resource_for(decision: Decision) -> Resource:
     return resource_of(decision.source)
 
 
-async def write(cluster: Cluster, owner: Owner, decision: Decision, guard: RecreateGuard = UNGUARDED) -> tuple[Decision, Applied]:
-    """Execute a Create, Adopt or Apply. Returns the decision as it was executed. Raises the problems of the requests."""
-    decision = await reclaim(cluster, owner, decision) or decision
-    if decision.ends_claims and decision.reason == Reason.CHANGED:  # the old tool may have applied the same values again
-        found = await _read_unchanged_metadata(cluster, owner, decision)
-        decision = await end_claims(cluster, owner, decision, found) or decision
-
-    for _ in range(OBSTACLES):
-        try:
-            return await _attempt(cluster, owner, decision)
-        except Conflict as problem:
-            if not lacks_owner(decision, problem):
-                raise
-            again = await reclaim(cluster, owner, replace(decision, former=decision.former or owner.parent))
-            if again is None:
-                raise
-        except Rejected as problem:
-            again = await _resolve_rejection(cluster, owner, decision, problem, guard)
-            if again is None:
-                raise with_remedy(decision, owner, problem) from problem
-        decision = again
-    return await _attempt(cluster, owner, decision)
-
-
-async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
-    writing = await prepare(cluster, owner, decision)
-    return writing.decision, await send(cluster, owner, writing)
-
-
-async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Decision | None:
-    """Remove other tools' ownership of the fields that the parent owns. Returns the decision for the patched object, if any."""
-    desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - only desired targets are taken over
-    manifest = desired.manifest if decision.removes_remnants else None
-    return await patch(cluster, owner, decision, ending_claims(found, owner.manager, manifest))
-
-
 async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:
     """Rebuild the parent's managedFields entry if it was lost, and remove origin annotations that a user may have written.
 
@@ -120,7 +61,7 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     if live is None or not (decision.former or live.unguarded):
         return None
 
-    found = await _read_unchanged_metadata(cluster, owner, decision)
+    found = await read_unchanged_metadata(cluster, owner, decision)
     if decision.former and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
 
@@ -132,7 +73,7 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     return await patch(cluster, owner, decision, pinned(found, operations))
 
 
-async def _read_unchanged_metadata(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
+async def read_unchanged_metadata(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     """The metadata of the target. Raises Stale if the target has changed since planning."""
     found = await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner))
     found = _require_same_object(decision, found)
@@ -155,57 +96,6 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
         proof=proof_for(owner),
     )
     return applied.object
-
-
-async def _resolve_rejection(
-    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, guard: RecreateGuard = UNGUARDED
-) -> Decision | None:
-    """Take ownership of the live fields that the server rejected, or delete the object. Returns the next decision, if any."""
-    if fields := leftovers(decision, problem):
-        found = await read(cluster, owner, decision)
-        return await patch(cluster, owner, decision, claim(decision, owner, found, fields))
-
-    live = decision.item.live
-    key = decision.key
-    resource = resource_for(decision)
-    actor = actor_for(owner)
-    if live is None or not recreates(decision, owner, problem):
-        return None
-
-    if guard.check is not None:
-        await guard.check(owner, decision)
-    create = await check_recreate(cluster, owner, decision, problem, confirms_data=guard.confirms_data)
-    if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
-        raise Stale(f"{key} is being deleted, and is created again after that")
-    return create
-
-
-async def check_recreate(
-    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, *, confirms_data: bool
-) -> Decision:
-    """Return the Create that replaces the live object. Raises if the server would refuse it, or if a confirmation is missing."""
-    desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - only desired targets are applied
-    create = Decision(replace(decision.item, live=None), Verb.CREATE, Reason.CHANGED, created=True)
-    body = payload(desired, owner.parent, owner.account, created=True, title=owner.title)
-
-    live = await try_read(cluster, owner, decision, required=False)
-    try:
-        await cluster.check_create(resource_for(decision), body, actor=actor_for(owner), sensitive=desired.write_options.secret)
-    except QuotaExceeded as exceeded:  # the server checks quotas last, so all other checks have passed
-        if live is None or not fits_instead(exceeded, live, body):
-            raise
-        await _check_quotas(cluster, owner, decision, live, body)
-    check_confirmed(decision, problem, live, confirms_data=confirms_data)
-    return create
-
-
-async def _check_quotas(cluster: Cluster, owner: Owner, decision: Decision, old: Manifest, new: Manifest) -> None:
-    """Raise Forbidden unless the new object fits into all quotas. The API server reports only the first exceeded one."""
-    async for quota in listed(cluster, QUOTAS, decision.key.namespace, "", actor_for(owner), metadata=False):
-        if names := may_exceed(quota, decision.source.resource, old, new):
-            cause = f"the new object may exceed {', '.join(names)} of ResourceQuota {quota['metadata']['name']}"
-            raise QuotaExceeded(f"{decision.key} is not recreated, because {cause}: raise the quota, or revert the change", {})
 
 
 async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
@@ -308,20 +198,25 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
 
 
 async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool = False) -> Applied:
-    """Apply, and force it if only merged lists, a predecessor or agreeing parents conflict. The body is then pinned."""
+    """Apply, and force it if only merged lists, previous writers or agreeing parents conflict. The body is then pinned."""
+    decision = writing.decision
+    body = writing.body
+    assert decision.item.desired is not None  # noqa: S101 - only desired targets are applied
     try:
-        return await _apply(cluster, owner, writing.decision, writing.body, dry_run=dry_run)
+        return await _apply(cluster, owner, decision, body, dry_run=dry_run)
     except Conflict as problem:
         others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
-        if owner.predecessor is not None:
-            others = owner.predecessor.other_owners(others)
-        if writing.decision.item.desired is not None:
-            others = disputed(writing.decision.item.desired, others)
-        if others == problem.fields:
+        others = without_managers(others, writing.previous)
+        conflicts = disputed(decision.item.desired, others)
+        if conflicts == problem.fields:
             raise
-        if others:
-            raise Conflict(str(problem), others) from problem
-    return await _apply(cluster, owner, writing.decision, writing.body, force=True, dry_run=dry_run)
+        if conflicts:
+            raise Conflict(str(problem), conflicts) from problem
+
+    if others and not dry_run:
+        stored = await _apply(cluster, owner, decision, body, force=True, dry_run=True)
+        body = as_stored(body, stored.object, owner.manager)
+    return await _apply(cluster, owner, decision, body, force=True, dry_run=dry_run)
 
 
 def _apply(

@@ -20,6 +20,7 @@ from policy.plan.confirmations import delays
 from policy.plan.failures import counted, located, render_failures, some, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
 from policy.plan.prune_budget import Pruned
+from policy.plan.takeovers import describe_notes
 from policy.record_index import indexed
 from policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
 from policy.rollout.progress import Phase, Progress
@@ -170,6 +171,9 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
     for reason, text in delays(status_input.parent, records):
         warnings[reason] = f"{text}; {warnings[reason]}" if reason in warnings else text
         repeated.append(text)
+    if records.notes and not status_input.parent.deleting:
+        warnings[Reason.OTHER_WRITERS] = listing(describe_notes(records.notes))
+        repeated.append(warnings[Reason.OTHER_WRITERS])
     if status_input.rollout and (missing := missing_targets(records)):
         warnings[Reason.TARGETS_MISSING] = missing
     if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):

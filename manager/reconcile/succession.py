@@ -20,11 +20,8 @@ async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now
 
 
 async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
-    """Mark an object that another parent hands over to this one.
-
-    A condition such as `object == null` keeps this parent from sharing the object, until the other parent wants to delete it.
-    """
-    if not item.kin or item.condition is not False:
+    """Mark an object that other parents keep until this one has inherited their fields."""
+    if item.desired is None:
         return item
 
     for hold in item.held:
@@ -36,7 +33,7 @@ async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item
         record = (await plan_ctx.records_of(other)).get(item.key)
         offered = record is not None and record.change is not None and parent.uid in record.change.heirs
         if offered:
-            return replace(item, offered_by=hold.manager)
+            item = replace(item, offered_by=(*item.offered_by, hold.manager))
     return item
 
 

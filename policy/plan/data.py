@@ -10,16 +10,16 @@ from apis.meta import Key
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import Record
-from policy.kube.contents import has_data, is_stateless
+from policy.kube.contents import has_data
 from policy.plan.changes import with_record
 from policy.plan.confirmations import is_confirmed
 from policy.plan.containers import Content, Stay
-from policy.plan.decision import Decision, Owner, Verb
+from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.failures import some
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.removal import without_waiting
-from policy.ssa.ownership import Live
+from policy.plan.takeovers import was_taken
 from policy.tenancy import Tenancy, matches, terminating
 
 
@@ -91,27 +91,35 @@ class DataRule:
             orphaned = with_record(decision, record.orphaning())
             return replace(orphaned, verb=Verb.ORPHAN, reason=Reason.CONTAINS_ORPHAN, message=message)
 
-        wait = self._wait(record, contents, decision.item.live)
+        wait = self._wait(record, contents, decision.item)
         if wait is None:
             return decision
         return without_waiting(decision) if owner.blocks_namespace else decision.postponed(*wait)
 
     def _leaves_unguarded(self, decision: Decision, record: Record) -> bool:
         """Whether another parent could delete shared data that this one would not have deleted by itself."""
-        if is_stateless(decision.key) or not any(hold.mark == "created" for hold in decision.item.held):
+        if not has_data(record) or not any(hold.mark == "created" for hold in decision.item.held):
             return False
         return decision.verb == Verb.ORPHAN or bool(self.why_confirmed(record))
 
-    def _wait(self, record: Record, contents: Sequence[Content], live: Live | None) -> tuple[Reason, str] | None:
+    def _why_inherited(self, item: Item) -> str:
+        """The past of an object because of which its deletion needs a confirmation, or ""."""
+        live = item.live
+        if live is None or not has_data(item.record):
+            return ""
+        if live.orphaned:
+            return "it had deletion: Orphan or confirmDeletion in an earlier parent"
+        is_collected = self.parent.deleting and live.controller == self.parent.uid  # Kubernetes deletes it with its owner
+        return "it was taken over, so its data may be older than this parent" if was_taken(item) and not is_collected else ""
+
+    def _wait(self, record: Record, contents: Sequence[Content], item: Item) -> tuple[Reason, str] | None:
         rendered = _names(contents, Stay.RENDERED)
         if rendered and not is_confirmed(record, Reason.CONFIRMATION_PENDING):
             return (
                 Reason.CONFIRMATION_PENDING,
                 f"its deletion would also delete {rendered}: first remove its contents from their parents",
             )
-        setting = self.why_confirmed(record)
-        if not setting and live is not None and live.orphaned and has_data(record):
-            setting = "it had deletion: Orphan or confirmDeletion in an earlier parent"
+        setting = self.why_confirmed(record) or self._why_inherited(item)
         if setting and not is_confirmed(record, Reason.PRUNE_BLOCKED):
             return Reason.CONFIRMATION_PENDING, setting
         if waiting := _names(contents, Stay.WAITING):

@@ -1,10 +1,12 @@
 """Finds the groups that would delete a Namespace, a CRD or a claim without a confirmation."""
 
 from apis.intent import Deletion
+from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.containers import CRD, NAMESPACE
 from policy.plan.failures import some
 from policy.plan.order import Plan
+from policy.plan.takeovers import was_taken
 
 _KINDS = (NAMESPACE, CRD, ("", "PersistentVolumeClaim"))
 _REMEDY = "set policy.confirmDeletion: true or policy.deletion: Orphan"
@@ -19,7 +21,8 @@ def data_warnings(plan: Plan) -> tuple[str, ...]:
             continue
         is_guarded = desired.policy.confirm_deletion or desired.policy.deletion is Deletion.ORPHAN
         is_deletable = decision.created and not belongs_to_cluster(decision.key, plan.owner.controller_namespace)
-        if is_deletable and not is_guarded:
+        is_taken = decision.reason == Reason.TAKE_OVER or was_taken(decision.item)
+        if is_deletable and not is_guarded and not is_taken:
             for group in desired.groups:
                 exposed.setdefault(group.path, set()).add(str(decision.key))
 

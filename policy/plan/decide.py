@@ -12,6 +12,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 | yes | yes | restored | Apply Restored |
 | yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created (only metadata on a false condition) |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another's target |
+| yes | yes | yes or by kin, and another parent offers it | Apply HandedOver |
 | yes | yes | no | Adopt Foreign or Conflict FieldTaken under Merge; Conflict Foreign under Owner |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by another existing parent with the same field manager | Conflict TakenOver |
@@ -114,7 +115,7 @@ def _decide_desired(item: Item, desired: Desired, owner: Owner) -> Decision:
     live = item.live
     if live is None or live.terminating:
         return _decide_absent(item, desired, owner)
-    if owner.predecessor and owner.predecessor.owns(desired, live):
+    if owner.predecessor and (owner.predecessor.owns(desired, live) or (owner.manager in live.heirs and not item.held)):
         return _inherit(item, desired, live, owner.predecessor)
     if not item.condition:
         return _decide_unmet_condition(item, desired, live, owner)
@@ -162,6 +163,9 @@ def _adopt_restored(item: Item, live: Live, origin: Origin, owner: Owner) -> Dec
 
 def _decide_managed(item: Item, desired: Desired, live: Live, owner: Owner, *, created: bool) -> Decision:
     """Decide whether an object of this parent, or of a related one, needs an apply."""
+    if item.offered_by:
+        return Decision(item, Verb.APPLY, Reason.HANDED_OVER, created=created)
+
     reason = _compare(item, desired, live, owner, created=created)
     if reason is Reason.UNCHANGED:
         return Decision(item, Verb.SKIP, reason, created=created)
@@ -213,7 +217,7 @@ def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor)
 def _repeat_conflict(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
     """Repeat the recorded Conflict if nothing has changed since the last attempt."""
     record = item.record
-    if record is None or record.reason not in TRIED:
+    if record is None or record.reason not in TRIED or item.offered_by:
         return None
     if record.seen != conflict_basis(desired, live):
         return None
@@ -230,14 +234,14 @@ def _decide_unmet_condition(item: Item, desired: Desired, live: Live, owner: Own
     if not skipped.created and is_earlier_child(item, live, owner):
         return replace(skipped, verb=Verb.ADOPT, created=True, remark=True)
     if not is_managed(item, owner):
-        return replace(skipped, verb=Verb.ADOPT, created=True, remark=True) if item.offered_by else skipped
+        return replace(skipped, verb=Verb.ADOPT, created=True, remark=True) if item.kin and item.offered_by else skipped
 
     mine = live.held_by(owner.manager)
     if mine is None:
         return replace(skipped, verb=Verb.SKIP if restored_origin(item, owner) is None else Verb.ADOPT, remark=True)
     stale = item.record is not None and item.record.policy.protect != desired.policy.protect
     annotations_differ = _origin_differs(mine, desired, owner) or mine.keeps != desired.states_keep
-    return replace(skipped, remark=stale or annotations_differ)
+    return replace(skipped, remark=stale or annotations_differ or bool(item.offered_by))
 
 
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
@@ -278,8 +282,9 @@ def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owne
 
     After a restore, only the object's origin annotation names that parent.
     """
-    others = (origin for origin in live.origins if origin.parent != owner.parent and origin.title != owner.title)
-    if item.held or any(origin.is_about(item.key) for origin in others):
+    known = {owner.parent, *(hold.parent for hold in item.held)}
+    others = (origin for origin in live.origins if origin.parent not in known and origin.title != owner.title)
+    if item.staying or any(origin.is_about(item.key) for origin in others):
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
     if desired.as_source is not None and desired.as_source.shared:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, foreign(desired, disposable=False))
@@ -362,7 +367,7 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     `pinned` also binds it to the observed resourceVersion if the target has a condition or is taken over. Of two parents
     that share a field manager, the second then sees that the first has adopted the object. It does the same if the parent's
     managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. The version
-    also limits a forced apply to the conflicts with Capsule during a hand-over, or with parents that agree.
+    also ties the apply to the fields that it has inherited, and limits a forced apply to the conflicts with parents that agree.
     """
     desired = decision.item.desired
     live = decision.item.live
@@ -370,7 +375,8 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER
-    binding = desired.policy.condition or decision.may_be_restored or takes or owner.predecessor or desired.peers
+    inherits = owner.predecessor or decision.item.offered_by
+    binding = desired.policy.condition or decision.may_be_restored or takes or inherits or desired.peers
     version = live.version if pinned and binding else ""
     return payload(
         desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version, title=owner.title

@@ -3,7 +3,6 @@
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from apis.intent import Creation
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
@@ -84,8 +83,13 @@ class Item:
     held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
     namespace_terminating: bool = False
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
-    offered_by: str = ""  # the field manager of a related parent that waits for this parent to take the object over
+    offered_by: tuple[str, ...] = ()  # the holders among `held` that wait for this parent to take the object over
     restored: Origin | None = None  # the Template instance that had applied it before a restore
+
+    @property
+    def staying(self) -> tuple[Holding, ...]:
+        """The other parents that do not offer the object to this one."""
+        return tuple(hold for hold in self.held if hold.manager not in self.offered_by)
 
 
 @value_class
@@ -123,25 +127,12 @@ class Decision:
 
         Its labels are applied even if the content must wait.
         """
-        return self.verb == Verb.APPLY and self.item.kin
+        return self.verb == Verb.APPLY and self.item.kin and not self.item.offered_by
 
     @property
     def forces(self) -> bool:
         """Whether the apply overwrites the fields of other field managers."""
         return self.item.desired is not None and (self.item.desired.policy.force or self.reason == Reason.TAKE_OVER)
-
-    @property
-    def ends_claims(self) -> bool:
-        """Whether the apply also removes other clients' ownership of the applied fields (`policy/ssa/take_over.py`)."""
-        return self.removes_remnants or self.reason == Reason.TAKE_OVER
-
-    @property
-    def removes_remnants(self) -> bool:
-        """Whether it also removes the other metadata of those clients.
-
-        An owner's earlier child keeps its labels and references.
-        """
-        return self.item.live is not None and self.source.policy.creation is Creation.TAKE_OVER and not self.remark
 
     @property
     def keeps_content(self) -> bool:

@@ -4,6 +4,7 @@ from dataclasses import replace
 from datetime import datetime
 from operator import attrgetter
 
+from apis.intent import Creation
 from apis.problems import Conflict, Forbidden, Invalid, Problem, Stale
 from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, Record
@@ -11,6 +12,7 @@ from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, TRIED, Decision, Owner, Verb, conflict_basis, spares_keys
 from policy.plan.remedies import field_taken
+from policy.plan.takeovers import takeover_note, was_taken
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
@@ -20,7 +22,7 @@ _RENDERING = ("unit", "tenant", "group_id", "basis", "generated")
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
-_SETTLED = attrgetter(*_RENDERING, "policy", "ok", "reason", "message", "seen", "pending")
+_SETTLED = attrgetter(*_RENDERING, "policy", "ok", "reason", "message", "seen", "pending", "note")
 
 
 def first_record(desired: Desired, *, account: str = "", pending: bool = False, reason: Reason = Reason.WAITING) -> Record:
@@ -96,12 +98,25 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         fields=mine.fields if mine else "",
         last_apply=format_time(now),
         generation=live.generation,
+        original=_is_original(decision, desired, live),
+        note=_note(decision, owner, live),
         ok=True,
         reason=Reason.SUCCEEDED,
     )
     if mine is not None and spares_keys(mine, desired):
         record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
     return record
+
+
+def _is_original(decision: Decision, desired: Desired, live: Live | None) -> bool:
+    if desired.policy.creation is not Creation.TAKE_OVER or live is None or live.taken_from:
+        return False
+    record = decision.item.record
+    return decision.verb == Verb.CREATE or record is None or record.uid != live.uid or not was_taken(decision.item)
+
+
+def _note(decision: Decision, owner: Owner, live: Live | None) -> str:
+    return takeover_note(decision.item, live) if decision.created and owner.traits.has_groups else ""
 
 
 def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
@@ -150,11 +165,14 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
     record = item.record or first_record(desired)
     policy = desired.policy.kept
     rendered = _RENDERED(desired)
-    settled = (*rendered, policy, True, Reason.SUCCEEDED, "", "", False)
+    note = _note(decision, owner, live)
+    settled = (*rendered, policy, True, Reason.SUCCEEDED, "", "", False, note)
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
 
-    placed = replace(record, **dict(zip(_RENDERING, rendered, strict=True)))
+    placed = replace(record, **dict(zip(_RENDERING, rendered, strict=True)), note=note)
+    if record.policy.creation is not policy.creation and decision.reason in (Reason.UNCHANGED, Reason.CONDITION_NOT_MET):
+        placed = replace(placed, original=_is_original(decision, desired, live))
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)

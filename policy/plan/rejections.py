@@ -7,9 +7,11 @@ from apis.meta import Manifest
 from apis.problems import Rejected
 from policy.plan.decide import Decision, Owner
 from policy.plan.recreation import is_orphaning, may_recreate, replaces_data
+from policy.plan.takeovers import was_taken
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import entry_of, is_item
+from policy.ssa.transfer import has_field
 
 
 def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:
@@ -31,20 +33,30 @@ def claim(decision: Decision, owner: Owner, found: Manifest, fields: Collection[
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
     entries = entries_of(found)
+    owned = entry_of(found, owner.manager) or {}
     for field in sorted(fields):
-        path = _keys(found, entry_of(found, owner.manager) or {}, steps(field))
+        path = _keys(found, owned, steps(field))
+        dropped = _dropped_part(path, owned, desired.manifest) if was_taken(decision.item) else []
+        path = dropped or path
         if not path or at(found, steps(field)) is None:
             return []
 
         owning = (entry for entry in entries if below(entry, path) is not None)
         others = {entry.get("manager") for entry in owning if not is_own(entry, owner.manager)}
         if others:
-            may_take = desired.policy.force or (decision.created and others == {UNKNOWN})
+            may_take = desired.policy.force or bool(dropped) or (decision.created and others == {UNKNOWN})
             if not may_take:
                 return []
             entries = revoked(entries, path)
         entries = granted(entries, own_entry(owner.manager, desired.ref.api_version), field_set([path]))
     return pinned(found, replacing(found, entries))
+
+
+def _dropped_part(path: list[str], owned: Manifest, manifest: Manifest) -> list[str]:
+    """The outermost part of a path that the parent has stopped rendering. An earlier edit may own the defaults in it."""
+    parts = (path[:length] for length in range(1, len(path) + 1))
+    part = next((part for part in parts if not has_field(manifest, tuple(part))), [])
+    return part if below({"fieldsV1": owned}, part) is not None else []
 
 
 def _keys(value: Any, owned: Manifest, path: tuple[str, ...]) -> list[str]:

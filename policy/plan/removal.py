@@ -113,7 +113,7 @@ def _judge_claims(decision: Decision, owner: Owner, facts: Facts) -> Decision:
     barred = {claim.parent for claim in claims if not claim.permitted}
     if decision.reason == Reason.HELD_BY_ANOTHER and barred.issuperset(hold.parent for hold in decision.item.held):
         decision = decide(replace(decision.item, held=()), owner)
-    return _hand_over(decision, claims, facts) if decision.verb == Verb.REMOVE and claims else decision
+    return _hand_over(decision, claims, facts) if decision.verb in (Verb.REMOVE, Verb.RELEASE) and claims else decision
 
 
 def _await_source(decision: Decision, facts: Facts) -> Decision:
@@ -159,7 +159,7 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     waited = (facts.now - parse_time(offered)).total_seconds()
     heirs = [claim for claim in claims if claim.permitted and waited < _max_delay(claim, facts, decision.key)]
     if not heirs:
-        is_wanted = any(claim.permitted and claim.named for claim in claims)
+        is_wanted = decision.verb == Verb.REMOVE and any(claim.permitted and claim.named for claim in claims)
         return without_waiting(decision) if facts.blocks_namespace and is_wanted else decision
 
     first = max(heirs, key=lambda claim: _max_delay(claim, facts, decision.key))

@@ -13,9 +13,10 @@ from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
 from policy.kube.velero import RESTORE_LABEL, is_restored_by_velero
 from policy.plan.decide import Decision, Verb
-from policy.ssa.entries import WIPED, below, entries_of, predates_object
+from policy.ssa.entries import below, entries_of, predates_object
 from policy.ssa.ownership import applied_by, field_manager
 from policy.ssa.payload import Desired
+from policy.ssa.writers import WIPED
 
 CONDITIONAL_WAIT = 60.0
 """The wait in seconds for a target whose content may be generated only once: see `_is_conditional`."""

@@ -24,14 +24,17 @@ from policy.kube import velero
 from policy.plan.decide import Decision, Owner, Verb, to_apply
 from policy.ssa.added_fields import with_added_fields
 from policy.ssa.dropped import data_fields, unshared
-from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed, replacing
+from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing
+from policy.ssa.field_sets import as_tree, fields_of
 from policy.ssa.ignore_fields import ignoring
 from policy.ssa.merge_lists import Lists, Member, atomic, leave, lists_in, merged
 from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
+from policy.ssa.predecessor import replication_marks
 from policy.ssa.retention import Retention
 from policy.ssa.simulate import same
+from policy.ssa.writers import WIPED
 
 
 @value_class
@@ -42,6 +45,7 @@ class PreparedApply:
     body: Manifest
     before: tuple[Manifest, ...] = ()
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
+    previous: frozenset[str] = frozenset()  # for a dry run: the field managers whose fields the parent will have inherited
 
 
 def looks(decision: Decision) -> bool:
@@ -209,8 +213,10 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     """Build the apply that keeps the owned fields as they are, and updates only Copyhold's labels and annotations."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only a desired target has a condition
-    # The fields of an offered object would be removed when the other parent releases them.
-    manifest = extract(found, entry_of(found, decision.item.offered_by or owner.manager) or {})
+    fields = fields_of({"fieldsV1": entry_of(found, owner.manager)})
+    if owner.predecessor is not None:
+        fields -= replication_marks(found, owner.predecessor.prefix)
+    manifest = extract(found, as_tree(fields))
     if decision.keeps_content:
         manifest = restore_identity(manifest, desired.manifest, desired.write_options.keep)
         if (controller := controller_of(found)) and controller["uid"] != (desired.write_options.owner or {}).get("uid"):

@@ -14,11 +14,12 @@ import orjson
 
 from apis.meta import ADDED_PREFIX, Manifest, Ref
 from policy.kube import velero
-from policy.ssa.entries import UNKNOWN, WIPED, Entries, below, entries_of, is_own, pinned, replacing, revoked
+from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, pinned, replacing, revoked
 from policy.ssa.fields import Path, at
 from policy.ssa.ownership import own_marks, pointer
 from policy.ssa.payload import stands
 from policy.ssa.permit_marks import PermitMarks, permit_marks
+from policy.ssa.writers import WIPED
 
 MAX_BYTES = 16 * 1024
 """All annotations of an object share 256 KiB."""

@@ -1,8 +1,10 @@
 """Finds the conflicts between parents that want the same new value. Each conflicts only with the other's old value."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
+from apis.meta import Manifest
+from policy.ssa.ownership import entry_of, extract
 from policy.ssa.payload import Desired, digest_of
 
 
@@ -23,6 +25,20 @@ def disputed(desired: Desired, conflicts: Mapping[str, str]) -> dict[str, str]:
         for field, managers in conflicts.items()
         if any(name not in peers or any(_overlap(field, path) for path in peers[name]) for name in managers.split(", "))
     }
+
+
+def without_managers(conflicts: Mapping[str, str], managers: Container[str]) -> dict[str, str]:
+    """The conflicts, without these field managers."""
+    others = {field: [name for name in names.split(", ") if name not in managers] for field, names in conflicts.items()}
+    return {field: ", ".join(names) for field, names in others.items() if names}
+
+
+def as_stored(body: Manifest, stored: Manifest, holder: str) -> Manifest:
+    """The payload with the values that its dry run has stored, such as the default `apiGroup` of a subject.
+
+    The server detects conflicts before it sets defaults. Two parents could otherwise only take such a value from each other.
+    """
+    return body | extract(stored, entry_of(stored, holder) or {}) | {"metadata": body["metadata"]}
 
 
 def _overlap(*paths: str) -> bool:

@@ -19,9 +19,6 @@ Entries = list[Manifest]
 Keys = Sequence[str]
 """A path in a field set, such as `("f:spec", "f:strategy")`."""
 
-WIPED = "before-first-apply"
-"""The field manager to which the API server assigns all fields of an object without managedFields, at the next apply."""
-
 UNKNOWN = "copyhold-unknown-owner"
 """The field manager for fields whose owner is not known. Without an owner, they could be removed along with a parent's fields."""
 

@@ -97,6 +97,11 @@ def leave(
     return [*operations, *replacing(found, entries)]
 
 
+def merged_paths(found: Manifest, uid: str) -> list[str]:
+    """The paths of the lists that the parent with this UID has merged."""
+    return list(_record(found, uid))
+
+
 def own_entries(found: Manifest, member: Member, path: str) -> list[Any]:
     """The entries of a list that are removed if the parent releases it."""
     mine, shared = _recorded_digests(found, member, path)

@@ -21,6 +21,7 @@ from apis.meta import (
     ORPHANED,
     PARENT_PREFIX,
     PROTECTED,
+    TAKEN_FROM,
     TARGET_PREFIX,
     Manifest,
     split_api_version,
@@ -28,10 +29,12 @@ from apis.meta import (
 from apis.stakater.marks import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
+from policy.ssa.field_sets import Fields, fields_of, key_of
 from policy.ssa.fields import at
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, Origin, origins, protection_in, unguarded
 from policy.ssa.payload import KEEP, digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
+from policy.ssa.writers import Writer, applied_by_parents, clients, writers_of
 
 MANAGER_PREFIX = f"{GROUP}/"
 
@@ -122,6 +125,9 @@ class Live:
     replications: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `replication_of`
     foreign_reference: bool = field(default=False, compare=False)  # only if it was read: a non-parent client set `controller`
     orphaned: bool = False  # it has the label ORPHANED
+    taken_from: str = ""  # the value of the annotation TAKEN_FROM
+    writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
+    heirs: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `heirs_in`
 
     def held_by(self, manager: str) -> Holding | None:
         """The holding of this holder, if managedFields prove one."""
@@ -144,6 +150,7 @@ def observe(manifest: Manifest) -> Live:
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
         unguarded=bool(unguarded(metadata)),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
+        heirs=heirs_in(metadata),
         foreign_reference=bool(live.controller) and _others_refer(metadata, live.controller),
     )
 
@@ -151,17 +158,40 @@ def observe(manifest: Manifest) -> Live:
 def summarize(manifest: Manifest) -> Live:
     """The part of `observe` that a record and the index need. It is not enough to decide about an object of another owner."""
     metadata = manifest["metadata"]
+    holdings = tuple(_holdings(metadata))
+    controller = (controller_of(manifest) or {}).get("uid", "") if "ownerReferences" in metadata else ""
+    has_other_entries = len(metadata.get("managedFields") or ()) > len(holdings)
     return Live(
         uid=metadata["uid"],
         version=metadata["resourceVersion"],
         terminating="deletionTimestamp" in metadata,
-        holdings=tuple(_holdings(metadata)),
+        holdings=holdings,
         finalizers=tuple(metadata.get("finalizers") or ()),
-        controller=(controller_of(manifest) or {}).get("uid", "") if "ownerReferences" in metadata else "",
+        controller=controller,
         retention=retention_of(metadata),
         generation=metadata.get("generation", 0),
         orphaned=ORPHANED in (metadata.get("labels") or ()),
+        taken_from=(metadata.get("annotations") or {}).get(TAKEN_FROM, "")[: 2 * MANAGER_LENGTH],
+        writers=_writers(manifest, holdings, controller) if has_other_entries else (),
     )
+
+
+def _writers(manifest: Manifest, holdings: Iterable[Holding], controller: str) -> tuple[Writer, ...]:
+    creators = [hold.parent for hold in holdings if hold.mark == "created" and hold.manager.startswith(MANAGER_PREFIX)]
+    if not creators or not clients(manifest):
+        return ()
+    return writers_of(manifest, applied_by_parents(manifest), is_child=controller in creators)
+
+
+def heirs_in(metadata: Manifest) -> tuple[str, ...]:
+    """The parents that have inherited fields of an object, and have not applied it yet."""
+    entries = filter(_is_apply_entry, metadata.get("managedFields") or ())
+    parents = (entry for entry in entries if entry.get("manager", "").startswith(MANAGER_PREFIX))
+    return tuple(entry["manager"] for entry in parents if not any(is_mark(key_of(field)) for field in _metadata_fields(entry)))
+
+
+def _metadata_fields(entry: Manifest) -> Fields:
+    return fields_of({"fieldsV1": {"f:metadata": at(entry, ("fieldsV1", "f:metadata")) or {}}})
 
 
 def reference_path(uid: str) -> tuple[str, ...]:
@@ -259,7 +289,7 @@ def extract_at(value: Any, fields: Manifest) -> Any:
         owned = ((key[2:], nested) for key, nested in inner.items() if key.startswith("f:"))
         return {name: extract_at(value[name], nested) for name, nested in owned if name in value}
     if isinstance(value, list):
-        return [extract_at(item, nested) for key, nested in inner.items() for item in value if is_item(item, key)]
+        return [extract_at(item, nested) for item in value for key, nested in inner.items() if is_item(item, key)]
     return value
 
 
@@ -377,7 +407,7 @@ class _RemainingParents:
 
     def need(self, mark: str) -> bool:
         """Whether a label or annotation must stay, because a remaining parent applies it."""
-        if mark == MANAGED:
+        if mark in (MANAGED, TAKEN_FROM):
             return bool(self.living)
         if mark == PROTECTED:
             return any(f"{TARGET_PREFIX}{uid}" in self.annotations for uid in self.living)

@@ -22,6 +22,7 @@ from apis.meta import (
     ORPHAN_PREFIX,
     PARENT_PREFIX,
     PROTECTED,
+    TAKEN_FROM,
     TARGET_PREFIX,
     Key,
     Manifest,
@@ -138,7 +139,7 @@ def digest_of(value: Any) -> str:
 
 def is_mark(key: str) -> bool:
     """Whether this is one of Copyhold's label or annotation keys on targets, which only the controller writes."""
-    return key in LABEL_MARKS or key.startswith(_PREFIXES)
+    return key in LABEL_MARKS or key == TAKEN_FROM or key.startswith(_PREFIXES)
 
 
 def nulls(manifest: Manifest) -> list[tuple[str, ...]]:

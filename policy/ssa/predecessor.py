@@ -1,4 +1,4 @@
-"""Recognises the objects of a Capsule replication that a parent succeeds, and removes Capsule's metadata from them.
+"""Recognises the objects of a Capsule replication that a parent succeeds, and chooses what the parent inherits.
 
 Capsule applies with field managers such as `<prefix>/<namespace>/<tenant>/<origin>/`. Such an entry proves that an object
 belongs to a replication. Its labels could have been copied.
@@ -11,12 +11,12 @@ from string import ascii_lowercase, digits
 
 from apis import capsule
 from apis.meta import Key, Manifest
-from policy.ssa.entries import Entries, entries_of, granted, own_entry, pinned, replacing, union
-from policy.ssa.ownership import Live, pointer, replication_of, without_owner
+from policy.ssa.entries import Entries, entries_of, union
+from policy.ssa.field_sets import LABELS, Fields, fields_of
+from policy.ssa.ownership import Live, reference_path, replication_of
 from policy.ssa.payload import Desired
-
-METADATA_MANAGER = "projectcapsule.dev/resource/controller"
-"""The field manager of Capsule's labels and owner reference."""
+from policy.ssa.transfer import Transfer
+from policy.ssa.writers import without_marks
 
 _LABEL_VALUES = ("replications", "resources", "true")  # other controllers of Capsule use the same keys
 
@@ -43,17 +43,6 @@ class Predecessor:
         The replication's entry is missing after an apply took all its fields.
         """
         return live is not None and (self.prefix in live.replications or key in (self.targets or ()))
-
-    def other_owners(self, conflicts: Mapping[str, str]) -> dict[str, str]:
-        """The conflicts of an apply, without this replication's field managers.
-
-        Even the same manifest conflicts with them if the server stores it differently, such as an atomic list with defaults.
-        """
-        others = {
-            field: [name for name in managers.split(", ") if not name.startswith(f"{self.prefix}/")]
-            for field, managers in conflicts.items()
-        }
-        return {field: ", ".join(names) for field, names in others.items() if names}
 
 
 def manager_prefix(namespace: str, name: str) -> str:
@@ -88,19 +77,28 @@ def applied_fields(found: Manifest, prefix: str) -> Manifest:
     return reduce(union, (entry.get("fieldsV1") or {} for entry in applied_entries(found, prefix)), {})
 
 
-def without_predecessor(found: Manifest, prefix: str, heir: str = "") -> list[Manifest]:
-    """The JSON patch that removes the replication's managedFields entries, labels and owner reference, and no other value.
-
-    `heir` is the field manager that gets the replication's fields, if it has not applied them itself.
-    """
-    metadata, applied = found["metadata"], applied_entries(found, prefix)
-    kept = [entry for entry in entries_of(found) if entry not in applied and entry.get("manager") != METADATA_MANAGER]
-    if heir and applied:
-        kept = granted(kept, own_entry(heir, applied[0]["apiVersion"]), applied_fields(found, prefix))
+def replication_marks(found: Manifest, prefix: str) -> Fields:
+    """Capsule's labels on an object, and the owner reference to the replication."""
+    metadata = found["metadata"]
     labels = (key for key in capsule.REPLICATION_LABELS if (metadata.get("labels") or {}).get(key) in _LABEL_VALUES)
-    removals = [{"op": "remove", "path": pointer(("metadata", "labels", key))} for key in labels]
-    owner = next((one["uid"] for one in metadata.get("ownerReferences") or () if _names(one, prefix)), "")
-    return pinned(found, [*replacing(found, kept), *removals, *without_owner(found, owner)])
+    owners = (owner["uid"] for owner in metadata.get("ownerReferences") or () if _names(owner, prefix))
+    return frozenset({(*LABELS, f"f:{key}") for key in labels} | set(map(reference_path, owners)))
+
+
+def is_replicated(found: Manifest, prefix: str) -> bool:
+    """Whether an object still has an entry, a label or the owner reference of the replication."""
+    return bool(applied_entries(found, prefix) or replication_marks(found, prefix))
+
+
+def from_replication(found: Manifest, prefix: str, *, created: bool) -> Transfer:
+    """The transfer from the replication. The apply replaces Capsule's protection label, so the object is never unprotected."""
+    previous = frozenset(entry["manager"] for entry in applied_entries(found, prefix))
+
+    def passing(entry: Manifest) -> Fields:
+        return without_marks(fields_of(entry)) if entry.get("manager") in previous else frozenset()
+
+    taken_from = "Capsule" if created and is_replicated(found, prefix) else ""
+    return Transfer(passing, replication_marks(found, prefix), previous, taken_from)
 
 
 def _names(reference: Manifest, prefix: str) -> bool:

@@ -10,9 +10,9 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from policy.ssa.entries import union
-from policy.ssa.fields import step
-from policy.ssa.ownership import entry_of, field_manager, is_item, paths
+from policy.ssa.entries import part_of, union
+from policy.ssa.fields import at, step
+from policy.ssa.ownership import entry_of, field_manager, is_item, paths, pointer
 from policy.ssa.payload import is_mark
 
 # Reading managedFields.
@@ -98,6 +98,18 @@ def simulate_apply(live: Manifest, body: Manifest, manager: str) -> Manifest:
     return result
 
 
+def replacement_patch(live: Manifest, result: Manifest) -> list[Manifest]:
+    """The JSON patch that gives a live object the content, the labels, the annotations and the owners of `result`."""
+    places: list[tuple[str, ...]] = [(name,) for name in sorted((live.keys() | result.keys()) - {"metadata", "status"})]
+    places += [("metadata", name) for name in ("labels", "annotations", "ownerReferences")]
+    operations = []
+    for place in places:
+        value = at(result, place)
+        if value != at(live, place):
+            operations.append({"path": pointer(place)} | ({"op": "remove"} if value is None else {"op": "add", "value": value}))
+    return operations
+
+
 def _merge(live: Any, wanted: Any, owned: Manifest | None) -> Any:
     """Merge a payload into a live value. `owned` is None if no field manager owns it, and empty if it is owned as one value."""
     if same(wanted, live):
@@ -120,16 +132,15 @@ def _merge_lists(live: list[Any], wanted: list[Any], owned: Manifest) -> list[An
     if keys[0].startswith("v:"):
         return [*live, *(item for item in wanted if item not in live)]
     names = tuple(orjson.loads(keys[0][2:]))
-    fresh = {_identity(item, names): item for item in wanted}
+    fresh = list(wanted)
     kept = []
     for item in live:
+        identity = "k:" + orjson.dumps({name: item.get(name) for name in names}).decode()
+        new = part_of(fresh, identity)
         nested = next((owned[key] for key in keys if is_item(item, key)), None)
-        kept.append(_merge(item, fresh.pop(_identity(item, names), item), nested))
-    return [*kept, *fresh.values()]
-
-
-def _identity(item: Any, names: tuple[str, ...]) -> tuple[Any, ...]:
-    return tuple(item.get(name) for name in names) if isinstance(item, dict) else (item,)
+        kept.append(item if new is None else _merge(item, new, nested))
+        fresh = [other for other in fresh if other is not new]
+    return [*kept, *fresh]
 
 
 def _without(live: Any, mine: Manifest, wanted: Any, others: Manifest) -> Any:
@@ -138,12 +149,17 @@ def _without(live: Any, mine: Manifest, wanted: Any, others: Manifest) -> Any:
         there = None if key == "." else _part(live, key)
         if there is None:
             continue
-        mine_still = _part(wanted, key)
-        if mine_still is None and key not in others:
+        mine_still = part_of(wanted, key)
+        if mine_still is None and not _is_kept(others, key):
             live = _cut(live, key)
         elif nested.keys() - {"."}:
             live = _put(live, key, _without(there, nested, mine_still, others.get(key, {})))
     return live
+
+
+def _is_kept(others: Manifest, key: str) -> bool:
+    """Whether other field managers keep a part. A field of theirs keeps its map, but not its list entry."""
+    return key in others and (key.startswith("f:") or "." in others[key] or not others[key])
 
 
 def _cut(value: Any, key: str) -> Any:

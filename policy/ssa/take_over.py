@@ -1,93 +1,169 @@
-"""Ends the claims of other tools on an object with `creation: TakeOver`. Other parents keep theirs.
+"""Chooses what a parent inherits from another tool, or a library's owner from its operator's earlier code."""
 
-| Claim | Why it must end |
-| --- | --- |
-| shared ownership of an applied field | The field would stay when the parent no longer renders it. |
-| tracking labels and annotations | The tool would update the object, or delete it with its own resource. |
-| owner references | The garbage collector would delete the object with its former owner. |
-| the other keys of a replicated ConfigMap or Secret | They are from the source, which no longer shares them. |
-"""
+import re
+from dataclasses import dataclass, replace
 
-from fnmatch import fnmatchcase
-
-from apis.meta import MANAGED, Manifest
+from apis.intent import Creation
+from apis.meta import TAKEN_FROM, Manifest, text_at
 from policy.ssa.dropped import data_fields
-from policy.ssa.entries import Entries, below, entries_of, pinned, replacing
-from policy.ssa.ownership import MANAGER_PREFIX, entry_of, pointer
-
-REPLICATED = (
-    *(f"reflector.v1.k8s.emberstack.com/{name}" for name in ("reflects", "auto-reflects", "reflected-*")),
-    *(f"replicator.v1.mittwald.de/{name}" for name in ("replicate-from", "replicated-*")),
-    *(f"generate.kyverno.io/{name}" for name in ("policy-*", "rule-name", "source-*", "trigger-*")),
-    "kubed.appscode.com/origin*",
+from policy.ssa.entries import Entries, is_own, keeper
+from policy.ssa.field_sets import (
+    ANNOTATIONS,
+    LABELS,
+    OWNERS,
+    Field,
+    Fields,
+    as_tree,
+    fields_of,
+    has_key,
+    is_content,
+    named,
+    with_ancestors,
+    within,
 )
-"""The keys on a copy that a replication tool has made. The keys by which it selects a source are not among them."""
-
-TRACKING = (
-    *REPLICATED,
-    *("kubectl.kubernetes.io/last-applied-configuration", "applyset.kubernetes.io/part-of"),
-    *("meta.helm.sh/release-*", "app.kubernetes.io/managed-by"),
-    *(f"argocd.argoproj.io/{name}" for name in ("tracking-id", "installation-id", "instance")),
-    *(f"{tool}.toolkit.fluxcd.io/{name}" for tool in ("kustomize", "helm") for name in ("name", "namespace")),
+from policy.ssa.ownership import controller_of, entry_of, reference_path
+from policy.ssa.payload import Desired
+from policy.ssa.transfer import Transfer, rendered
+from policy.ssa.writers import (
+    HELM,
+    REPLICAS,
+    TOOLS,
+    TRACKING,
+    Role,
+    applied_by_parents,
+    clients,
+    fixed,
+    guarding,
+    is_tracked,
+    is_unknown,
+    role_of,
+    without_marks,
 )
 
-Path = tuple[str, ...]
+HELM_RELEASE = re.compile(r"Helm release (?P<namespace>[a-z0-9-]{1,63})/(?P<name>[a-z0-9.-]{1,63})")
+"""The value of the annotation TAKEN_FROM for an object of Helm. Otherwise it has the names of field managers."""
 
 
-def remnants(found: Manifest, manifest: Manifest) -> list[Path]:
-    """The paths of the values that a takeover removes. `found` needs only its metadata."""
-    metadata, wanted = found["metadata"], manifest["metadata"]
-    paths: list[Path] = [
-        ("metadata", place, key)
-        for place in ("labels", "annotations")
-        for key in metadata.get(place) or ()
-        if key not in (wanted.get(place) or ()) and _matches(key, TRACKING)
-    ]
-    maps = data_fields(manifest)
-    tools = [entry for entry in entries_of(found) if any(_owns(entry, one) for one in paths if _matches(one[2], REPLICATED))]
-    for name in maps if any(manifest.get(name) for name in maps) else ():
-        keys = {key[2:] for entry in tools for key in below(entry, (f"f:{name}",)) or () if key != "."}
-        paths += [(name, key) for key in sorted(keys.difference(manifest.get(name) or ()))]
-    # Capsule assigns a Namespace to its Tenant with an owner reference.
-    if metadata.get("ownerReferences") and not wanted.get("ownerReferences") and manifest["kind"] != "Namespace":
-        paths.append(("metadata", "ownerReferences"))
-    return [path for path in paths if not any(_owns(entry, path) for entry in entries_of(found) if _is_parent(entry))]
+@dataclass(frozen=True, slots=True)
+class TakeOver:
+    """One version of an object, and the parent that takes it over."""
 
+    found: Manifest
+    desired: Desired
+    holder: str
 
-def ending_claims(found: Manifest, holder: str, manifest: Manifest | None) -> list[Manifest]:
-    """The JSON patch for an object that the parent has applied, or [] without claims. Without a manifest, no value is removed."""
-    removals = [{"op": "remove", "path": pointer(path)} for path in (remnants(found, manifest) if manifest else ())]
-    return pinned(found, [*replacing(found, _unshared(entries_of(found), entry_of(found, holder) or {})), *removals])
+    def first(self, unowned: Fields = frozenset()) -> Transfer:
+        """The transfer from the previous writer. The `unowned` fields count as one more client."""
+        if self._has_inherited():  # a third party must not be mistaken for the writer whose entry has already passed
+            return self._from(self._tools())
 
+        content = frozenset(filter(is_content, unowned))
+        nobody = keeper(self.desired.ref.api_version) | {"fieldsV1": as_tree(content)}
+        previous = self._tools() or self._main_writer([*self._clients(), nobody])
+        transfer = replace(self._from(previous), taken_from=self._origin(previous))
+        return replace(transfer, claims=transfer.claims | self._inheritable(nobody)) if nobody in previous else transfer
 
-def _unshared(entries: Entries, applied: Manifest) -> Entries:
-    left = (
-        entry if _is_parent(entry) or entry.get("subresource") else entry | {"fieldsV1": _minus(entry["fieldsV1"], applied)}
-        for entry in entries
-    )
-    return [entry for entry in left if entry["fieldsV1"]]
+    def needs_unowned(self) -> bool:
+        """Whether the previous writer may have left no entry, as in an object that was orphaned or restored."""
+        return not self._has_inherited() and not self._tools()
 
+    def completing(self, roles: tuple[Role, ...]) -> Transfer:
+        """The transfer of the fields that release 0.3.0 has left with the clients in these roles."""
+        applied = applied_by_parents(self.found)
+        is_child = (controller_of(self.found) or {}).get("uid") == self.holder.rpartition("/")[2]
+        previous = [entry for entry in self._clients() if role_of(entry, applied, is_child=is_child) in roles]
+        transfer = self._from(previous)
+        return replace(
+            transfer,
+            passing=lambda entry: transfer.passing(entry) if entry in previous else frozenset(),
+            taken_from=self._origin(previous),
+        )
 
-def _minus(fields: Manifest, applied: Manifest) -> Manifest:
-    """The difference of two field sets. The key `.`, or an empty set, means the node itself."""
-    rest: Manifest = {}
-    for key, inner in fields.items():
-        if key not in applied:
-            rest[key] = inner
-        elif key != "." and (left := _minus(inner or {".": {}}, applied[key] or {".": {}})):
-            rest[key] = {} if left.keys() == {"."} else left
-    return rest
+    def repeating(self) -> Transfer:
+        """The transfer from a tool that has applied the same values again. They would stay when the parent drops them."""
+        applied = fields_of({"fieldsV1": entry_of(self.found, self.holder)})
+        duplicates = [entry for entry in self._clients() if fields_of(entry) <= applied]
+        tools = [*self._tools(), *duplicates]
+        return Transfer(lambda entry: applied if entry in tools else frozenset(), self._claims())
 
+    def _from(self, previous: Entries) -> Transfer:
+        def passing(entry: Manifest) -> Fields:
+            if entry in previous:
+                return self._inheritable(entry)
+            is_edit = entry.get("operation") == "Update"  # only an apply declares a lasting interest in a value
+            return rendered(without_marks(fields_of(entry)), self.desired.manifest) if is_edit else frozenset()
 
-def _matches(key: str, patterns: tuple[str, ...]) -> bool:
-    return any(fnmatchcase(key, pattern) for pattern in patterns)
+        merged = named(*self.desired.policy.merge_lists)
+        return Transfer(lambda entry: passing(entry) - merged, self._claims(), frozenset(entry["manager"] for entry in previous))
 
+    def _clients(self) -> Entries:
+        return [entry for entry in clients(self.found) if not is_own(entry, self.holder)]
 
-def _owns(entry: Manifest, path: Path) -> bool:
-    return below(entry, [f"f:{name}" for name in path]) is not None
+    def _has_inherited(self) -> bool:
+        return bool(text_at(self.found, "metadata", "annotations", TAKEN_FROM) and entry_of(self.found, self.holder))
 
+    def _overlap(self, entry: Manifest) -> int:
+        """How much of the manifest's structure an entry has."""
+        return len(rendered(with_ancestors(filter(is_content, fields_of(entry))), self.desired.manifest))
 
-def _is_parent(entry: Manifest) -> bool:
-    """Whether an entry is a parent's. Template instances share a field manager, so Copyhold's label identifies their entries."""
-    labels = below(entry, ("f:metadata", "f:labels")) or ()
-    return entry.get("operation") == "Apply" and (entry["manager"].startswith(MANAGER_PREFIX) or f"f:{MANAGED}" in labels)
+    def _tools(self) -> Entries:
+        """The clients that are known to write the whole object. One that has only added metadata to it does not count."""
+        entries = self._clients()
+        with_content = list(filter(self._overlap, entries))
+        controller = controller_of(self.found) if self.desired.key.kind != "Namespace" else None
+        reference = [reference_path(controller["uid"])] if controller else []
+
+        def is_tool(entry: Manifest) -> bool:
+            fields = fields_of(entry)
+            if entry.get("manager") in TOOLS:
+                return entry in with_content or not with_content or entry.get("operation") == "Update"
+            return entry in with_content and (is_tracked(fields) or bool(within(fields, reference)))
+
+        return list(filter(is_tool, entries))
+
+    def _main_writer(self, entries: Entries) -> Entries:
+        """The client that has created a map such as `data`, or else has most of the manifest. Of equals, the earliest."""
+
+        def rank(entry: Manifest) -> tuple[bool, int, str, int]:
+            fields = fields_of(entry)
+            has_created = any(field[:1] in fields for field in fields if len(field) > 1 and is_content(field))
+            return not has_created, -self._overlap(entry), entry.get("time") or "never", -len(fields)
+
+        return sorted(filter(self._overlap, entries), key=rank)[:1]
+
+    def _inheritable(self, entry: Manifest) -> Fields:
+        manifest = self.desired.manifest
+        fields = without_marks(fields_of(entry))
+        staying = fixed(fields, self.desired.key.kind) | guarding(fields)
+        staying |= {field for field in fields if has_key(field, TRACKING)}  # see `_claims`
+        if is_unknown(entry):
+            staying |= REPLICAS | {field for field in fields if not is_content(field)}
+        staying -= rendered(staying, manifest)
+
+        # A ConfigMap or Secret without values is filled by another client.
+        maps = data_fields(manifest)
+        if self.desired.write_options.ignore or not any(manifest.get(name) for name in maps):
+            staying |= within(fields, [(f"f:{name}",) for name in maps])
+        return fields - staying - within(fields, [OWNERS, *named(*self.desired.policy.merge_lists)])
+
+    def _claims(self) -> Fields:
+        """The tracking keys and the owner references. A library's owner keeps those of its earlier children."""
+        if self.desired.policy.creation is not Creation.TAKE_OVER:
+            return frozenset()
+        metadata = self.found["metadata"]
+        keys = ((*place, f"f:{key}") for place in (LABELS, ANNOTATIONS) for key in metadata.get(place[1][2:]) or ())
+        claims: set[Field] = {field for field in keys if has_key(field, TRACKING)}
+
+        # Capsule assigns a Namespace to its Tenant with an owner reference.
+        if self.desired.key.kind != "Namespace" and not self.desired.manifest["metadata"].get("ownerReferences"):
+            claims |= {reference_path(owner["uid"]) for owner in metadata.get("ownerReferences") or ()}
+        return frozenset(claims) - applied_by_parents(self.found)
+
+    def _origin(self, previous: Entries) -> str:
+        annotations = self.found["metadata"].get("annotations") or {}
+        namespace = annotations.get("meta.helm.sh/release-namespace") or self.desired.key.namespace
+        release = f"Helm release {namespace}/{annotations.get('meta.helm.sh/release-name', '')}"
+        if HELM_RELEASE.fullmatch(release):
+            return release
+        names = sorted({entry["manager"] for entry in previous if not is_unknown(entry)})
+        return next((name for name in names if name in HELM), ", ".join(names) or "an unknown client")

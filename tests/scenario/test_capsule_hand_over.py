@@ -150,7 +150,8 @@ def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migratio
         events = takewhile(lambda event: event.object["metadata"]["name"] != "end", watch)
         versions = [event for event in events if event.object["metadata"]["name"] == "settings"]
     assert [(event.type, event.object["data"]) for event in versions] == [("MODIFIED", DATA)] * 2
-    assert all("copyhold.dev/protected" in event.object["metadata"]["labels"] for event in versions)
+    inherited, applied = (event.object["metadata"]["labels"] for event in versions)
+    assert (inherited, "copyhold.dev/protected" in applied) == (before["metadata"]["labels"], True)
 
 
 @pytest.mark.essential

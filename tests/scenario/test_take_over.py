@@ -20,9 +20,11 @@ def content(stage, target):
 def test_a_copy_of_another_tool_follows_its_source_and_is_pruned(stage):
     team = stage.namespace("team")
     source = stage.create(config_map("pull", {"a": "new", "b": "1"}, stage.home))
-    copy = config_map("pull", {"a": "old", "b": "1", "revoked": "1"}, team, annotations={REFLECTS: "x/pull", "note": "stays"})
+    copy = config_map("pull", {"a": "old", "b": "1", "revoked": "1"}, team, annotations={REFLECTS: "x/pull", "note": "old"})
     uid = stage.api.create(copy, fieldManager="reflector").expect(201).body["metadata"]["uid"]
-    stage.api.merge_patch(copy, {"data": {"local": "1"}}, fieldManager="team").expect(200)
+    stage.api.merge_patch(copy, {"data": {"local": "1"}, "metadata": {"annotations": {"team": "a"}}}, fieldManager="team").expect(
+        200
+    )
     manager = stage.manager()
     items = [{"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "pull"}]
     copying = group(namespacedItems=items, namespaceNames={"include": [team]}, policy=TAKE)
@@ -30,7 +32,7 @@ def test_a_copy_of_another_tool_follows_its_source_and_is_pruned(stage):
     stage.ready(parent)
     live = stage.read(copy)
     assert (live["metadata"]["uid"], live["data"]) == (uid, {"a": "new", "b": "1", "local": "1"})
-    assert live["metadata"]["annotations"].keys() & {REFLECTS, "note"} == {"note"}
+    assert live["metadata"]["annotations"].keys() & {REFLECTS, "note", "team"} == {"team"}
     assert stage.items(parent)[f"ConfigMap {team}/pull"]["status"]["created"]
     assert not writes_of_another_look(stage, manager, parent)
 
@@ -58,7 +60,7 @@ def test_helm_workload_loses_the_fields_that_the_parent_stops_rendering(stage):
     stage.ready(parent)
     live = stage.read(full)["metadata"]
     assert "ownerReferences" not in live
-    assert live["labels"].keys() & metadata["labels"].keys() == {"team"}
+    assert not live["labels"].keys() & metadata["labels"].keys()
 
     stage.edit(parent, resources=[group(plain)])  # the object stays created with the default policy
     stage.ready(parent)
@@ -72,7 +74,7 @@ def test_helm_workload_loses_the_fields_that_the_parent_stops_rendering(stage):
 @pytest.mark.e2e
 def test_an_adopted_object_is_taken_over_by_an_edit(stage):
     target = config_map("x", {"a": "1", "b": "1"}, stage.home)
-    stage.create(config_map("x", {"a": "1", "b": "1", "generated": "1"}, stage.home))
+    stage.create(config_map("x", {"a": "1", "b": "1", "dropped": "1"}, stage.home))
     stage.manager()
     parent = stage.global_resource("x", group(target, policy={"creation": "Merge"}), scope="None")
     stage.ready(parent)
@@ -81,7 +83,7 @@ def test_an_adopted_object_is_taken_over_by_an_edit(stage):
     stage.api.apply(target, manager="flux").expect(200)
     stage.edit(parent, resources=[group(config_map("x", {"a": "1"}, stage.home), policy=TAKE)])
     stage.ready(parent)
-    assert content(stage, target) == {"a": "1", "generated": "1"}
+    assert content(stage, target) == {"a": "1"}
     stage.delete(parent)
     stage.gone(target)
 

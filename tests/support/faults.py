@@ -325,6 +325,12 @@ class Faulty:
         send = lambda: self.inner.create(resource, namespace, manifest)  # noqa: E731
         return await self._pass(send, "create", resource, namespace, text_at(manifest, "metadata", "name"), body=manifest)
 
+    async def check_patch(
+        self, resource: Resource, namespace: str, name: str, operations: list[Manifest], **options: Any
+    ) -> Manifest:
+        send = lambda: self.inner.check_patch(resource, namespace, name, operations, **options)  # noqa: E731
+        return await self._pass(send, "check_patch", resource, namespace, name)
+
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
         metadata = manifest["metadata"]
         send = lambda: self.inner.check_create(resource, manifest, actor=actor, sensitive=sensitive)  # noqa: E731

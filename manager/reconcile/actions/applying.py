@@ -8,24 +8,22 @@ from datetime import datetime
 
 import orjson
 
-from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Stale, Unavailable
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
 from manager.reconcile.ssa import (
     actor_for,
-    end_claims,
     read,
     reclaim,
     resource_for,
-    write,
 )
+from manager.reconcile.transfer import inherit
+from manager.reconcile.writing import write
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.records import applied_record, joined_record, settle
 from policy.plan.write_options import marks_update
 from policy.ssa.ownership import Live, field_manager, observe, summarize
 from policy.ssa.payload import marks_only
-from policy.ssa.predecessor import without_predecessor
 
 
 def apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:
@@ -61,27 +59,8 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         raise Stale(f"{decision.key} already exists") from problem
     if applied.created and not options.holds():
         return await _undo(options, owner, decision, observe(applied.object))
-    after = await _remove_previous_metadata(options, owner, decision, applied.object)
+    after = summarize(applied.object)
     return Outcome(decision, applied_record(decision, owner, after, options.now()), live=after, wrote=True)
-
-
-async def _remove_previous_metadata(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
-    """Remove the metadata of the previous tool, or of a Capsule predecessor.
-
-    This follows the apply. If the apply is refused, the previous tool keeps the object, and the object is never unprotected.
-    """
-    patched = await end_claims(options.cluster, owner, decision, applied) if decision.ends_claims else None
-    if patched and patched.item.live:
-        return patched.item.live
-
-    predecessor = owner.predecessor
-    key = decision.key
-    if predecessor is None or not predecessor.has_applied(key, decision.item.live):
-        return summarize(applied)
-    if operations := without_predecessor(applied, predecessor.prefix, owner.manager if decision.remark else ""):
-        resource = resource_for(decision)
-        applied = await options.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor_for(owner))
-    return observe(applied)
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
@@ -125,6 +104,7 @@ async def skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
 async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """Update Copyhold's labels and annotations on a target whose condition is false. The other owned fields stay unchanged."""
     decision = await reclaim(options.cluster, owner, decision) or decision
+    decision = await inherit(options.cluster, owner, decision)
     body = marks_update(decision, owner, await read(options.cluster, owner, decision))
     key = decision.key
     manager = field_manager(owner.manager)
@@ -132,7 +112,7 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
     applied = await options.cluster.apply(
         resource_for(decision), key.namespace, key.name, orjson.dumps(body), manager=manager, force=True, actor=actor
     )
-    after = await _remove_previous_metadata(options, owner, decision, applied.object)
+    after = summarize(applied.object)
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
     mine = after.held_by(owner.manager)
     if record is not None and mine is not None:

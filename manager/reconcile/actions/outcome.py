@@ -10,7 +10,7 @@ from apis.record import Record
 from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.reconcile.denials import Denials
-from manager.reconcile.ssa import UNGUARDED, RecreateGuard
+from manager.reconcile.writing import UNGUARDED, RecreateGuard
 from policy.plan.decide import Decision, Owner
 from policy.plan.records import settle
 from policy.ssa.ownership import Live

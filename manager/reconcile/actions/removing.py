@@ -16,6 +16,7 @@ from manager.reconcile.ssa import (
     patch,
     proof_for,
     read,
+    read_unchanged_metadata,
     reclaim,
     resource_for,
     try_read,
@@ -26,10 +27,13 @@ from policy.plan.leftovers import UNKNOWN_FIELDS
 from policy.plan.records import settle
 from policy.plan.write_options import has_merged, member
 from policy.ssa.added_fields import removal_patch
-from policy.ssa.entries import pinned
+from policy.ssa.entries import entries_of, pinned, replacing
+from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import leave
 from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, pointer, without_owner
 from policy.ssa.payload import identity_only
+
+REQUIRED_FIELDS = "the applied fields stay, because the object would be invalid without them: edit or delete it by hand"
 
 
 async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
@@ -77,12 +81,14 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     if decision.reason == Reason.RESTORED:
         return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision
-    if found := await try_read(options.cluster, owner, decision, required=has_merged(decision) or decision.labels_orphan):
-        check_unchanged(decision, found)
-        operations = leave(found, member(decision, owner))
-        if decision.labels_orphan:
-            operations += _orphan_label(found)
-        decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision
+    found = await try_read(options.cluster, owner, decision, required=has_merged(decision))
+    found = found or await read_unchanged_metadata(options.cluster, owner, decision)
+    check_unchanged(decision, found)
+    safe = before_release(found, owner.manager, decision.item.held) if owner.traits.has_groups else found
+    operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
+    if decision.labels_orphan:
+        operations += _orphan_label(found)
+    decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision
 
     live = decision.item.live
     record = decision.item.record
@@ -102,8 +108,8 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     except Invalid:
         if decision.item.successor:  # the other permit has not applied the content, so there is no access to continue
             return await remove(options, owner, decision)
-        # The object would be invalid without the released fields. Keep them, and remove only Copyhold's labels.
-        return await orphan(options, owner, decision)
+        outcome = await orphan(options, owner, decision)
+        return replace(outcome, decision=replace(decision, reason=Reason.TARGETS_LEFT_BEHIND, message=REQUIRED_FIELDS))
     return Outcome(decision, None, live=observe(applied.object), wrote=True)
 
 

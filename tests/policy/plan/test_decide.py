@@ -53,6 +53,7 @@ KEPT = "no | yes, with an annotation that keeps it | yes, by a v2 instance"
 LEFT_TO_OTHERS = "no | terminating, with other finalizers only | yes, by a v2 instance"
 RESTORED = "yes | yes | restored"
 INHERITED = "yes | yes | by the Capsule replication that this parent replaces"
+OFFERED = "yes | yes | yes or by kin, and another parent offers it"
 TAKING = "yes, TakeOver | yes | no, or adopted"
 EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
@@ -80,7 +81,16 @@ LIBRARY = replace(OWNER, manager=f"copyhold.dev/example.com/database/{OWNER.pare
 CHILD = replace(THEIRS, controller=OWNER.parent, foreign_reference=True)
 MERGED_CHILD = replace(CHILD, holdings=(replace(hold(mark="adopted"), manager=LIBRARY.manager),))
 
+OFFER = {"held": (hold(OTHER),), "offered_by": (hold(OTHER).manager,)}
+
 ROWS = [
+    *(
+        row(OFFERED, given_, Verb.APPLY, Reason.HANDED_OVER, "the other parent waits for that apply", id=name, created=True)
+        for name, given_ in (
+            ("an offered object", item(WANT, live(hold(OTHER)), kin=True, **OFFER)),
+            ("an offered object that is shared", item(WANT, live(hold(), hold(OTHER)), record(), **OFFER)),
+        )
+    ),
     *(
         row(EARLIER_CHILD, given_, verb, reason, "the operator created it", id=name, owner=LIBRARY, created=True)
         for name, given_, verb, reason in (

@@ -49,7 +49,8 @@ def judged(recorded, *, held=(), terminating=False, **facts):
         (MAP, {"unmatched": {MAP.key: "unclear"}}, Verb.SKIP, Reason.ORPHAN_UNMATCHED),
         (want(deletion="Orphan"), {"unmatched": {MAP.key: "unclear"}}, Verb.ORPHAN, Reason.NOT_WANTED),
         (MAP, {"postponed": lambda decision: decision.key == MAP.key}, Verb.SKIP, Reason.ROLLOUT_PENDING),
-        (MAP, {"held": (hold(OTHER),), "claims": {MAP.key: [Claim(OTHER, "", False)]}}, Verb.RELEASE, Reason.HELD_BY_ANOTHER),
+        (MAP, {"held": (hold(OTHER),), "claims": {MAP.key: [Claim(OTHER, "", False)]}}, Verb.SKIP, Reason.HANDOVER_PENDING),
+        (MAP, {"held": (hold(OTHER),)}, Verb.RELEASE, Reason.HELD_BY_ANOTHER),
     ],
 )
 def test_the_removal_rule_orphans_postpones_or_allows(target, facts, verb, reason):

@@ -1,56 +1,137 @@
-"""What a takeover removes from an object, and from the entries of other field managers."""
+"""Which fields a parent inherits from the other clients of an object."""
+
+from dataclasses import replace
 
 import pytest
 
-from policy.ssa.take_over import ending_claims, remnants
+from apis.meta import ACCOUNT_PREFIX, TAKEN_FROM
+from policy.ssa.entries import own_entry
+from policy.ssa.field_sets import as_tree, fields_of, readable
+from policy.ssa.fields import steps
+from policy.ssa.ownership import entry_of
+from policy.ssa.take_over import TakeOver
+from policy.ssa.transfer import inherited, transfer_patch
+from policy.ssa.writers import Role, role_of, writers_of
 from tests.support.api import ref
-from tests.support.build import MANAGER, entry
+from tests.support.build import MANAGER, entry, want
 
-KYVERNO = "generate.kyverno.io/policy-name"
-ALLOWED = "reflector.v1.k8s.emberstack.com/reflection-allowed"
-MANAGED_BY = "app.kubernetes.io/managed-by"
-WANTED = ref("v1", "Secret", "x") | {"data": {"a": ""}}
+KYVERNO = ".metadata.labels[generate.kyverno.io/policy-name]"
+KEEP = ".metadata.annotations[helm.sh/resource-policy]"
 
 
-def found(*entries, **metadata):
-    """The metadata of a live object."""
-    return {"metadata": {"resourceVersion": "1", "managedFields": list(entries), **metadata}}
+def fields(paths):
+    return frozenset(tuple(f"f:{name}" for name in steps(path)) for path in paths.split())
 
 
-def written(label, *keys, manager="tool"):
-    """The entry of a tool that has written this label and these keys."""
-    fields = {"f:metadata": {"f:labels": {f"f:{label}": {}}}, "f:data": {".": {}} | {f"f:{key}": {} for key in keys}}
-    return entry(manager, fields, operation="Apply" if manager == MANAGER else "Update")
+def wrote(manager, paths, operation="Update", **more):
+    return entry(manager, as_tree(fields(paths)), operation=operation, **more)
+
+
+def stored(*entries, kind="Secret", **metadata):
+    return ref("v1", kind, "x") | {"metadata": {"uid": "u", "resourceVersion": "1", "managedFields": list(entries), **metadata}}
+
+
+def wanting(kind="Secret", policy=(), **content):
+    desired = want(**{"creation": "TakeOver", **dict(policy)})
+    return replace(desired, ref=replace(desired.ref, kind=kind), manifest=ref("v1", kind, "x") | content)
+
+
+def owned(found, manager=MANAGER):
+    return " ".join(sorted(map(readable, fields_of({"fieldsV1": entry_of(found, manager)}))))
+
+
+def taken(found, desired, unowned=""):
+    return inherited(found, own_entry(MANAGER, "v1"), TakeOver(found, desired, MANAGER).first(fields(unowned)))
+
+
+SECRET = wanting(data={"a": "MQ=="})
 
 
 @pytest.mark.parametrize(
-    ("label", "manager", "wanted", "removed"),
+    ("entries", "expected"),
     [
-        pytest.param(KYVERNO, "tool", WANTED, [KYVERNO, "old"], id="a replicated key"),
-        pytest.param(KYVERNO, "tool", ref("v1", "Secret", "x"), [KYVERNO], id="a manifest without data"),
-        pytest.param(MANAGED_BY, "tool", WANTED, [MANAGED_BY], id="a key that Helm has generated"),
-        pytest.param(MANAGED_BY, "tool", WANTED | {"metadata": {"labels": {MANAGED_BY: "x"}}}, [], id="a rendered label"),
-        pytest.param(MANAGED_BY, MANAGER, WANTED, [], id="a label of a parent"),
-        pytest.param(ALLOWED, "tool", WANTED, [], id="a source of the tool"),
+        pytest.param([wrote("helm", f".data.old {KEEP}"), wrote("team", ".data.own")], ".data.old", id="a known tool"),
+        pytest.param([wrote("kubectl", ".stringData.old", "Apply")], ".data.old", id="stringData"),
+        pytest.param(
+            [wrote("kubectl-create", ".data.x"), wrote("kubectl", ".data.y", "Apply")], ".data.x .data.y", id="two tools"
+        ),
+        pytest.param([wrote("z", f".data.old {KYVERNO}"), wrote("team", ".data.a .data.own")], ".data.a .data.old", id="tracked"),
+        pytest.param([wrote("team", ".data.a .data.own"), wrote("z", ".data .data.x")], ".data .data.a .data.x", id="a creator"),
+        pytest.param([wrote("team", ".data.own"), wrote("z", ".data.a .data.x", "Apply")], ".data.a .data.x", id="most fields"),
+        pytest.param([wrote("helm", ".data.x"), wrote("team", ".data.a", "Apply")], ".data.x", id="a co-owner"),
+        pytest.param([wrote("z", ".data.a"), wrote("kubectl", ".metadata.labels.x", "Apply")], ".data.a", id="only a label"),
+        pytest.param([wrote("helm", ".data.x", subresource="status")], "", id="a subresource"),
+        pytest.param([wrote("helm", ".data.x .type .metadata.finalizers.x")], ".data.x", id="fixed fields"),
+        pytest.param([wrote("before-first-apply", ".data.x .metadata.labels.x")], ".data.x", id="an unknown writer"),
     ],
 )
-def test_only_metadata_and_copied_data_of_the_old_tool_are_removed(label, manager, wanted, removed):
-    live = found(written(label, "a", "old", manager=manager), labels={label: "x"})
-    assert [path[-1] for path in remnants(live, wanted)] == removed
+def test_the_previous_writer_passes_its_fields_once_and_third_parties_keep_theirs(entries, expected):
+    after = taken(stored(*entries), SECRET)
+    assert owned(after) == expected
+    assert transfer_patch(after, taken(after, SECRET)) == []
 
 
-@pytest.mark.parametrize(("kind", "removed"), [("Secret", [("metadata", "ownerReferences")]), ("Namespace", [])])
-def test_a_namespace_keeps_its_owners(kind, removed):
-    """One of the owners may be its Capsule Tenant."""
-    assert remnants(found(ownerReferences=[{"uid": "1"}]), ref("v1", kind, "x")) == removed
+@pytest.mark.parametrize(
+    ("desired", "paths", "expected"),
+    [
+        (wanting(), ".data.password", ""),
+        (wanting("PersistentVolumeClaim", spec={"resources": {}}), ".spec.volumeName .spec.resources", ".spec.resources"),
+        (wanting("Service", spec={"clusterIP": "None"}), ".spec.clusterIP .spec.clusterIPs", ".spec.clusterIP"),
+        (
+            wanting("ServiceAccount", {"merge_lists": (".secrets",)}, secrets=[{}]),
+            ".secrets .metadata.labels.x",
+            ".metadata.labels.x",
+        ),
+    ],
+)
+def test_the_fields_that_the_manifest_leaves_to_others_stay(desired, paths, expected):
+    assert owned(taken(stored(wrote("helm", paths)), desired)) == expected
 
 
-def test_other_managers_lose_only_the_applied_fields():
-    applied = {"f:spec": {"f:replicas": {}, "f:list": {'k:{"name":"a"}': {".": {}, "f:name": {}}}}}
-    shared = {"f:spec": {"f:paused": {}, "f:list": {".": {}, 'k:{"name":"a"}': {".": {}, "f:name": {}, "f:default": {}}}}}
-    kept = [entry(MANAGER, applied), entry(f"{MANAGER}-2", applied), entry("hpa", applied, subresource="scale")]
-    live = found(*kept, entry("helm", shared, operation="Update"), entry("flux", applied))
-    _, patch = ending_claims(live, MANAGER, WANTED)
-    left = {"f:spec": {"f:paused": {}, "f:list": {".": {}, 'k:{"name":"a"}': {"f:default": {}}}}}
-    assert patch["value"] == [*kept, entry("helm", left, operation="Update")]
-    assert ending_claims(found(*patch["value"]), MANAGER, WANTED) == []
+def test_unowned_fields_pass_only_if_they_are_the_main_content():
+    assert owned(taken(stored(wrote("team", ".data.own")), SECRET, ".data.a .data.x")) == ".data.a .data.x"
+    assert owned(taken(stored(wrote("team", ".data.a")), SECRET, ".data.injected")) == ".data.a"
+
+
+@pytest.mark.parametrize(
+    ("desired", "expected"),
+    [
+        (SECRET, f"{KYVERNO} .metadata.ownerReferences[uid=1]"),
+        (wanting("Namespace"), KYVERNO),
+        (wanting(policy={"creation": "Owner"}), ""),
+    ],
+)
+def test_tracking_keys_and_owners_pass_without_a_field_manager(desired, expected):
+    found = stored(labels={steps(KYVERNO)[-1]: "x", "team": "a"}, ownerReferences=[{"uid": "1"}])
+    assert owned(taken(found, desired)) == expected
+
+
+@pytest.mark.parametrize(("name", "origin"), [("shop", "Helm release apps/shop"), ("x; rm -r", "helm")])
+def test_only_a_valid_release_name_reaches_a_command(name, origin):
+    annotations = {"meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": "apps"}
+    assert (
+        taken(stored(wrote("helm", ".data.a"), annotations=annotations), SECRET)["metadata"]["annotations"][TAKEN_FROM] == origin
+    )
+
+
+@pytest.mark.parametrize(
+    ("client", "role"),
+    [
+        (wrote("kubectl-create", ".data.x"), Role.CREATOR),
+        (wrote("helm", ".metadata.labels"), Role.CREATOR),
+        (wrote("kubectl-client-side-apply", ".metadata.annotations"), Role.CREATOR),
+        (wrote("kustomize-controller", ".data.x", "Apply"), Role.TOOL),
+        (wrote("z", ".data .data.x"), Role.TOOL),
+        (wrote("helm", f".data.x {KYVERNO}"), Role.OTHER),
+        (wrote("velero-server", ".metadata.labels .data"), Role.OTHER),
+        (wrote("kubectl-create", ".metadata.labels[copyhold.dev/managed]"), Role.OTHER),
+        (wrote("kubectl-edit", ".data.x .metadata.ownerReferences"), Role.OTHER),
+    ],
+)
+def test_an_entry_shows_whether_its_client_came_before_the_parent(client, role):
+    assert role_of(client, fields(f".data.a .metadata.annotations[{ACCOUNT_PREFIX}1]"), is_child=False) is role
+
+
+def test_a_message_names_the_outermost_fields_and_the_defaults_last():
+    found = stored(wrote("z", ".spec.dnsPolicy .spec.probe .spec.probe.port .spec.image .spec.replicas .metadata.labels.x"))
+    assert writers_of(found, fields(".spec.image")) == (("z", Role.OTHER, ".spec.probe, .spec.dnsPolicy", ""),)

@@ -1027,6 +1027,12 @@ spec:
                       description: True for a Secret or ConfigMap with a condition. It counts as data, because it may have
                         generated values.
                       type: boolean
+                    original:
+                      description: 'True if the policy is `creation: TakeOver`, and there was no object to take over.'
+                      type: boolean
+                    note:
+                      description: 'What a takeover has left: the content of other field managers, or a Helm release.'
+                      type: string
                     payload:
                       description: A digest of the applied manifest.
                       type: string

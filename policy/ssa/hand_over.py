@@ -1,0 +1,89 @@
+"""Chooses what passes between two parents of one object, and when the old one must wait for the new one."""
+
+from collections.abc import Collection
+
+from apis.meta import PARENT_PREFIX, Manifest, text_at
+from policy.ssa.entries import Entries, entries_of, is_own, keeper, own_entry
+from policy.ssa.field_sets import Fields, fields_of, is_content, named, within
+from policy.ssa.merge_lists import merged_paths
+from policy.ssa.ownership import Holding, field_manager, heirs_in, summarize
+from policy.ssa.payload import Desired
+from policy.ssa.transfer import Transfer, inherited, rendered
+from policy.ssa.writers import fixed, is_parent, without_marks
+
+
+def from_parents(found: Manifest, desired: Desired, holders: Collection[str]) -> Transfer:
+    """The transfer from the parents that offer an object. They keep their labels and annotations, and so remain its parents."""
+
+    def passing(entry: Manifest) -> Fields:
+        holder = next((holder for holder in holders if is_own(entry, holder)), "")
+        fields = without_marks(fields_of(entry)) if holder else frozenset()
+        staying = fixed(fields, desired.key.kind) - rendered(fields, desired.manifest)
+        return fields - staying - named(*desired.policy.merge_lists) - _lists_of_users(found, holder)
+
+    return Transfer(passing, previous=frozenset(map(field_manager, holders)))
+
+
+def _lists_of_users(found: Manifest, holder: str) -> Fields:
+    """The merged lists of an adopted object. They have entries that do not belong to the parent."""
+    return frozenset() if _has_created(found, holder) else named(*merged_paths(found, holder.rpartition("/")[2]))
+
+
+def _has_created(found: Manifest, holder: str) -> bool:
+    return text_at(found, "metadata", "labels", PARENT_PREFIX + holder.rpartition("/")[2]) == "created"
+
+
+def _entries_of_leaver(found: Manifest, holder: str) -> Entries:
+    """A parent's entry, and the fields that another parent has inherited without ever applying the object."""
+    managers = (holder, *heirs_in(found["metadata"]))
+    return [entry for entry in entries_of(found) if any(is_own(entry, manager) for manager in managers)]
+
+
+def _is_sole_author(found: Manifest, holder: str) -> bool:
+    """Whether a parent has created the object, and the other parents have applied only their labels and annotations."""
+    others = (entry for entry in entries_of(found) if is_parent(entry) and not is_own(entry, holder))
+    return _has_created(found, holder) and not without_marks(fields_of(*others))
+
+
+def needs_fields(found: Manifest, holder: str, heir: str, desired: Desired | None) -> bool:
+    """Whether a release by `holder` would leave less than the manifest of `heir`. `desired` is None if that is not known."""
+    own = _entries_of_leaver(found, holder)
+    others = [entry for entry in entries_of(found) if entry not in own]
+    falling = without_marks(fields_of(*own)) - fields_of(*others)
+    if desired is None:
+        has_applied = without_marks(fields_of(*(entry for entry in others if is_own(entry, heir))))
+        return bool(falling) and not has_applied
+
+    merged = named(*desired.policy.merge_lists)
+    if summarize(found).held_by(heir) is None and rendered(falling & merged, desired.manifest):
+        return True
+    falling -= merged | _lists_of_users(found, holder)
+    has_content = bool(desired.manifest.keys() - {"apiVersion", "kind", "metadata"})
+    empties = _is_sole_author(found, holder) and any(map(is_content, falling - fixed(falling, desired.key.kind)))
+    return bool(rendered(falling, desired.manifest)) or (has_content and empties)
+
+
+def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> Manifest:
+    """The object with the managedFields that make a release safe, if no other parent has inherited the content.
+
+    That happens after a limited wait, and between owners of the library. The subjects of a binding never pass in this way.
+    """
+    version = found["apiVersion"]
+    own = _entries_of_leaver(found, holder)
+    found = inherited(
+        found, own_entry(holder, version), Transfer(lambda entry: fields_of(entry) if entry in own else frozenset())
+    )
+
+    def giving(fields: Fields) -> Transfer:
+        return Transfer(lambda entry: fields if is_own(entry, holder) else frozenset())
+
+    fields = without_marks(fields_of(*own))
+    heir = next((hold.manager for hold in held if hold.mark == "created"), "")
+    if heir and _is_sole_author(found, holder):
+        ending = within(fields, named(".subjects", ".metadata.ownerReferences", ".metadata.finalizers"))
+        ending |= named(*merged_paths(found, holder.rpartition("/")[2]))
+        return inherited(found, own_entry(heir, version), giving(fields - ending))
+
+    shared = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, holder)))
+    staying = fixed(fields, found["kind"]) - shared if _has_created(found, holder) else named(".roleRef") - shared
+    return inherited(found, keeper(version), giving(staying))
