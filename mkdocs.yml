@@ -33,6 +33,7 @@ nav:
       - concepts/parents.md
       - concepts/policies.md
       - concepts/deletion.md
+      - concepts/transfers.md
       - concepts/health.md
       - concepts/copies.md
       - concepts/permits.md

@@ -40,8 +40,8 @@ class ResourcePolicy(Ruled):
     creation: Creation = Creation.OWNER
     """What to do if the object already exists. `Owner`: report a conflict, unless this resource created the object.
     TenantResources and GlobalTenantResources can also share objects that one of them created. `Merge`: adopt the object.
-    `TakeOver`: take the object from another tool, and treat it as created. It never takes an object from another parent, and a
-    permit template cannot use it."""
+    `TakeOver`: take the object from another tool, remove that tool's other fields, and treat the object as created. It never
+    takes an object that another parent renders, and a permit template cannot use it."""
     protect: Annotated[bool, Strict()] = True
     """Denies updates and deletion of the targets, even to administrators. Copyhold and the impersonated ServiceAccount are
     exempt."""

@@ -66,7 +66,7 @@ def needs_fields(found: Manifest, holder: str, heir: str, desired: Desired | Non
 def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> Manifest:
     """The object with the managedFields that make a release safe, if no other parent has inherited the content.
 
-    That happens after a limited wait, and between owners of the library. The subjects of a binding never pass in this way.
+    That happens after a limited wait, and between owners of the library. Subjects and rules never pass in this way.
     """
     version = found["apiVersion"]
     own = _entries_of_leaver(found, holder)
@@ -80,7 +80,7 @@ def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> M
     fields = without_marks(fields_of(*own))
     heir = next((hold.manager for hold in held if hold.mark == "created"), "")
     if heir and _is_sole_author(found, holder):
-        ending = within(fields, named(".subjects", ".metadata.ownerReferences", ".metadata.finalizers"))
+        ending = within(fields, named(".subjects", ".rules", ".metadata.ownerReferences", ".metadata.finalizers"))
         ending |= named(*merged_paths(found, holder.rpartition("/")[2]))
         return inherited(found, own_entry(heir, version), giving(fields - ending))
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from apis.intent import Creation
 from apis.meta import TAKEN_FROM, Manifest, text_at
 from policy.ssa.dropped import data_fields
-from policy.ssa.entries import Entries, is_own, keeper
+from policy.ssa.entries import Entries, entries_of, is_own, keeper
 from policy.ssa.field_sets import (
     ANNOTATIONS,
     LABELS,
@@ -110,13 +110,14 @@ class TakeOver:
         """The clients that are known to write the whole object. One that has only added metadata to it does not count."""
         entries = self._clients()
         with_content = list(filter(self._overlap, entries))
+        is_bare = not any(map(self._overlap, entries_of(self.found)))
         controller = controller_of(self.found) if self.desired.key.kind != "Namespace" else None
         reference = [reference_path(controller["uid"])] if controller else []
 
         def is_tool(entry: Manifest) -> bool:
             fields = fields_of(entry)
             if entry.get("manager") in TOOLS:
-                return entry in with_content or not with_content or entry.get("operation") == "Update"
+                return entry in with_content or is_bare or entry.get("operation") == "Update"
             return entry in with_content and (is_tracked(fields) or bool(within(fields, reference)))
 
         return list(filter(is_tool, entries))

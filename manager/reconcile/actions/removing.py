@@ -84,7 +84,8 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     found = await try_read(options.cluster, owner, decision, required=has_merged(decision))
     found = found or await read_unchanged_metadata(options.cluster, owner, decision)
     check_unchanged(decision, found)
-    safe = before_release(found, owner.manager, decision.item.held) if owner.traits.has_groups else found
+    heirs = () if decision.source.policy.until else decision.item.held  # temporary content must end
+    safe = before_release(found, owner.manager, heirs) if owner.traits.has_groups else found
     operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)

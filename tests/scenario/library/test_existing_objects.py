@@ -3,6 +3,8 @@
 import pytest
 
 from copyhold import Group, Policy
+from tests.scenario.transfer.test_situations import HTTP, web
+from tests.support.library import OPEN, adopted
 from tests.support.stage import config_map
 from tests.support.workloads import clean_up, job
 
@@ -31,3 +33,29 @@ def test_a_job_that_was_cleaned_up_between_two_calls_is_not_created_again(shop):
     shop.stage.gone(job(shop.home))
     assert shop.settled(owner, jobs).ready
     shop.api.get(job(shop.home)).expect(404)
+
+
+@pytest.mark.essential
+def test_an_operators_child_loses_the_fields_of_its_earlier_code(shop):
+    owner = shop.owner()
+    child = web(probe=HTTP, hostNetwork=True)
+    child["metadata"]["namespace"] = shop.home
+    shop.api.create(adopted(child, owner), fieldManager="kopf").expect(201)
+    for manifest in (web(probe=HTTP), web()):
+        assert shop.settled(owner, Group("web", [manifest], OPEN)).ready
+    live = shop.stage.read(child)
+    assert ("hostNetwork" in str(live), "livenessProbe" in str(live), "ownerReferences" in live["metadata"]) == (
+        False,
+        False,
+        True,
+    )
+
+
+@pytest.mark.essential
+def test_a_plan_shows_the_removed_fields_and_no_defaults(shop):
+    old = web(probe=HTTP, dnsPolicy="Default", hostPID=True)
+    old["metadata"]["namespace"] = shop.home
+    shop.api.create(old, fieldManager="kubectl-create").expect(201)
+    taking = Group("web", [web(probe=HTTP, dnsPolicy="Default")], Policy(creation="TakeOver", protect=False))
+    assert [change.fields for change in shop.plan(shop.owner(), taking)] == [(".spec.template.spec.hostPID",)]
+    assert "copyhold.dev" not in str(shop.stage.read(old))

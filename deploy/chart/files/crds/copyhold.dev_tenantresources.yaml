@@ -111,9 +111,9 @@ spec:
                         creation:
                           description: 'What to do if the object already exists. `Owner`: report a conflict, unless this resource
                             created the object. TenantResources and GlobalTenantResources can also share objects that one
-                            of them created. `Merge`: adopt the object. `TakeOver`: take the object from another tool, and
-                            treat it as created. It never takes an object from another parent, and a permit template cannot
-                            use it.'
+                            of them created. `Merge`: adopt the object. `TakeOver`: take the object from another tool, remove
+                            that tool''s other fields, and treat the object as created. It never takes an object that another
+                            parent renders, and a permit template cannot use it.'
                           type: string
                           enum:
                           - Owner

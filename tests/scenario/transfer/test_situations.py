@@ -1,0 +1,147 @@
+"""Objects that change hands between parents, from another tool, and from an operator's own code."""
+
+import pytest
+
+from tests.scenario.cases.reconciles import writes_of_another_look
+from tests.support.api import ref
+from tests.support.edits import BINDING, OTHER, Edits, claim
+from tests.support.rollouts import later
+from tests.support.stage import config_map, group
+from tests.support.workloads import deployment
+
+pytestmark = pytest.mark.essential
+
+TAKE = {"creation": "TakeOver"}
+HTTP = {"httpGet": {"port": 80}}
+ENFORCE = "pod-security.kubernetes.io/enforce"
+
+
+def binding(*users):
+    """The subjects lack their default, as users write them."""
+    return BINDING | {"subjects": [{"kind": "User", "name": name} for name in users]}
+
+
+def users_of(live):
+    return [subject["name"] for subject in live.get("subjects") or ()]
+
+
+def web(image="web:1", probe=None, **pod):
+    manifest = deployment(image)
+    pod_of(manifest).update(pod)
+    if probe:
+        pod_of(manifest)["containers"][0]["livenessProbe"] = probe
+    return manifest
+
+
+def pod_of(manifest):
+    return manifest["spec"]["template"]["spec"]
+
+
+def test_a_binding_follows_the_label_of_its_namespace(stage):
+    it = Edits(stage)
+    space = ref("v1", "Namespace", it.space)
+    parents = [it.parent(name, group(binding(name), namespaceSelector={"matchLabels": {"team": name}})) for name in "ab"]
+    uids = set()
+    for name in "aba":
+        stage.api.merge_patch(space, {"metadata": {"labels": {"team": name}}}).expect(200)
+        stage.there(it.at(BINDING))
+        uids.add(stage.becomes(it.at(BINDING), lambda live, name=name: users_of(live) == [name])["metadata"]["uid"])
+        for parent, own in zip(parents, "ab", strict=True):
+            stage.becomes(parent, lambda live, size=int(own == name): live["status"]["size"] == size)
+            stage.ready(parent)
+    assert len(uids) == 1
+
+
+def test_access_ends_while_a_co_owner_is_cordoned(stage):
+    it = Edits(stage)
+    old = it.parent("a", group(binding("alice")))
+    new = it.parent("b", group(binding("bob")), ready="False")
+    it.edit(new, group(binding("bob")), cordoned=True, ready="False")
+    assert "takes it over" in it.edit(old, group(OTHER))
+    later(it.manager, seconds=31)
+    stage.becomes(it.at(BINDING), lambda live: users_of(live) == [])
+    stage.delete(old)
+    it.edit(new, group(binding("bob")), cordoned=False)
+    assert users_of(stage.read(it.at(BINDING))) == ["bob"]
+
+
+@pytest.mark.e2e
+def test_two_parents_share_a_list_to_which_the_server_adds_defaults(stage):
+    it = Edits(stage)
+    parents = [it.parent(name, group(binding("alice"))) for name in "ab"]
+    it.manager.idle()
+    assert not any(writes_of_another_look(stage, it.manager, parent) for parent in parents)
+    assert str(stage.read(it.at(BINDING))["metadata"]["managedFields"]).count("f:subjects") == 2
+
+
+@pytest.mark.parametrize("image", ["web:2", "web:1"], ids=["a conflict", "an invalid union"])
+def test_a_deployment_moves_to_a_parent_with_other_fields(stage, image):
+    it = Edits(stage)
+    old = it.parent("a", group(web(probe=HTTP, hostNetwork=True)))
+    uid = it.uid(web())
+    new = it.parent("b", group(web(image, {"tcpSocket": {"port": 80}})), ready="False")
+    stage.delete(old)
+    stage.ready(new)
+    pod = pod_of(stage.read(it.at(web())))
+    assert (it.uid(web()), "hostNetwork" in pod, "httpGet" in str(pod)) == (uid, False, False)
+
+
+@pytest.mark.e2e
+def test_a_claim_keeps_its_class_in_a_parent_that_omits_it(stage):
+    it = Edits(stage)
+    first, second = claim("fast"), claim(None)
+    old = it.parent("a", first | {"additionalMetadata": {"labels": {"old": "1"}}})
+    it.parent("b", second)
+    stage.delete(old)
+    live = stage.read(it.at(first["targets"][0]))
+    assert (live["spec"]["storageClassName"], "old" in live["metadata"]["labels"]) == ("fast", False)
+
+
+def test_an_adopted_label_stays_until_the_new_parent_is_promoted(stage):
+    def level(name, **labels):
+        manifest = ref("v1", "Namespace", "{{ namespace.metadata.name }}")
+        manifest["metadata"]["labels"] = {ENFORCE: name, **labels}
+        return group(manifest, policy={"creation": "Merge"})
+
+    it = Edits(stage)
+    space = ref("v1", "Namespace", it.space)
+    old = it.parent("a", level("baseline", old="1"))
+    new = it.parent(
+        "b", level("restricted"), ready="Unknown", rollout={"stages": [{"name": "all", "selector": {}, "promotion": "Manual"}]}
+    )
+    assert "takes it over" in it.edit(old, group(OTHER))
+    later(it.manager, hours=1)
+    assert stage.read(space)["metadata"]["labels"][ENFORCE] == "baseline"
+
+    it.edit(new, level("restricted"), rollout=None)
+    labels = stage.becomes(space, lambda live: old["metadata"]["uid"] not in str(live))["metadata"]["labels"]
+    assert (labels[ENFORCE], "old" in labels) == ("restricted", False)
+
+
+@pytest.mark.parametrize("writer", ["kubectl-create", "terraform", "nobody"])
+def test_an_allow_all_rule_does_not_survive_a_takeover(stage, writer):
+    it = Edits(stage)
+    deny = ref("networking.k8s.io/v1", "NetworkPolicy", "default") | {"spec": {"podSelector": {}, "policyTypes": ["Ingress"]}}
+    stage.api.create(it.at(deny) | {"spec": deny["spec"] | {"ingress": [{}]}}, fieldManager=writer).expect(201)
+    if writer == "nobody":
+        stage.api.merge_patch(it.at(deny), {"metadata": {"managedFields": [{}]}}).expect(200)
+    it.parent("a", group(deny, policy=TAKE))
+    assert stage.read(it.at(deny))["spec"] == deny["spec"]
+
+
+@pytest.mark.e2e
+def test_a_probe_from_an_edit_can_be_dropped_after_the_takeover(stage):
+    it = Edits(stage)
+    stage.api.create(it.at(web()), fieldManager="kubectl-create").expect(201)
+    stage.api.merge_patch(it.at(web()), {"spec": web(probe=HTTP)["spec"]}, fieldManager="kubectl-edit").expect(200)
+    parent = it.parent("a", group(web(probe=HTTP), policy=TAKE))
+    it.edit(parent, group(web()))
+    assert "livenessProbe" not in str(stage.read(it.at(web())))
+
+
+@pytest.mark.e2e
+def test_an_invalid_manifest_takes_nothing_over(stage):
+    it = Edits(stage)
+    before = stage.create(it.at(config_map("x", {"a": "1"})))
+    it.parent("a", group(config_map("x", {"not a key": ""}), policy=TAKE), ready="False")
+    assert stage.read(before) == before
