@@ -326,7 +326,7 @@ class Faulty:
         return await self._pass(send, "create", resource, namespace, text_at(manifest, "metadata", "name"), body=manifest)
 
     async def check_patch(
-        self, resource: Resource, namespace: str, name: str, operations: list[Manifest], **options: Any
+        self, resource: Resource, namespace: str, name: str, operations: Operations, **options: Any
     ) -> Manifest:
         send = lambda: self.inner.check_patch(resource, namespace, name, operations, **options)  # noqa: E731
         return await self._pass(send, "check_patch", resource, namespace, name)
