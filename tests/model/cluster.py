@@ -5,7 +5,7 @@ from itertools import count
 
 from apis.meta import MANAGED, PAUSE_ROLLOUT, RESUME_ROLLOUT
 from tests.model.steps import POLICIES
-from tests.model.world import COPY, HOME, IMMUTABLE, NAMESPACES, REFUSED, USER
+from tests.model.world import COPY, HOME, IMMUTABLE, NAMESPACES, REFUSED, USER, WIDE
 from tests.support.api import ref
 from tests.support.stage import GROUP, VERSION, config_map, group
 
@@ -16,6 +16,9 @@ ROLLOUT = {"batchSize": 1, "interval": "2h", "timeout": "24h"}
 
 HEALTHY = "object.metadata.annotations.up == 'true'"
 """The `readyExpr` of the target that halts a rollout."""
+
+FURTHER_KEYS = {REFUSED: {"not a key": ""}, WIDE: {"extra": WIDE}}
+"""What a manifest has besides `v`, by its value."""
 
 PATCHES = {"overwrite": {"v": USER}, "unset": {"v": None}, "annotate": {"note": USER}}
 
@@ -46,7 +49,7 @@ class Cluster:
                 self._source(world.source)
             case ("create", space, name, _):
                 data = {"note": USER} | ({"v": value} if (value := world.objects[space, name].value) else {})
-                self.api.create(config_map(name, data, self.spaces[space])).expect(201)
+                self.api.create(config_map(name, data, self.spaces[space]), fieldManager="kubectl-create").expect(201)
             case ("remove", space, name):
                 self.api.delete(self.object(space, name)).expect(403 if denied else 200)
             case ("overwrite" | "unset" | "annotate" as kind, space, name):
@@ -130,7 +133,7 @@ class Cluster:
         if name == COPY:
             source = {"apiVersion": "v1", "kind": "Secret", "namespace": self.stage.home, "name": COPY}
             return group(namespacedItems=[source], policy=policy)
-        data = {"v": target.value} | ({"not a key": ""} if target.value == REFUSED else {})
+        data = {"v": target.value} | FURTHER_KEYS.get(target.value, {})
         return group(config_map(name, data) | ({"immutable": True} if name == IMMUTABLE else {}), policy=policy)
 
 

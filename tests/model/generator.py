@@ -7,13 +7,13 @@ from random import Random
 from tests.model.outcome import outcome
 from tests.model.plots import PLOTS, situations
 from tests.model.steps import POLICIES, RESTARTS, STEPS, parse
-from tests.model.world import COPY, IMMUTABLE, NAMESPACES, PARENTS, REFUSED, Unclear, World, need
+from tests.model.world import COPY, IMMUTABLE, NAMESPACES, PARENTS, REFUSED, WIDE, Unclear, World, need
 
 BURSTS = 18
 """A history with this many bursts gets no further plot."""
 
 WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "move": 2, "join": 3, "uncordon": 2, "up": 3, "rehash": 0.3}
-"""How often a kind is drawn. The default is 1. A `move` is a `drop` and an `add`, in either order."""
+"""How often a kind is drawn. The default is 1. A `move` is a `drop` and an `add`, in either order, with any value."""
 
 ATTEMPTS = 8
 """How often the arguments of a plot or a burst are drawn before it is given up."""
@@ -83,7 +83,8 @@ def _move(random, world):
     need(world.targets)
     (parent, name), target = random.choice(sorted(world.targets.items()))
     heir = random.choice([other for other in PARENTS if other != parent])
-    return random.sample([("drop", parent, name), ("add", heir, name, target.value, _policy(target.policy))], 2)
+    value = random.choice((target.value, target.value, "2", WIDE))
+    return random.sample([("drop", parent, name), ("add", heir, name, value, _policy(target.policy))], 2)
 
 
 def _policy(words):
@@ -103,7 +104,7 @@ def _step(random, world, kind):
         "target": sorted(world.spec(parent)) or PLAIN,
         "name": (*PLAIN, *PLAIN, COPY, COPY, IMMUTABLE, *unmanaged[:3] * 2),
         "plain": PLAIN,
-        "value": ("1", "1", "1", "1", "1", "2", "2", REFUSED),
+        "value": ("1", "1", "1", "1", "1", "2", "2", WIDE, REFUSED),
         "policy": [_any_policy(random)],
         "digest": "123",
         "switch": ("on", "on", "off"),

@@ -3,7 +3,7 @@
 A rule that adds to `world.situations` has a name there. `plots.py` has a plot for each name.
 """
 
-from tests.model.world import COPY, HOME, IMMUTABLE, REFUSED, TENANTS, UNKNOWN, Claim, Object, need
+from tests.model.world import COPY, HOME, IMMUTABLE, REFUSED, TENANTS, UNKNOWN, WIDE, Claim, Object, need
 
 
 def rendered(world, parent):
@@ -107,6 +107,7 @@ def apply(world, parent, key, target):
         if claim:
             world.claims[parent, key] = Claim(claim.created, target.policy, payload=claim.payload)
         elif offering := {other for other, each in holders.items() if parent in each.heirs}:
+            need(not live.extra)
             world.situations.add("a conditional target is taken over")
             world.claims[parent, key] = Claim(True, target.policy)
             world.objects[key] = live._replace(managers=live.managers | {parent} if offering & live.managers else live.managers)
@@ -121,7 +122,9 @@ def apply(world, parent, key, target):
         return False
     if taking:
         world.situations.add("an unmanaged object is taken over")
-        live, created = live._replace(managers=frozenset()), True
+        need(live.by_tool or not live.note)  # the writer of the note could count as the previous one
+        live = live._replace(managers=frozenset(), note=False, by_tool=False)
+        created = True
     if live and key[1] == IMMUTABLE and live.value != target.value:
         if "orphan" in target.policy | claim.policy:
             world.situations.add("recreate spares an Orphan target")
@@ -140,9 +143,32 @@ def apply(world, parent, key, target):
                 world.claims[parent, key] = Claim(True, target.policy)
             return False
         world.situations.add("parents agree on a new value")
-    world.objects[key] = live._replace(value=target.value, managers=live.managers - rivals | {parent})
+    extra = live.extra | {parent} if target.value == WIDE else live.extra - {parent}
+    world.objects[key] = live._replace(value=target.value, managers=live.managers - rivals | {parent}, extra=extra)
     world.claims[parent, key] = Claim(created, target.policy, payload=payload(target))
     return True
+
+
+def released(world, parent, key):
+    """The object after a parent has left it. The content stays whole for a parent that waits to apply its own."""
+    live = world.objects[key]
+    waiters = world.holders(key).keys() - {parent}
+    successors = {other: wanted(world, other)[key] for other in world.parents if key in wanted(world, other)}
+    rest = live._replace(managers=live.managers - {parent}, extra=live.extra - {parent})
+    if live.managers != {parent}:
+        need(live.extra != {parent} or successors.keys() <= rest.managers)
+        return rest
+
+    need(not any("once" in target.policy or target.value == REFUSED for target in successors.values()))
+    if len(waiters) == 1 and waiters == successors.keys():
+        if live.extra:
+            world.situations.add("a waiting parent inherits a key that it does not render")
+        return live._replace(managers=frozenset(waiters), extra=rest.extra | waiters if parent in live.extra else rest.extra)
+
+    # In the other cases, the model knows the result only if the next parent applies at once.
+    need(not any("cordoned" in world.parents[other] for other in waiters | successors.keys()))
+    need(world.claims[parent, key].created or all(target.policy & {"merge", "take"} for target in successors.values()))
+    return rest._replace(value=None)
 
 
 def prune(world, parent, key, *, delayed):
@@ -152,12 +178,13 @@ def prune(world, parent, key, *, delayed):
     overdue = claim.overdue or (bool(claim.heirs) and not delayed)
     heirs = frozenset(other for other in world.parents if key in wanted(world, other) and not (other == TENANTS and overdue))
     if "orphan" in claim.policy:
+        need(not live.extra)
         world.situations.add("a target is orphaned")
         world.objects[key] = live._replace(managers=managers if managers or shared or not live.value else UNKNOWN)
     elif shared or not claim.created:
         need(managers != UNKNOWN)
         world.situations.add("a shared target is released" if claim.created else "an adopted target is released")
-        world.objects[key] = live._replace(managers=managers, value=None if live.managers == {parent} else live.value)
+        world.objects[key] = released(world, parent, key)
     elif delayed and not claim.heirs and "deleted" not in world.parents[parent]:
         return
     elif heirs:

@@ -1,10 +1,12 @@
-"""Checks each apply and delete of the controller at the time of the request, so that a later write cannot hide it."""
+"""Checks each write of the controller at the time of the request, so that a later write cannot hide it."""
 
+import asyncio
 import json
 from base64 import b64decode
+from collections import defaultdict
 
 from tests.model.model import is_immediate, waiting, wanted
-from tests.model.world import COPY, IMMUTABLE, World
+from tests.model.world import COPY, IMMUTABLE, WIDE, World
 
 
 class Observer:
@@ -21,12 +23,29 @@ class Observer:
         """Observe the requests of a controller."""
         return Requests(self, inner)
 
+    def is_moving(self, key):
+        """Whether an object passes to another parent in this burst, with content that no other client has changed."""
+        old = self.before.objects.get(key)
+        new = self.after.objects.get(key)
+        if not old or not new or new.new:
+            return False
+        if any(step[1:3] == key for step in self.burst):
+            return False
+
+        holders = self.before.holders(key)
+        heirs = new.managers & self.after.holders(key).keys()
+        leaving = old.managers & holders.keys() - self.after.holders(key).keys()
+        # Only a deletion is delayed. A release need not wait for a parent that gets the target in the same burst.
+        delayed = [claim.created for claim in holders.values()] == [True]
+        return bool(leaving) and any(delayed or key in wanted(self.before, heir) for heir in heirs)
+
 
 class Requests:
     """The cluster of one replica."""
 
     def __init__(self, observer, inner):
         self._observer, self._inner, self._cluster = observer, inner, observer.cluster
+        self._locks = defaultdict(asyncio.Lock)  # by key
 
     def __getattr__(self, name):
         return getattr(self._inner, name)
@@ -36,11 +55,19 @@ class Requests:
         key, parent = self._cluster.key(namespace, name), actor and self._cluster.parents.get(actor.parent)
         if not how.get("dry_run") and (value := self._withheld(parent, key, body)):
             self._observer.violations.append(f"{parent} applied {value} to {'/'.join(key)}, but that change must wait")
-        applied = await self._inner.apply(resource, namespace, name, body, actor=actor, **how)
+        applied = await self._write(self._inner.apply, resource, namespace, name, body, actor=actor, **how)
         targets = (wanted(world, parent).get(key) for world in (self._observer.before, self._observer.after))
         if applied.created or any(target and "take" in target.policy for target in targets):
             self._observer.created.add(applied.object["metadata"]["uid"])
         return applied
+
+    async def json_patch(self, *request, **how):
+        """Patch, and check the result."""
+        return await self._write(self._inner.json_patch, *request, **how)
+
+    async def merge_patch(self, *request, **how):
+        """Patch, and check the result."""
+        return await self._write(self._inner.merge_patch, *request, **how)
 
     async def delete(self, resource, namespace, name, *, uid, actor=None, **how):
         """Check and delete. A request that fails on its preconditions raises, and so does not count."""
@@ -50,6 +77,21 @@ class Requests:
         if objection:
             self._observer.violations.append(f"{parent} deleted {'/'.join(key)}, but {objection}")
         return gone
+
+    async def _write(self, send, resource, namespace, name, body, **how):
+        """Each write must leave a moving target with a whole manifest. The next write waits until that is checked."""
+        key = self._cluster.key(namespace, name)
+        if not self._observer.is_moving(key):
+            return await send(resource, namespace, name, body, **how)
+
+        async with self._locks[key]:
+            answer = await send(resource, namespace, name, body, **how)
+            live = await asyncio.to_thread(self._cluster.api.get, self._cluster.object(*key))
+        data = live.body.get("data") or {}
+        required = {"v", "extra"} if data.get("v") == WIDE else {"v"}
+        if not required <= data.keys():
+            self._observer.violations.append(f"a write left {'/'.join(key)} with {data}, less than the old and the new manifest")
+        return answer
 
     def _withheld(self, parent, key, body):
         """The value of an apply, if it is new and the halt of its parent outlasts the burst."""

@@ -18,6 +18,11 @@ PLOTS = [
     ("a target is orphaned", "add {p} {x} 1 default; policy {p} {x} orphan; rename {p} {x} {y} 2"),
     ("a shared target is released", "add {p} {x} 1 default; add {q} {x} 2 {policy}; delete {p}; add {p} {y} 1 {policy}"),
     ("a target moves", "add {p} {x} 1 default; drop {p} {x} + restart + add {q} {x} 1 default"),
+    ("a target moves and loses a key", "add {p} shrunk wide default; drop {p} shrunk + add {q} shrunk 2 default"),
+    (
+        "a waiting parent inherits a key that it does not render",
+        "add {p} passed wide default; add {q} passed 2 default; cordon {q}; drop {p} passed; uncordon {q}",
+    ),
     ("a field is taken", "add {p} {x} 1 default; overwrite {n} {x}; policy {p} {x} force"),
     ("protection refuses a request", "add {p} {x} 1 protect + add {p} {y} 1 once; remove {n} {x} + annotate {n} {y}"),
     ("a target is recreated", "add {p} immutable 1 default; set {p} immutable 2; ready {p}"),
@@ -67,8 +72,10 @@ def situations(before, after):
     kept = before.objects.keys() & after.objects.keys()
     halted = before.halts.keys() & after.halts.keys()
     delayed = {(parent, name) for parent in halted for _, name in waiting(after, parent) - waiting(before, parent)}
+    moved = {key for _, key, _ in after.removals if after.holders(key).keys() - before.holders(key).keys()}
     found = {
-        "a target moves": any(after.holders(key).keys() - before.holders(key).keys() for _, key, _ in after.removals),
+        "a target moves": bool(moved),
+        "a target moves and loses a key": any(before.objects[key].extra and not after.objects[key].extra for key in moved & kept),
         "a copy follows its source": before.source != after.source
         and any(key[1] == COPY and before.objects[key].value != after.objects[key].value for key in kept),
         "a namespace that leaves loses a target": any(key[0] not in after.members for _, key in deleted),

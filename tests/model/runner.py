@@ -7,7 +7,7 @@ from tests.model.observer import Observer
 from tests.model.outcome import outcomes
 from tests.model.settling import Settling
 from tests.model.steps import RESTARTS, after, is_ready, show
-from tests.model.world import USER
+from tests.model.world import USER, WIDE
 from tests.support.stage import Stage
 
 
@@ -70,6 +70,7 @@ def _differences(world, objects, previous):
             continue
         uid, (data, managed) = objects[key]
         content = ({"v": expected.value} if expected.value else {}) | ({"note": USER} if expected.note else {})
+        content |= {"extra": WIDE} if expected.extra else {}
         if data != content:
             yield f"{title} must have {content}, but has {data}"
         if managed != bool(world.holders(key)):

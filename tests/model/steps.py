@@ -271,7 +271,7 @@ def _create(world, space, plain, content):
     """Create an unmanaged ConfigMap with the field `note`, and with `v` unless the content is `none`."""
     need((space, plain) not in world.objects)
     value, managers = (None, ()) if content == "none" else (content, [USER])
-    world.objects[space, plain] = Object(value, frozenset(managers), note=True)
+    world.objects[space, plain] = Object(value, frozenset(managers), note=True, by_tool=True)
 
 
 def _allowed(world, kind, space, name):

@@ -30,6 +30,11 @@ REGRESSIONS = [
     "add a x 1 default; halt a x 2; up a; policy a x force; down a; policy a x default",
     "add a x 1 default; leave n2; halt a x 2; cordon a; join n2; add a y 1 default; uncordon a",
     "add b api 1 default; halt b api 2; leave n2; up b; policy b api orphan",
+    "add a x wide default; add b x 2 default; delete a",
+    "add a x wide protect; drop a x + add b x 2 protect",
+    "add a x 1 default; add b x wide default; drop a x; set b x 2",
+    "add a x wide default; add b x 2 default; cordon b; drop a x; restart; uncordon b",
+    "create n1 x none + leave n2; add a x wide merge; add b x 2 merge; drop a x",
 ]
 """When a fault is fixed, add its histories here."""
 

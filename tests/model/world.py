@@ -23,6 +23,9 @@ IMMUTABLE = "immutable"
 REFUSED = "refused"
 """The value of a target whose manifest the API server refuses."""
 
+WIDE = "wide"
+"""The value of a target whose manifest has the field `extra` too."""
+
 USER = "user"
 """The field manager of another client, and the value that this client writes."""
 
@@ -55,6 +58,8 @@ class Object(NamedTuple):
     note: bool = False
     new: bool = True  # created since the controller last settled; any other object must have kept its UID
     up: bool = False  # another client has set the annotation that the `readyExpr` of a halt reads
+    extra: frozenset = frozenset()  # the field managers of `extra`, which exists as long as it has any
+    by_tool: bool = False  # kubectl has created the object with its `note`, which a takeover therefore removes
 
 
 class Claim(NamedTuple):
