@@ -1,0 +1,98 @@
+"""After a transfer, an object is what the new owner alone would have made, with the same UID and the fields of third parties.
+
+Every version in between contains the old or the new manifest.
+"""
+
+import os
+from contextlib import closing
+from itertools import count, pairwise
+
+import pytest
+
+from manager.render.pool import Renderer
+from tests.helm.assets import find
+from tests.scenario.transfer.comparison import as_stored
+from tests.scenario.transfer.manifests import ALWAYS, SOMETIMES, draw
+from tests.scenario.transfer.objects import placed
+from tests.scenario.transfer.story import ORIGINS, Story, Tools
+from tests.support.controller import options
+from tests.support.faults import Once, kill_after
+from tests.support.helm import Helm
+from tests.support.kubectl import Kubectl
+from tests.support.lanes import blow, noting, one_after_the_other
+from tests.support.required_programs import found
+from tests.support.restarts import no_fault, player
+from tests.support.stage import Stage
+
+FIRST_SEED = int(os.environ.get("COPYHOLD_TRANSFER_SEED", "1"))
+SEEDS = [
+    pytest.param(0, marks=pytest.mark.essential),
+    *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(FIRST_SEED, FIRST_SEED + 5)),
+]
+
+SWEPT = ("web", "team", "keys")
+"""The objects of the sweep: a Deployment, a RoleBinding and a Secret."""
+
+
+@pytest.fixture(scope="module")
+def tools(server, kubectl, pytestconfig, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("tools")
+    kubeconfig = server.kubeconfig(folder / "kubeconfig")
+    return Tools(Kubectl(kubectl, kubeconfig, folder), Helm(found(pytestconfig, find), folder, kubeconfig))
+
+
+@pytest.fixture
+async def transfer(api, manager_access, crds, policies, tools):
+    """Runs and checks one transfer on a new stage."""
+    renderer = Renderer(workers=1)
+
+    async def run(origin, triples, judge=no_fault):
+        stage = Stage(api, manager_access)
+        with closing(Story(stage, triples)) as story:
+            async with player(manager_access, stage.mark, options(stage.account), renderer) as controller:
+                await story.tell(origin, tools, controller, judge)
+
+    yield run
+    await renderer.close()
+
+
+@pytest.mark.parametrize("origin", ORIGINS)
+@pytest.mark.parametrize("seed", SEEDS)
+async def test_a_transferred_object_equals_a_fresh_apply(transfer, origin, seed):
+    await transfer(origin, draw(f"{origin} {seed}").values())
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("origin", ORIGINS)
+async def test_a_transfer_survives_a_kill_after_each_write(transfer, origin):
+    triples = draw(f"{origin} {FIRST_SEED}")
+
+    async def killed_at(number):
+        once = Once(number, kill_after, writes_only=True)
+        with noting(lambda: blow(once)):
+            await transfer(origin, [triples[name] for name in SWEPT], once)
+        return once.hit is not None
+
+    assert await one_after_the_other(count(1), killed_at) > len(SWEPT)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("origin", ORIGINS)
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_single_field_manager_passes_the_same_checks(api, manager_access, origin, seed):
+    """No controller runs. If this fails, the drawn manifests ask for more than server-side apply can do."""
+    with closing(Story(Stage(api, manager_access), draw(f"{origin} {seed}").values())) as story:
+
+        def apply(manifests):
+            for manifest in manifests:
+                api.apply(placed(as_stored(manifest), story.namespace)).expect(200, 201)
+
+        apply(story.old)
+        story.follow()
+        for before, after in pairwise([story.old, story.new, story.later]):
+            apply(after)
+            assert story.faults(before, after) == []
+
+
+def test_the_seed_of_make_e2e_draws_every_object():
+    assert {name for origin in ORIGINS for name in draw(f"{origin} 0")} == {*ALWAYS, *SOMETIMES}
