@@ -14,7 +14,7 @@ from tests.helm.assets import find
 from tests.scenario.transfer.comparison import as_stored
 from tests.scenario.transfer.manifests import ALWAYS, SOMETIMES, draw
 from tests.scenario.transfer.objects import placed
-from tests.scenario.transfer.story import ORIGINS, Story, Tools
+from tests.scenario.transfer.story import ORIGINS, TOOLS, Story, Tools
 from tests.support.controller import options
 from tests.support.faults import Once, kill_after
 from tests.support.helm import Helm
@@ -24,11 +24,15 @@ from tests.support.required_programs import found
 from tests.support.restarts import no_fault, player
 from tests.support.stage import Stage
 
+E2E_SEED = 8231
 FIRST_SEED = int(os.environ.get("COPYHOLD_TRANSFER_SEED", "1"))
 SEEDS = [
-    pytest.param(0, marks=pytest.mark.essential),
+    pytest.param(E2E_SEED, id="quick", marks=pytest.mark.essential),
     *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(FIRST_SEED, FIRST_SEED + 5)),
 ]
+
+RISKY = [("web", "hostNetwork"), ("web", "debug"), ("traffic", "ingress"), ("front", "NodePort"), ("keys", "password")]
+"""Objects, each with a field or value that must not outlast its manifest."""
 
 SWEPT = ("web", "team", "keys")
 """The objects of the sweep: a Deployment, a RoleBinding and a Secret."""
@@ -94,5 +98,15 @@ def test_a_single_field_manager_passes_the_same_checks(api, manager_access, orig
             assert story.faults(before, after) == []
 
 
-def test_the_seed_of_make_e2e_draws_every_object():
-    assert {name for origin in ORIGINS for name in draw(f"{origin} 0")} == {*ALWAYS, *SOMETIMES}
+@pytest.mark.parametrize("origins", [set(TOOLS), set(ORIGINS) - set(TOOLS)], ids=["tools", "parents"])
+def test_the_seed_of_make_e2e_draws_every_object_and_drops_the_risky_fields(origins):
+    """If a new feature makes this fail, choose another E2E_SEED."""
+    drawn = [draw(f"{origin} {E2E_SEED}") for origin in origins]
+
+    def presence(name, word):
+        return [[word in str(manifest) for manifest in triples[name]] for triples in drawn]
+
+    assert set().union(*drawn) == {*ALWAYS, *SOMETIMES}
+    assert [True, True, False] in presence("web", "livenessProbe")
+    for name, word in RISKY:
+        assert any(old and not new for old, new, _ in presence(name, word)), word
