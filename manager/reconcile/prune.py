@@ -60,7 +60,7 @@ def remaining_bindings(state: ParentState, pruned: Plan) -> list[Unfinished]:
     return [
         Unfinished(decision, state.records[decision.key].reason if decision.writes else decision.reason)
         for decision in bindings
-        if decision.key not in state.retries.unwanted
+        if decision.key not in state.retries.unwanted and decision.key not in state.in_flight
     ]
 
 
@@ -138,11 +138,16 @@ class Pruning:
         # The checks that take requests come last. The other parents may also be edited during the delay.
         state.put_removals(plan.having(removal for removal in plan.removals if _is_newly_confirmed(state, removal)))
         plan, delays = delay_pruning(ctx, state, self._judged(plan))
-        plan = await self._checked(plan)
+        plan = self._unstarted(await self._checked(plan))
         executed.extend(plan.decisions)
         self.result.merge(delays)
         self.result.merge(await apply_plan(ctx, state, plan, ApplyHooks(self.write, again, stopped=self.stopped)))
         self.result.merge(_requeue_waiting(ctx, state, executed))
+
+    def _unstarted(self, plan: Plan) -> Plan:
+        """In a slow reconcile, `revoke_ahead` and the step "prune" can reach the same bindings at the same time."""
+        started = {key for key in self.facts.people if key in self.state.in_flight or key not in self.state.records}
+        return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
 
     def _judged(self, plan: Plan) -> Plan:
         return judge(self.adjust(plan) if self.adjust else plan, self.facts)
