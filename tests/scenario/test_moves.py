@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.scenario.removal.manifests import confirm
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, MISSING, OLD, OTHER, Edits
 from tests.support.lagging_watches import LaggingWatches
@@ -55,6 +56,9 @@ def test_targets_in_400_namespaces_move_to_a_parent_on_another_replica(private_s
     before = objects()
     stage.edit(old, resources=[group(OTHER)])
     stage.global_resource("b", group(OLD, policy=policy), tenantSelector=selector)
+    if policy:  # the condition makes them data, and the old parent loses all of it
+        stage.ready(old, "False")
+        confirm(stage, old)
     stage.becomes(old, lambda live: live["status"]["size"] == 400)
     assert (len(before), objects()) == (400, before)
 
