@@ -63,6 +63,7 @@ class Record:
     generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else
     original: bool = False  # only with `creation: TakeOver`: the object did not exist, so it was not taken over
     note: str = ""  # what a takeover has left with other clients
+    people: str = ""  # digests of the users and groups that the parent has applied to a binding (`policy.plan.subjects`)
 
     @property
     def key(self) -> Key:

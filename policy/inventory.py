@@ -104,6 +104,7 @@ def _item(record: Record, limit: int) -> Manifest:
         generated=record.generated,
         original=record.original,
         note=record.note,
+        people=record.people,
         payload=record.payload,
         fields=record.fields,
         seen=str(record.seen),
@@ -170,6 +171,7 @@ def _record_of(item: Manifest) -> Record:
         generated=text("generated", False),
         original=text("original", False),
         note=intern(text("note", "")),
+        people=intern(text("people", "")),
     )
     return _with_until(record, policy["until"]) if "until" in policy else record
 
@@ -353,6 +355,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
         "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
         "notes": [(at, record.note) for at, record in enumerate(ordered) if record.note],
+        "people": [(at, record.people) for at, record in enumerate(ordered) if record.people],
         "groups": group_ids if any(group_ids) else [],
         "bases": bases if any(bases) else [],
     }
@@ -384,6 +387,8 @@ def decode(shard: Shard) -> dict[Key, Record]:
             records[at] = replace(records[at], change=_decode_change(change))
         for at, note in body.get("notes", ()):
             records[at] = replace(records[at], note=intern(note))
+        for at, people in body.get("people", ()):
+            records[at] = replace(records[at], people=intern(people))
         for at, until in body.get("ends", ()):
             records[at] = _with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:

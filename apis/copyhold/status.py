@@ -137,6 +137,8 @@ class ProcessedItem(Ruled):
     """True if the policy is `creation: TakeOver`, and there was no object to take over."""
     note: str | None = None
     """What a takeover has left: the content of other field managers, or a Helm release."""
+    people: str | None = None
+    """Digests of the users and groups that the parent has applied to a binding."""
     payload: str | None = None
     """A digest of the applied manifest."""
     fields: str | None = None

@@ -60,6 +60,7 @@ RECORDS = st.builds(
     message=TEXT,
     gone=TEXT,
     group_id=TEXT,
+    people=TEXT,
 )
 
 

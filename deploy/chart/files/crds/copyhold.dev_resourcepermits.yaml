@@ -291,6 +291,9 @@ spec:
                     note:
                       description: 'What a takeover has left: the content of other field managers, or a Helm release.'
                       type: string
+                    people:
+                      description: Digests of the users and groups that the parent has applied to a binding.
+                      type: string
                     payload:
                       description: A digest of the applied manifest.
                       type: string
