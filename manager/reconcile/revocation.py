@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import orjson
 
-from apis.meta import Key
+from apis.meta import Key, Manifest
 from apis.problems import Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
@@ -23,7 +23,16 @@ from policy.plan.access import AccessRule, Revocation, Unfinished, Verdict, is_u
 from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb
 from policy.plan.failures import some
 from policy.plan.removal import SHORT_WAIT, Facts
-from policy.plan.subjects import Person, Replacements, subjects_of, without_people
+from policy.plan.subjects import (
+    EDITOR,
+    Person,
+    Replacements,
+    granted,
+    patch_without_people,
+    recorded_without,
+    subjects_of,
+    without_people,
+)
 from policy.ssa.ownership import field_manager, observe
 from policy.ssa.payload import digest_of
 
@@ -118,15 +127,28 @@ async def _apply_without(
     if found is None or record is None or found["metadata"]["uid"] != record.uid:
         return
 
-    if subjects_of(found, decision, owner).taken:
+    if subjects_of(found, decision, owner).taken and granted(record, people) != people:
         raise Stale(f"{key} changed after it was read")
 
     # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
     state.put(key, replace(record, payload=digest_of(sorted(map(str, people)))))
-    body = orjson.dumps(without_people(found, people, owner))
-    manager = field_manager(owner.manager)
-    applied = await ctx.cluster.apply(
-        resource_for(decision), key.namespace, key.name, body, manager=manager, force=True, actor=actor_for(owner)
-    )
-    if key in state.records and (mine := observe(applied.object).held_by(owner.manager)):
-        state.put(key, replace(state.records[key], fields=mine.fields))
+    await _write_without(ctx, state, owner, decision, found, people)
+
+
+async def _write_without(
+    ctx: ReconcileContext, state: ParentState, owner: Owner, decision: Decision, found: Manifest, people: frozenset[Person]
+) -> None:
+    key = decision.key
+    where = (resource_for(decision), key.namespace, key.name)
+    actor = actor_for(owner)
+    if subjects_of(found, decision, owner).taken:
+        operations = patch_without_people(found, people)
+        written = await ctx.cluster.json_patch(*where, operations, manager=EDITOR, actor=actor)
+    else:
+        body = orjson.dumps(without_people(found, people, owner))
+        manager = field_manager(owner.manager)
+        written = (await ctx.cluster.apply(*where, body, manager=manager, force=True, actor=actor)).object
+
+    record = state.records.get(key)
+    if record and (mine := observe(written).held_by(owner.manager)):
+        state.put(key, replace(record, fields=mine.fields, people=recorded_without(record, people)))

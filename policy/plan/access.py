@@ -16,14 +16,13 @@ from policy.plan.decision import Decision
 from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
 from policy.plan.removal import SHORT_WAIT, Facts
-from policy.plan.subjects import Person, Subjects, names_in
+from policy.plan.subjects import Person, Subjects, granted, names_in
 
 MAX_PEOPLE = 20
 """How many people a message names for one cause."""
 
 _WAITS = {
     Reason.CORDONED: "the parent is cordoned: set spec.cordoned: false",
-    Reason.CONDITION_NOT_MET: "policy.condition is false, so the binding is not updated: move it to a group without a condition",
     Reason.UNRESOLVED: "the parent cannot render, so it cannot tell who has left: correct the error in the condition Ready",
     Reason.ORPHAN_UNMATCHED: "the group may have changed to deletion: Orphan: correct the error in the condition Ready",
     Reason.NAMESPACE_CORDONED: "Capsule has cordoned the namespace: uncordon its Tenant",
@@ -36,6 +35,7 @@ _WAITS = {
 """The causes for which withdrawn access waits without a limit, with their remedies."""
 
 _OLD_ROLE = "the binding still has its previous role: follow the remedy in the condition Ready"
+_UNMET = "policy.condition is false, so the binding is not updated: move it to a group without a condition"
 _TAKEN = "another client has changed the subjects: remove those who have left from the binding, or set policy.force: true"
 
 
@@ -95,8 +95,14 @@ class AccessRule:
         record = self.facts.records.get(decision.key)
         wanted = names_in(decision.item.desired) if decision.item.known else self._words_of_spec
         withdrawn = frozenset(person for person in subjects.people if person.name not in wanted)
-        left_to_users = decision.item.condition is False and subjects.taken
-        if record is None or left_to_users:
+        if record is None:
+            return Verdict()
+
+        is_unmet = decision.item.condition is False
+        left_to_users = is_unmet and subjects.taken and not decision.forces
+        if record.people and (is_unmet or subjects.taken):
+            withdrawn = granted(record, withdrawn)
+        elif left_to_users:
             return Verdict()
         if cause in (Reason.INVALID, Reason.RECREATE_BLOCKED) and _changes_role(decision, subjects) and not subjects.taken:
             staying = subjects.people - withdrawn
@@ -105,13 +111,13 @@ class AccessRule:
 
     def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, taken: bool) -> Verdict:
         decision, cause = unfinished
-        if decision.item.condition is False:
-            cause = Reason.CONDITION_NOT_MET
+        if decision.item.condition is False and not record.people:
+            return Verdict(waiting=Revocation(withdrawn, Reason.CONDITION_NOT_MET, _UNMET))
         if decision.item.desired is None and decision.key in self.facts.unmatched:
             cause = Reason.ORPHAN_UNMATCHED
         if cause in _WAITS:
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
-        if taken:
+        if taken and not record.people:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
         if cause == Reason.HANDOVER_PENDING and self._is_newly_offered(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))

@@ -12,6 +12,7 @@ from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, TRIED, Decision, Owner, Verb, conflict_basis, spares_keys
 from policy.plan.remedies import field_taken
+from policy.plan.subjects import recorded_people
 from policy.plan.takeovers import takeover_note, was_taken
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -94,6 +95,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         account=owner.account,
         uid=live.uid,
         created=decision.created,
+        people=recorded_people(desired, owner),
         payload=desired.digest,
         fields=mine.fields if mine else "",
         last_apply=format_time(now),

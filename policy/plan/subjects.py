@@ -1,21 +1,31 @@
-"""Reads the people in a binding, finds its replacement, and builds the apply that removes some of them."""
+"""Reads the people in a binding, finds its replacement, and builds the write that removes some of them."""
 
 from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass
 from math import inf
+from sys import intern
 from typing import NamedTuple
 
 from apis.meta import Key, Manifest, text_at
 from apis.record import Record
+from policy.kube.contents import is_binding
 from policy.plan.decision import Decision, Owner
 from policy.plan.write_options import has_merged
-from policy.ssa.entries import below, entries_of
+from policy.ssa.entries import below, entries_of, pinned
 from policy.ssa.merge_lists import Member, own_entries
 from policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract
-from policy.ssa.payload import Desired
+from policy.ssa.payload import Desired, digest_of
 
 _WORKLOADS = {"User": "system:serviceaccount:", "Group": "system:serviceaccounts"}
 """The prefixes of the users and groups that stand for ServiceAccounts."""
+
+MAX_RECORDED = 50
+"""The maximum number of people in a record. With more, a full TargetRecord could exceed the size limit of etcd."""
+
+EDITOR = "copyhold-edited-subjects"
+"""The field manager of subjects that a user has edited. If the parent owned them, its next apply would undo the edit."""
+
+_NO_PEOPLE = "none"
 
 
 class Person(NamedTuple):
@@ -26,6 +36,11 @@ class Person(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.kind} {self.name}"
+
+    @property
+    def digest(self) -> str:
+        """The person in `Record.people`."""
+        return digest_of(str(self))[:8]
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +68,6 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
     """The subjects of a live binding, without those that other clients have added to a merged, adopted or shared one."""
     item = decision.item
     subjects = found.get("subjects") or ()
-    managers = [entry.get("manager", "") for entry in entries_of(found) if below(entry, ["f:subjects"]) is not None]
     taken = False
     if (
         item.record is None
@@ -64,13 +78,41 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
         subjects = own_entries(found, Member(owner.manager, owner.parent), ".subjects")
     elif item.held and not item.record.payload:  # the parent has applied only its labels
         subjects = ()
-    elif item.desired is not None and not decision.forces:
-        taken = not all(manager.startswith(MANAGER_PREFIX) for manager in managers)
+    elif item.desired is not None and not (decision.forces and item.condition is True):
+        taken = _is_edited(found)
 
     people = list(map(_person, subjects))
     return Subjects(
         frozenset(filter(None, people)), has_workloads=None in people, taken=taken, role=text_at(found, "roleRef", "name")
     )
+
+
+def _is_edited(found: Manifest) -> bool:
+    managers = (entry.get("manager", "") for entry in entries_of(found) if below(entry, ["f:subjects"]) is not None)
+    return not all(manager.startswith(MANAGER_PREFIX) for manager in managers)
+
+
+def recorded_people(applied: Desired, owner: Owner) -> str:
+    """`Record.people` after an apply."""
+    if not is_binding(applied.key) or not owner.traits.has_groups:
+        return ""
+    people = set(filter(None, map(_person, applied.manifest.get("subjects") or ())))
+    return _joined({person.digest for person in people}) if len(people) <= MAX_RECORDED else ""
+
+
+def recorded_without(record: Record, removed: Set[Person]) -> str:
+    """`Record.people` after a removal. A user may add these people again."""
+    return record.people and _joined(set(record.people.split()) - {person.digest for person in removed})
+
+
+def _joined(digests: Set[str]) -> str:
+    return intern(" ".join(sorted(digests))) or _NO_PEOPLE
+
+
+def granted(record: Record, people: Set[Person]) -> frozenset[Person]:
+    """Those of the people whom the parent is known to have applied."""
+    digests = record.people.split()
+    return frozenset(person for person in people if person.digest in digests)
 
 
 def names_in(desired: Desired | None) -> frozenset[str]:
@@ -108,5 +150,13 @@ def without_people(found: Manifest, people: Set[Person], owner: Owner) -> Manife
     identity = {
         name: value for name, value in found["metadata"].items() if name in ("name", "namespace", "uid", "resourceVersion")
     }
-    subjects = [subject for subject in found.get("subjects") or () if _person(subject) not in people]
-    return owned | {"metadata": owned.get("metadata", {}) | identity, "subjects": subjects}
+    return owned | {"metadata": owned.get("metadata", {}) | identity, "subjects": _remaining(found, people)}
+
+
+def patch_without_people(found: Manifest, people: Set[Person]) -> list[Manifest]:
+    """The same as a JSON patch, which leaves the parent without the ownership of the subjects."""
+    return pinned(found, [{"op": "add", "path": "/subjects", "value": _remaining(found, people)}])
+
+
+def _remaining(found: Manifest, people: Set[Person]) -> list[Manifest]:
+    return [subject for subject in found.get("subjects") or () if _person(subject) not in people]

@@ -204,16 +204,6 @@ def test_a_person_leaves_a_shared_binding_when_no_parent_names_them(stage):
     assert subjects(stage, space) == ["alice"]
 
 
-def test_subjects_that_a_user_has_edited_need_force(stage):
-    stage.manager(patience=0)
-    parent, space = distribute(stage, group(binding("alice", "bob"), policy={"protect": False}))
-    stage.api.merge_patch(binding(namespace=space), {"subjects": binding("bob", "alice")["subjects"]}).expect(200)
-    stage.edit(parent, resources=[group(binding("bob"), policy={"protect": False})])
-    assert "User alice" in reports(stage, parent, "RevocationPending", "policy.force")
-    stage.edit(parent, resources=[group(binding("bob"), policy={"force": True})], **BLOCKED)
-    eventually(lambda: subjects(stage, space) == ["bob"])
-
-
 def test_a_broken_group_with_orphan_does_not_orphan_a_removed_binding(stage):
     stage.manager(patience=0)
     parent, space = distribute(stage, group(binding("alice")), group(OTHER))
@@ -247,15 +237,12 @@ def test_a_missing_permission_to_remove_a_subject_is_reported(stage):
     eventually(lambda: subjects(stage, space) == ["bob"])
 
 
-@pytest.mark.parametrize(
-    ("policy", "changed", "text"),
-    [({"condition": "object == null"}, binding("bob"), "policy.condition"), ({}, binding("alice", role="edit"), "previous role")],
-)
-def test_a_binding_that_its_policy_keeps_unchanged_is_reported(stage, policy, changed, text):
+def test_a_binding_that_keeps_its_previous_role_is_reported(stage):
     stage.manager(patience=0)
-    parent, space = distribute(stage, group(binding("alice"), policy=policy))
-    stage.edit(parent, resources=[group(changed, policy=policy)])
-    assert "User alice" in reports(stage, parent, "RevocationPending", text)
+    parent, space = distribute(stage, group(binding("alice")))
+    changed = binding("alice", role="edit")
+    stage.edit(parent, resources=[group(changed)])
+    assert "User alice" in reports(stage, parent, "RevocationPending", "previous role")
     assert subjects(stage, space) == ["alice"]
     stage.ready(stage.edit(parent, resources=[group(changed, policy={"recreate": True})]))
     assert "RevocationPending" not in str(stage.read(parent)["status"])
