@@ -56,6 +56,7 @@ class Outlook:
     removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
     has_left: Callable[[Record], bool] = lambda _record: False
     postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
+    waves: Waves | None = None  # it has made that forecast
 
     def split(self, plan: Plan) -> tuple[Plan, Plan]:
         """The decisions that any blocked parent executes, and the removals in units that are still in the scope."""
@@ -125,7 +126,8 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     if any(is_binding(removal.key) for removal in removals):
         outlook.removals = [_unnumbered(state, removal) for removal in removals]
     if outlook.bindings or outlook.removals:
-        outlook.postponed = await Waves(ctx, state).forecast(intent, reads)
+        outlook.waves = Waves(ctx, state)
+        outlook.postponed = await outlook.waves.forecast(intent, reads)
     return outlook
 
 

@@ -186,6 +186,7 @@ async def _report_blocked(
     result.merge(requeues)
     result.merge(poll_removals(ctx, state))
     state.note_revocations(waiting)
+    result.merge((outlook.waves or Waves(ctx, state)).pace_access())
     state.note_completed()
     await save()
     return result

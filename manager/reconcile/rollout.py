@@ -7,6 +7,7 @@ from datetime import datetime
 from apis.intent import Intent, Rollout
 from apis.meta import Key
 from apis.problems import Problem, Unavailable
+from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.reconcile.apply import Save, retry
 from manager.reconcile.context import ReconcileContext, Result
@@ -23,10 +24,12 @@ from policy.plan.decide import Decision
 from policy.plan.order import Plan
 from policy.plan.restore import is_restored
 from policy.rollout.advance import Evidence, advance, next_check, passes
+from policy.rollout.blocked import AccessWaves
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
 from policy.rollout.targets import Waiting, counts, pending_record, unready_units
+from policy.rollout.waves import Fleet
 from policy.tenancy import select
 
 SOON = 1.0
@@ -43,6 +46,7 @@ class Waves:
         self._requests = Requests.of(state.parent.annotations)
         self._creates: set[tuple[str, str, str]] = set()
         self._waiting: Waiting | None = None
+        self._forecast: tuple[Progress, Fleet] | None = None
         self._fresh = False  # the parent had no rollout in its status: it is new, or restored
 
     async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
@@ -66,6 +70,7 @@ class Waves:
         stored = Progress.of(self._state.inventory.status)
         previous = state.rollout.survey if state.rollout else None
         state.rollout = None
+        state.access_waves = None
         self.reads = {}
         if intent.rollout is None:
             return
@@ -92,7 +97,7 @@ class Waves:
         state.rollout = RolloutState(progress, survey)
 
     async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
-        """Whether a decision would wait for a wave. Of a rollout that has not started, only the first wave does not."""
+        """Whether a decision would wait for a wave. The first wave counts as started, and so do those of `pace_access`."""
         if intent.rollout is None:
             return lambda _decision: False
         stored = Progress.of(self._state.inventory.status)
@@ -103,12 +108,32 @@ class Waves:
             first = next(survey.fleet.waves(survey.fleet.units, frozenset(), frozenset()), frozenset())
             backlog = replace(progress.backlog, pending=progress.pending | (progress.due - first))
             progress = replace(progress, backlog=backlog)
+        if paced := self._state.access_waves:
+            backlog = replace(progress.backlog, pending=progress.pending - paced.started_in(progress))
+            progress = replace(progress, backlog=backlog)
+        self._forecast = (progress, survey.fleet)
 
         plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)
         tenants = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).tenants or plan_ctx.tenancy.tenants
         waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups)
         withdrawn = {record.key: record for record in survey.withdrawn(stored)}
         return lambda decision: waits(with_record(decision, withdrawn[decision.key]) if decision.key in withdrawn else decision)
+
+    def pace_access(self) -> Result:
+        """After the forecast of a blocked parent, start or schedule the next wave of its withdrawn access."""
+        state = self._state
+        if self._forecast is None:
+            state.access_waves = None
+            return Result()
+
+        now = self._ctx.clock.now()
+        keys = (key for key, revocation in state.revocations.items() if revocation.reason == Reason.ROLLOUT_PENDING)
+        waiting = frozenset(state.records[key].unit for key in keys if key in state.records)
+        before = state.access_waves or AccessWaves()
+        state.access_waves = after = before.advanced(*self._forecast, waiting, self._requests, now)
+        if after.due:
+            return Result({WHOLE: (after.due - now).total_seconds()})
+        return Result() if after == before else Result({WHOLE: 0.0})
 
     async def store(self, save: Save) -> None:
         """Store a rollout that `start` has begun, before its first write."""

@@ -23,6 +23,7 @@ from policy.plan.hints import ScopeHints
 from policy.plan.order import Plan
 from policy.plan.prune_budget import WINDOW, LimitedPlan, Pruned
 from policy.record_index import RecordIndex, indexed
+from policy.rollout.blocked import AccessWaves
 from policy.rollout.progress import Progress
 
 WHOLE = "*"
@@ -86,6 +87,7 @@ class ParentState:
     rollout: RolloutState | None = None
     was_interrupted: bool = False
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
+    access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)

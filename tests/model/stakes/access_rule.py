@@ -97,7 +97,7 @@ class AccessRule:
 
         report = ledger.snapshot.reports[word]
         pending = {name.partition("-")[0] for name in report.status.get("rollout", {}).get("pending", ())}
-        if report.awaits_dependency:  # the status has no new rollout, and no wave follows the first
+        if report.awaits_dependency:  # the status has no new rollout, so it does not show which later waves have started
             members = sorted(filter(ledger.snapshot.is_active, ledger.world.members))
             pending.update(members[1:])
         return key.space in pending

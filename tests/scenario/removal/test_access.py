@@ -131,7 +131,7 @@ def test_immediate_frees_the_access_that_waits_for_its_wave(stage, spec):
     shows(stage, fleet.parent, "DependencyNotReady" if spec else "RolloutHalted")
     assert "User alice, User bob" in reports(stage, fleet.parent, "RevocationPending", "policy.rollout: Immediate")
     stage.gone(binding(namespace=fleet.spaces[0]))
-    later(manager, minutes=1)
+    later(manager, minutes=0 if spec else 1)
     assert subjects(stage, fleet.spaces[1]) == ["alice"]
 
     fleet.change(version("2", REFUSED), group(staying, policy={"rollout": "Immediate"}))
