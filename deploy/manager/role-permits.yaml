@@ -2,6 +2,7 @@
 # and emits the Event RemovedByManager. It changes only objects that the permit owns. It empties a role or binding that
 # another finalizer blocks. For a kind that is not listed here, the permit reports RevocationIncomplete until its
 # ServiceAccount has the permissions again.
+# In the same case, the controller removes withdrawn users and groups from the bindings of other parents.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

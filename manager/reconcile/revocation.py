@@ -7,7 +7,7 @@ from dataclasses import replace
 import orjson
 
 from apis.meta import Key, Manifest
-from apis.problems import Problem, Stale
+from apis.problems import Forbidden, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.pacing import gathered
@@ -15,7 +15,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.logs import logger
 from manager.reconcile.peers import Peers
 from manager.reconcile.planner import Proposal
-from manager.reconcile.ssa import actor_for, resource_for
+from manager.reconcile.ssa import actor_for, proof_for, resource_for
 from manager.reconcile.stakes import read_binding, read_subjects
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.contents import is_binding
@@ -30,6 +30,7 @@ from policy.plan.subjects import (
     granted,
     patch_without_people,
     recorded_without,
+    removable_by_controller,
     subjects_of,
     without_people,
 )
@@ -132,7 +133,15 @@ async def _apply_without(
 
     # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
     state.put(key, replace(record, payload=digest_of(sorted(map(str, people)))))
-    await _write_without(ctx, state, owner, decision, found, people)
+    try:
+        await _write_without(ctx, state, owner, decision, found, people)
+    except Forbidden as problem:  # the ServiceAccount often loses `bind` in the commit that removes the binding
+        removable = removable_by_controller(found, record, people, owner)
+        if problem.reason != Reason.FORBIDDEN or not removable:
+            raise
+        await _write_without(ctx, state, replace(owner, itself=True), decision, found, removable)
+        if removable != people:
+            raise
 
 
 async def _write_without(
@@ -141,13 +150,14 @@ async def _write_without(
     key = decision.key
     where = (resource_for(decision), key.namespace, key.name)
     actor = actor_for(owner)
+    proof = proof_for(owner)
     if subjects_of(found, decision, owner).taken:
         operations = patch_without_people(found, people)
-        written = await ctx.cluster.json_patch(*where, operations, manager=EDITOR, actor=actor)
+        written = await ctx.cluster.json_patch(*where, operations, manager=EDITOR, actor=actor, proof=proof)
     else:
         body = orjson.dumps(without_people(found, people, owner))
         manager = field_manager(owner.manager)
-        written = (await ctx.cluster.apply(*where, body, manager=manager, force=True, actor=actor)).object
+        written = (await ctx.cluster.apply(*where, body, manager=manager, force=True, actor=actor, proof=proof)).object
 
     record = state.records.get(key)
     if record and (mine := observe(written).held_by(owner.manager)):

@@ -13,7 +13,7 @@ from policy.plan.decision import Decision, Owner
 from policy.plan.write_options import has_merged
 from policy.ssa.entries import below, entries_of, pinned
 from policy.ssa.merge_lists import Member, own_entries
-from policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract
+from policy.ssa.ownership import MANAGER_PREFIX, entry_of, extract, observe
 from policy.ssa.payload import Desired, digest_of
 
 _WORKLOADS = {"User": "system:serviceaccount:", "Group": "system:serviceaccounts"}
@@ -113,6 +113,15 @@ def granted(record: Record, people: Set[Person]) -> frozenset[Person]:
     """Those of the people whom the parent is known to have applied."""
     digests = record.people.split()
     return frozenset(person for person in people if person.digest in digests)
+
+
+def removable_by_controller(found: Manifest, record: Record, people: frozenset[Person], owner: Owner) -> frozenset[Person]:
+    """Those of the people whom the controller may remove with its own permissions: it only undoes the parent's grants."""
+    if not owner.traits.in_controller or observe(found).held_by(owner.manager) is None:
+        return frozenset()
+    if record.people:
+        return granted(record, people)
+    return people if record.created and not _is_edited(found) else frozenset()
 
 
 def names_in(desired: Desired | None) -> frozenset[str]:

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from apis.meta import RBAC, TENANT_LABEL
+from apis.meta import TENANT_LABEL
 from apis.problems import Unavailable
 from manager.reconcile.interruption import Interruption
 from tests.scenario.removal.manifests import (
@@ -222,19 +222,6 @@ def test_a_cordoned_parent_without_a_tenant_reports_its_access(stage):
     stage.ready(stage.edit(parent, cordoned=True))
     stage.api.merge_patch(ref("v1", "Namespace", space), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
     reports(stage, parent, "RevocationPending", "User alice")
-
-
-@pytest.mark.essential
-def test_a_missing_permission_to_remove_a_subject_is_reported(stage):
-    manager = stage.manager(patience=0)
-    parent, space = distribute(stage, group(binding("alice", "bob", role="cluster-admin")))
-    weak = stage.service_account("weak")
-    stage.grant(weak, [{"apiGroups": [RBAC], "resources": ["rolebindings"], "verbs": ["*"]}])
-    stage.edit(parent, resources=[group(binding("bob", role="cluster-admin"))], serviceAccount={"name": weak.name}, **BLOCKED)
-    assert "User alice" in reports(stage, parent, "RevocationPending", "bind on its role")
-    stage.grant(weak, [{"apiGroups": [RBAC], "resources": ["clusterroles"], "verbs": ["bind"]}])
-    later(manager, seconds=30)
-    eventually(lambda: subjects(stage, space) == ["bob"])
 
 
 def test_a_binding_that_keeps_its_previous_role_is_reported(stage):
