@@ -104,6 +104,7 @@ class Decision:
     remark: bool = False  # skipped by its condition, but Copyhold's labels and annotations must still be updated
     former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
     labels_orphan: bool = False  # the object gets a label that protects it from another parent, and keeps its container
+    former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
 
     @property
     def key(self) -> Key:

@@ -125,8 +125,12 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         _check_as_planned(key, decision.item.live, observe(found), owner)
 
     operations = orphan_patch(found, owner.manager, exists=options.exists)
+    former_owners = decision.former_owners
     if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
-        operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
+        former_owners |= {owner.parent}
+    for reference in reversed(found["metadata"].get("ownerReferences") or ()):
+        if reference["uid"] in former_owners:  # the garbage collector would delete the target with that owner
+            operations += without_owner(found, reference["uid"])
     if decision.labels_orphan:
         operations += _orphan_label(found)
     if len(operations) > 1:
