@@ -10,6 +10,7 @@ from apis.problems import Unavailable
 from apis.record import Record
 from manager.reconcile.contents import OtherContents, recorded_in
 from manager.reconcile.context import ReconcileContext
+from manager.reconcile.dependents import staying_dependents
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.ssa import actor_for
 from manager.reconcile.state import ParentState
@@ -42,7 +43,8 @@ def guard_batch(ctx: ReconcileContext, state: ParentState, read_parent: Callable
 async def check_contents(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], owner: Owner, key: Key, now: datetime
 ) -> None:
-    """Raise Blocked if the target contains an object that must stay, and the problems of reading."""
+    """Raise Blocked if the target contains or owns an object that must stay, and the problems of reading."""
+    check_empty(map(str, await staying_dependents(plan_ctx.reader, owner, records, key)))
     if not is_container(key):
         return
     check_empty(str(record.key) for _, record in recorded_in(records, {key}) if own_stay(record, None, ()))

@@ -15,6 +15,7 @@ from manager.common.pacing import gathered
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CRDS
 from manager.reconcile.contents import OtherContents, recorded_in
+from manager.reconcile.dependents import protect_dependents
 from manager.reconcile.live import listed, read_metadata
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.ssa import actor_for, resource_for
@@ -89,6 +90,7 @@ async def protect_data(
             if stay := own_stay(record, decisions.get(record.key), leaving):
                 contents.append(Content(container, stay, str(record.key)))
         judged = await _with_other_contents(OtherContents(plan_ctx, parent, actor_for(plan.owner), now), rule, plan, contents)
+    judged = await protect_dependents(plan_ctx.reader, judged, records)
     return await _with_orphan_labels(plan_ctx, judged, records)
 
 
