@@ -94,7 +94,8 @@ def release(
 
 
 async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str, *, force: bool, yes: bool) -> int:
-    from manager.install.release import check_parents, free, library_owners, living, whoami
+    from apis.meta import Ref
+    from manager.install.release import check_parents, free, is_endangered, library_owners, living, whoami
     from manager.kube.restmapper import resolve_kind
 
     resource = await resolve_kind(cluster, kind)
@@ -121,7 +122,8 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
     if not confirm("Remove them?", yes=yes):
         return 2
     staying = held.living.keys() - set(uids)
-    await free(cluster, await whoami(cluster), resource, place, name, uids, staying.__contains__)
+    endangered = await is_endangered(cluster, resource, Ref.of(found).key, held.dead)
+    await free(cluster, await whoami(cluster), resource, place, name, uids, staying.__contains__, labels_orphan=endangered)
     click.echo(f"{title}: released")
     return 0
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Gone, Problem
-from manager.install.release import Administrator, OwnedObject, check_parents, free, library_owners, living, whoami
+from manager.install.release import Administrator, OwnedObject, check_parents, free, is_endangered, library_owners, living, whoami
 from manager.install.search import Search
 from manager.install.uninstall import MAX_CONCURRENT_RELEASES
 from manager.kube.client import ApiCluster
@@ -93,4 +93,5 @@ async def _clean_up(cluster: ApiCluster, administrator: Administrator, target: L
     metadata: Manifest = owned.manifest["metadata"]
     if target.cleanup is Cleanup.DELETE:
         await cluster.delete(*where, uid=metadata["uid"], resource_version=metadata["resourceVersion"], proof=owned.dead[0])
-    await free(cluster, administrator, *where, owned.dead, owned.living.__contains__)
+    endangered = target.cleanup.unlocks and await is_endangered(cluster, target.resource, target.ref.key, owned.dead)
+    await free(cluster, administrator, *where, owned.dead, owned.living.__contains__, labels_orphan=endangered)

@@ -13,14 +13,26 @@ from urllib.parse import quote, urlencode
 import orjson
 
 from apis.kind import EVERY, Kind, Parent, parents
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, PARENT_PREFIX, TARGET_PREFIX, Manifest, Ref
+from apis.meta import (
+    ACCOUNT_PREFIX,
+    ACTIVE_UNTIL_PREFIX,
+    GROUP,
+    ORPHANED,
+    PARENT_EXTRA,
+    PARENT_PREFIX,
+    TARGET_PREFIX,
+    Key,
+    Manifest,
+    Ref,
+)
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
 from manager.kube.addressing import request_info
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.kube.resources import CRDS
-from policy.ssa.ownership import applied_by, disowning, is_library, library_prefix, library_title, observe, orphan_patch
+from manager.kube.resources import CRDS, NAMESPACES
+from policy.plan.containers import NAMESPACE, containers_of, creators, is_searched
+from policy.ssa.ownership import applied_by, disowning, is_library, library_prefix, library_title, observe, orphan_patch, pointer
 
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
 
@@ -136,6 +148,18 @@ async def whoami(cluster: ApiCluster) -> Administrator:
     return Administrator(info.get("username") or "", tuple(info.get("groups") or ()))
 
 
+async def is_endangered(cluster: ApiCluster, resource: Resource, key: Key, dead: Collection[str]) -> bool:
+    """Whether an object may have data, and a parent other than the `dead` ones may delete its Namespace or CRD."""
+    for container in containers_of(key, resource.plural) if is_searched(key) else ():
+        try:
+            found = await cluster.get(NAMESPACES if container[:2] == NAMESPACE else CRDS, "", container.name, metadata=True)
+        except Forbidden:
+            return True
+        if found and creators(found).difference(dead):
+            return True
+    return False
+
+
 async def free(
     cluster: ApiCluster,
     administrator: Administrator,
@@ -144,15 +168,18 @@ async def free(
     name: str,
     uids: Collection[str],
     exists: Callable[[str], bool],
+    *,
+    labels_orphan: bool = False,
 ) -> bool:
     """Remove the labels, annotations, managedFields and owner references of these parents. Returns whether there were any.
 
     `exists` tells which other parents still exist. Shared labels are removed with the last parent. Each patch tests the
-    resourceVersion. Raises Stale if the object keeps changing, and a Problem if a request fails.
+    resourceVersion. Raises Stale if the object keeps changing, and a Problem if a request fails. With `labels_orphan`, the
+    object gets the label that keeps its Namespace or CRD.
     """
     wrote = False
     for uid in sorted(uids):
-        wrote |= await _remove_parent(cluster, administrator, resource, namespace, name, uid, exists)
+        wrote |= await _remove_parent(cluster, administrator, resource, namespace, name, uid, exists, labels_orphan=labels_orphan)
     return wrote
 
 
@@ -164,6 +191,8 @@ async def _remove_parent(
     name: str,
     uid: str,
     exists: Callable[[str], bool],
+    *,
+    labels_orphan: bool,
 ) -> bool:
     for _ in range(MAX_ATTEMPTS):
         found = await cluster.get(resource, namespace, name, metadata=True)
@@ -171,6 +200,8 @@ async def _remove_parent(
             return False
         holder = parents_of(found)[uid]
         operations = orphan_patch(found, holder, exists=exists) + disowning(found, holder, exists=exists)
+        if labels_orphan and found["metadata"].get("labels"):
+            operations.append({"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"})
         try:
             await _patch(cluster, administrator, resource, namespace, name, operations, uid)
         except Stale:

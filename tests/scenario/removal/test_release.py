@@ -34,3 +34,23 @@ def test_release_deletes_only_unguarded_configuration_and_access(stage, run):
     assert f"{space}/theirs" in output
     assert f"kubectl delete PersistentVolumeClaim data --namespace {stage.home}" in output
     stage.api.delete(data[1]).expect(200, 202)
+
+
+@pytest.mark.parametrize("how", ["by name", "by parent"])
+def test_a_released_claim_keeps_the_namespace_of_another_parent(stage, run, how):
+    manager = stage.manager(patience=0)
+    space = stage.name("made")
+    owner = once(stage, "owner", group(namespace(stage)))
+    elsewhere = config_map("elsewhere", namespace=stage.home)
+    parent = once(stage, "other", group(claim(namespace=space), elsewhere, policy=ORPHAN))
+    manager.stop()
+    stage.api.merge_patch(parent, {"metadata": {"finalizers": None}}).expect(200)
+    stage.delete(parent)
+    if how == "by name":
+        run("release", "PersistentVolumeClaim", "data", "--namespace", space, "--yes")
+    run("release", "--parent", parent["metadata"]["uid"], "--yes")
+    assert not stage.read(elsewhere)["metadata"].get("labels")
+
+    manager.start()
+    stage.delete(owner)
+    assert exists(stage, namespace(stage))
