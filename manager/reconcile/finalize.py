@@ -82,7 +82,9 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
             f"{SEE_RBAC if state.parent.traits.in_controller else ''}"
         )
         for record in records:
-            if not _is_being_deleted(record):
+            if record.reason == Reason.CONFIRMATION_PENDING:  # the digest of the confirmation depends on this reason
+                state.put(record.key, replace(record, message=message))
+            elif not _is_being_deleted(record):
                 state.put(record.key, replace(record, ok=False, reason=Reason.ACCOUNT_MISSING, message=message))
         result.requeue_after(WHOLE, (deadline - now).total_seconds())
     return result

@@ -5,7 +5,7 @@ from datetime import datetime
 from operator import attrgetter
 
 from apis.intent import Creation
-from apis.problems import Conflict, Forbidden, Invalid, Problem, Stale
+from apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, Record
 from policy.kube.conditions import cut
@@ -251,7 +251,7 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
         seen=conflict_basis(desired, live) if problem.reason in TRIED and live is not None else "",
         ok=False,
         reason=problem.reason if refused else Reason.STALE,
-        message=_cut(_conflict_message(problem, desired, owner) if isinstance(problem, Conflict) else str(problem)),
+        message=_cut(_failure_message(problem, desired, owner)),
     )
 
 
@@ -262,6 +262,12 @@ def _adds_object(decision: Decision, owner: Owner) -> bool:
 
 def _may_have_landed(problem: Problem) -> bool:
     return bool(getattr(problem, "maybe_done", False))
+
+
+def _failure_message(problem: Problem, desired: Desired, owner: Owner) -> str:
+    if isinstance(problem, Gone) and problem.what == "namespace":
+        return f"{problem}: create the namespace, or correct the target's metadata.namespace"
+    return _conflict_message(problem, desired, owner) if isinstance(problem, Conflict) else str(problem)
 
 
 def _conflict_message(problem: Conflict, desired: Desired, owner: Owner) -> str:

@@ -239,7 +239,7 @@ def test_write_with_an_unknown_result_stays_pending(of: Item, problem: Problem, 
         (Forbidden("m"), Reason.FORBIDDEN),
         (Unavailable("m"), Reason.UNAVAILABLE),
         (Stale("m"), Reason.STALE),
-        (Gone("m", what="namespace"), Reason.STALE),
+        (Gone("m"), Reason.STALE),
     ],
 )
 def test_a_failure_has_the_reason_of_its_problem(problem: Problem, reason: Reason) -> None:

@@ -10,6 +10,7 @@ from tests.scenario.removal.manifests import (
     confirm,
     exists,
     once,
+    reports,
     subjects,
 )
 from tests.support.api import eventually, ref
@@ -90,4 +91,22 @@ def test_a_target_in_a_missing_namespace_is_retried_with_a_back_off(stage):
     stage.ready(parent, "False")
     eventually(lambda: manager.controller.states[parent["metadata"]["uid"]].retries.attempts.get("", 0) > 2)
     stage.namespace("late")
+    stage.ready(parent)
+
+
+def test_a_missing_service_account_does_not_hide_a_confirmation(stage):
+    stage.manager(patience=0)
+    parent = once(stage, "owner", group(config_map("x", namespace=stage.home), policy=CONFIRM))
+    stage.delete(ref("v1", "ServiceAccount", stage.account.name, stage.home))
+    stage.api.delete(parent)
+    confirm(stage, parent, "leaves the target behind")
+    stage.gone(config_map("x", namespace=stage.home))
+
+
+def test_a_target_in_a_missing_namespace_reports_the_remedy(stage):
+    manager = stage.manager()
+    parent = stage.global_resource("owner", group(config_map("x", namespace=stage.name("late"))), scope="None")
+    reports(stage, parent, "Ready", "create the namespace")
+    stage.namespace("late")
+    later(manager, minutes=1)
     stage.ready(parent)
