@@ -21,7 +21,7 @@ from manager.common.pacing import paced
 from manager.common.progress import Progress, ended
 from manager.controller.cache import Cache, is_ready
 from manager.controller.informers import Informers
-from manager.controller.overdue import OverdueParents, revoke_queued
+from manager.controller.overdue import OverdueParents
 from manager.controller.queue import Queue, Work
 from manager.controller.scheduler import ReplicaScheduler, kinds_of
 from manager.controller.triggers import Listeners, Triggers
@@ -35,7 +35,7 @@ from manager.reconcile.hooks import Prune
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.live import resource_of
-from manager.reconcile.outlook import has_bindings
+from manager.reconcile.outlook import has_bindings, revoke_queued
 from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import InstanceSource
 from manager.reconcile.prune import prune_all

@@ -2,18 +2,12 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from apis.problems import Problem
 from manager.controller.queue import Queue
 from manager.reconcile import outlook
-from manager.reconcile.actions.outcome import never
-from manager.reconcile.apply import unsaved
-from manager.reconcile.context import ReconcileContext
-from manager.reconcile.interruption import Interruption
 from manager.reconcile.logs import logger
-from manager.reconcile.prune import record_choices
-from manager.reconcile.state import ParentState
 from manager.transport.client import REVOKING
 
 CONCURRENT = 4
@@ -58,14 +52,3 @@ class OverdueParents:
             finally:
                 self._visits.pop(uid).set()
                 self._scheduled.remove(uid)
-
-
-async def revoke_queued(ctx: ReconcileContext, state: ParentState) -> None:
-    """End the withdrawn access of one parent. Its queued reconcile saves the records."""
-
-    parent = state.parent
-    if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):
-        return
-    stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
-    await record_choices(ctx, state)
-    await outlook.revoke_ahead(replace(ctx, patience=0.0), state, unsaved, stopped)

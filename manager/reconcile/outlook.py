@@ -10,15 +10,15 @@ from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
-from manager.reconcile.actions.outcome import Stopped
-from manager.reconcile.apply import Save
+from manager.reconcile.actions.outcome import Stopped, never
+from manager.reconcile.apply import Save, unsaved
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.logs import logger
 from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import owner_of, plan_units, propose_nothing
-from manager.reconcile.prune import Pruning, remaining_bindings
+from manager.reconcile.prune import Pruning, record_choices, remaining_bindings
 from manager.reconcile.revocation import open_bindings, replacements_in, revoke, unrendered_bindings
 from manager.reconcile.rollout import Waves
 from manager.reconcile.selection import all_units
@@ -178,12 +178,37 @@ async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, st
     return result
 
 
-async def _next_spec_changes_bindings(ctx: ReconcileContext, state: ParentState) -> bool:
+async def revoke_queued(ctx: ReconcileContext, state: ParentState) -> None:
+    """End the withdrawn access of one parent. Its queued reconcile saves the records."""
+
+    parent = state.parent
+    if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):
+        return
+    stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
+    await record_choices(ctx, state)
+    await revoke_ahead(replace(ctx, patience=0.0), state, unsaved, stopped)
+
+
+async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> bool:
+    """If a newer spec interrupts the steps, end its withdrawn access. The writes that have started may still take minutes."""
     latest = ctx.scheduler.latest(state.parent)
     if latest is None or latest.generation <= state.parent.generation:
         return False
-    outlook = await look_ahead(ctx, replace(state, parent=unpacked(latest)))
-    return bool(outlook.removals) or any(decision.verb == Verb.APPLY for decision in outlook.bindings)
+    following = replace(state, parent=unpacked(latest))  # the two share their records
+    outlook = await look_ahead(ctx, following)
+    if outlook.removals or any(decision.verb == Verb.APPLY for decision in outlook.bindings):
+        interruption.insist()
+    if not interruption.is_due():  # the steps could still apply the previous subjects
+        return False
+
+    now = ctx.clock.now().timestamp()
+    following.count_pruned(0, now)
+    before = sum(entry.count for entry in following.pruned)
+    try:
+        await revoke_queued(ctx, following)
+    finally:
+        state.count_pruned(max(sum(entry.count for entry in following.pruned) - before, 0), now)
+    return True
 
 
 @asynccontextmanager
@@ -202,9 +227,7 @@ async def revoking_if_slow(
             await asyncio.sleep(SLOW)
             try:
                 async with running:
-                    if await _next_spec_changes_bindings(ctx, state):
-                        interruption.insist()
-                    else:
+                    if not await _revoke_for_next_spec(ctx, state, interruption):
                         result.merge(await revoke_ahead(replace(ctx, patience=0.0), state, save, interruption.is_due))
             except Problem as problem:
                 logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))

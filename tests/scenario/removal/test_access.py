@@ -257,3 +257,26 @@ def test_parents_that_occupy_all_workers_delay_no_revocation(stage, monkeypatch,
     stage.ready(for_tenant(stage, "slow", group(config_map("hanging"))))
     assert seen == [["robot"], ["bob"]]
     stage.gone(binding(name="robot", namespace=space))
+
+
+@pytest.mark.parametrize("how", ["edit", "delete"])
+def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, monkeypatch, how):
+    def withdraw():
+        if how == "edit":
+            stage.edit(parent, resources=[group(binding("bob", name="both"), OTHER)])
+        else:
+            stage.api.delete(parent)
+        eventually(lambda: [subjects(stage, space, name) for name in ("team", "both")] == expected)
+        revoked.append(True)
+
+    revoked = []
+    expected = [None, ["bob"] if how == "edit" else None]
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    Interleaved(stage, lambda call: call.creates and call.name == "other", withdraw).start()
+    bindings = binding("alice"), binding("alice", "bob", name="both")
+    parent, space = distribute(stage, group(*bindings))
+    stage.edit(parent, resources=[group(*bindings, OTHER)])
+    eventually(lambda: revoked)
+    if how == "edit":
+        stage.ready(parent)
+        assert [entry["count"] for entry in stage.read(parent)["status"]["pruned"]] == [1]
