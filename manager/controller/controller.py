@@ -35,7 +35,7 @@ from manager.reconcile.hooks import Prune
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.live import resource_of
-from manager.reconcile.outlook import has_bindings, revoke_queued
+from manager.reconcile.outlook import has_bindings, revoke_overdue
 from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import InstanceSource
 from manager.reconcile.prune import prune_all
@@ -260,7 +260,7 @@ class Controller:
         with self.elector.writing(uid):
             state = await self._state(unpacked(parent), self.extensions.reconcilers[parent.kind])
             if has_bindings(state):
-                await revoke_queued(self.ctx, state)
+                await revoke_overdue(self.ctx, state)
         self._pack_state(uid)
 
     def _pack_state(self, uid: str) -> None:

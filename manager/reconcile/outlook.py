@@ -178,15 +178,14 @@ async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, st
     return result
 
 
-async def revoke_queued(ctx: ReconcileContext, state: ParentState) -> None:
-    """End the withdrawn access of one parent. Its queued reconcile saves the records."""
-
+async def revoke_overdue(ctx: ReconcileContext, state: ParentState) -> Result:
+    """End the withdrawn access of one parent. Its queued or running reconcile saves the records."""
     parent = state.parent
     if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):
-        return
+        return Result()
     stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
     await record_choices(ctx, state)
-    await revoke_ahead(replace(ctx, patience=0.0), state, unsaved, stopped)
+    return await revoke_ahead(replace(ctx, patience=0.0), state, unsaved, stopped)
 
 
 async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> bool:
@@ -205,17 +204,15 @@ async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, inter
     following.count_pruned(0, now)
     before = sum(entry.count for entry in following.pruned)
     try:
-        await revoke_queued(ctx, following)
+        await revoke_overdue(ctx, following)
     finally:
         state.count_pruned(max(sum(entry.count for entry in following.pruned) - before, 0), now)
     return True
 
 
 @asynccontextmanager
-async def revoking_if_slow(
-    ctx: ReconcileContext, state: ParentState, save: Save, interruption: Interruption
-) -> AsyncIterator[Result]:
-    """Call `revoke_ahead` periodically beside the steps, whose writes may hang in a webhook."""
+async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> AsyncIterator[Result]:
+    """Revoke periodically beside a reconcile, whose requests may hang in a webhook or wait for a connection."""
     result = Result()
     if not has_bindings(state) or not state.parent.traits.in_controller:
         yield result
@@ -228,7 +225,7 @@ async def revoking_if_slow(
             try:
                 async with running:
                     if not await _revoke_for_next_spec(ctx, state, interruption):
-                        result.merge(await revoke_ahead(replace(ctx, patience=0.0), state, save, interruption.is_due))
+                        result.merge(await revoke_overdue(ctx, state))
             except Problem as problem:
                 logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
 

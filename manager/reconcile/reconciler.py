@@ -58,6 +58,14 @@ async def reconcile(
 
     Raises the problems of saving the inventory, and Stale if another replica has saved it.
     """
+    interruption = Interruption(ctx.scheduler, state)
+    async with revoking_if_slow(ctx, state, interruption) as revoked:
+        result = await _reconcile(ctx, state, units, hooks, interruption)
+    result.merge(revoked)
+    return result
+
+
+async def _reconcile(ctx: ReconcileContext, state: ParentState, units: Units, hooks: Hooks, interruption: Interruption) -> Result:
     parent = state.parent
     waves = Waves(ctx, state)
     units = await waves.resume(units)
@@ -71,12 +79,12 @@ async def reconcile(
         result = await report_cordoned_access(ctx, state)
         await save_status(ctx, state, hooks, cordoned=True)
         return result
-    return await _run_steps(ctx, state, hooks, waves, units)
+    return await _run_steps(ctx, state, hooks, waves, units, interruption)
 
 
-async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, units: Units) -> Result:
-    interruption = Interruption(ctx.scheduler, state)
-
+async def _run_steps(
+    ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, units: Units, interruption: Interruption
+) -> Result:
     async def save() -> None:
         await save_status(ctx, state, hooks, working=True)
         interruption.see(state.inventory.after(state.parent))  # the response can be ahead of the watch
@@ -88,9 +96,7 @@ async def _run_steps(ctx: ReconcileContext, state: ParentState, hooks: Hooks, wa
 
     steps = Steps(ctx, state, intent, waves, save, requested_units(state, units))
     extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
-    async with revoking_if_slow(ctx, state, save, interruption) as revoked:
-        report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
-    steps.result.merge(revoked)
+    report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
     state.inventory.expected = 0
     if _may_never_prune(report) and any(map(is_binding, state.leaving)):
         steps.result.merge(await revoke_ahead(ctx, state, save, interruption.is_due))

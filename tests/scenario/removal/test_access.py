@@ -8,6 +8,7 @@ import pytest
 from apis.meta import TENANT_LABEL
 from apis.problems import Unavailable
 from manager.reconcile.interruption import Interruption
+from manager.transport.client import REVOKING
 from tests.scenario.removal.manifests import (
     ORPHAN,
     REFUSED,
@@ -280,3 +281,21 @@ def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, mon
     if how == "edit":
         stage.ready(parent)
         assert [entry["count"] for entry in stage.read(parent)["status"]["pruned"]] == [1]
+
+
+@pytest.mark.parametrize("how", ["dependency", "delete"])
+def test_a_parent_whose_requests_wait_for_a_connection_still_revokes(stage, monkeypatch, how):
+    async def hang(_faulty, _send):
+        await asyncio.Event().wait()
+
+    exhausted = []
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, lambda _: hang if exhausted and not REVOKING.get() else None))
+    parent, space = distribute(stage, group(binding("alice")))
+    manager.idle()
+    exhausted.append(True)
+    if how == "delete":
+        stage.api.delete(parent)
+    else:
+        stage.edit(parent, resources=[group(OTHER)], **BLOCKED)
+    stage.gone(binding(namespace=space))
