@@ -15,6 +15,7 @@ from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import Observer
+from manager.reconcile.creation import check_creation
 from manager.reconcile.plan_context import Dependencies, InstanceSource, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source
@@ -60,7 +61,7 @@ class ReplicaScheduler:
             parent_of=self._parent_of,
             reaching=cache.reaching,
             records_of=others.of,
-            check_create=self.cluster.check_create,
+            check_create=partial(check_creation, self.cluster),
             refresh=self._refresh,
             confirms_data=self.confirms_data,
         )

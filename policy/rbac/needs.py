@@ -186,6 +186,8 @@ class _Collector:
         if target.kind == _NAMESPACE and target.name in _OWN_NAMESPACE:  # it exists, so it can only be adopted
             names, unused = units, {"create", "delete"}
         self._use(target.kind, target.namespaces, names, set(WRITE) - unused)
+        if target.policy.recreate and "delete" not in unused:  # its dry run is a POST, which has no name
+            self._use(target.kind, target.namespaces, [""], ["create"])
         if target.kind in ROLES:
             self._add_role(target)
         elif (
