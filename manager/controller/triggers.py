@@ -82,8 +82,11 @@ class Triggers:
             # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
             # that change.
             new = before is None or before.status.get("heirs") != heirs
-            for uid in [*heirs, after.uid] if new else heirs:
-                self.queue.add(uid)
+            self._queue_heirs(after)
+            if new:
+                self.queue.add(after.uid)
+        if before is not None and before.status.get("heirs") != heirs:  # it may have deleted a target that they could not apply
+            self._queue_heirs(before)
 
         if before is None or is_ready(before) != is_ready(after):
             self._queue_dependents(after)
@@ -91,11 +94,16 @@ class Triggers:
             named = self.cache.named(before) if before is not None else frozenset()
             self._queue_templates(named | self.cache.named(after))
 
+    def _queue_heirs(self, parent: Parent) -> None:
+        for uid in parent.status.get("heirs") or ():
+            self.queue.add(uid)
+
     def parent_gone(self, parent: Parent) -> None:
         """Handle a deleted parent: queue it, its dependents and its Template."""
         self.queue.add(parent.uid)
         self._queue_dependents(parent)
         self._queue_awaiting(parent)
+        self._queue_heirs(parent)
         self._queue_templates(self.cache.named(parent))
 
     def _queue_templates(self, named: frozenset[Key]) -> None:

@@ -73,6 +73,7 @@ class PlannedTransfer:
             await self._check_alone(problem)
             merged = self.after
 
+        is_exact = merged is not self.after  # otherwise the merge is simulated too
         merged = merged | {"metadata": merged["metadata"] | {"managedFields": entries_of(self.after)}}
         result = simulate_apply(merged, writing.body, self.owner.manager)
         if result == merged:
@@ -80,7 +81,8 @@ class PlannedTransfer:
         try:
             return await self._check_result(result)
         except Rejected as problem:
-            await self._check_alone(problem)
+            if is_exact or problem.immutable:
+                raise
             return result
 
     async def _check_result(self, result: Manifest) -> Manifest:

@@ -19,7 +19,7 @@ from policy.plan.failures import some
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.removal import without_waiting
-from policy.plan.takeovers import was_taken
+from policy.plan.takeovers import has_older_values, was_taken
 from policy.tenancy import Tenancy, matches, terminating
 
 
@@ -105,7 +105,7 @@ class DataRule:
     def _why_inherited(self, item: Item) -> str:
         """The past of an object because of which its deletion needs a confirmation, or ""."""
         live = item.live
-        if live is None or not has_data(item.record):
+        if live is None or not (has_data(item.record) or has_older_values(item.key, live)):
             return ""
         if live.orphaned:
             return "it had deletion: Orphan or confirmDeletion in an earlier parent"

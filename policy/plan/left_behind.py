@@ -11,7 +11,8 @@ from policy.kube.contents import is_stateless
 from policy.plan.containers import is_container
 from policy.plan.failures import counted
 from policy.plan.restore import VELERO_LABEL, was_restored
-from policy.ssa.ownership import Holding, observe
+from policy.plan.takeovers import has_older_values
+from policy.ssa.ownership import Live, observe
 from policy.ssa.permit_marks import permit_marks
 from policy.ssa.retention import Retention
 
@@ -86,16 +87,19 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
     created = marks.get(parent) == "created" and all(origin.created for origin in origins if origin.parent == parent)
     retained = live.retention is not Retention.DELETE or any(hold.orphans for hold in live.holdings)
     kept = living or belongs_to_cluster(key) or retained
-    return _deletion_of(key, live.holdings) if delete and created and not kept else Cleanup.UNLOCK
+    return _deletion_of(key, live) if delete and created and not kept else Cleanup.UNLOCK
 
 
-def _deletion_of(key: Key, holdings: Sequence[Holding]) -> Cleanup:
+def _deletion_of(key: Key, live: Live) -> Cleanup:
     """No object proves that its data may be deleted: a change to Orphan and --confirm-data-deletion count without an apply.
 
     Template instances have neither, but their Namespaces and CRDs may contain the targets of other parents.
     """
+    holdings = live.holdings
     if any(hold.keeps for hold in holdings):
         return Cleanup.GUARDED
+    if has_older_values(key, live):
+        return Cleanup.DATA
     without_groups = {f"{kind.field_manager}/{kind.kind.lower()}" for kind in parents(EVERY) if not kind.traits.has_groups}
     is_certain = not is_container(key) and all(hold.house in without_groups for hold in holdings)
     return Cleanup.DELETE if is_stateless(key) or is_certain else Cleanup.DATA

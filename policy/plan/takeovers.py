@@ -6,6 +6,7 @@ from apis.intent import Creation
 from apis.meta import Key
 from apis.record import MESSAGE_LIMIT
 from policy.kube.conditions import cut
+from policy.kube.contents import has_values
 from policy.plan.decision import Item
 from policy.plan.failures import some
 from policy.ssa.ownership import Live
@@ -33,6 +34,11 @@ def was_taken(item: Item) -> bool:
     """Whether the object existed before Copyhold, or may have."""
     live = item.live
     return live is not None and bool(live.taken_from or may_be_taken(item) or unfinished(item, live))
+
+
+def has_older_values(key: Key, live: Live) -> bool:
+    """Whether a Secret or ConfigMap was taken over without values, so that no manifest has its content."""
+    return has_values(key) and bool(live.taken_from) and not any(hold.data_keys for hold in live.holdings)
 
 
 def takeover_note(item: Item, live: Live | None) -> str:

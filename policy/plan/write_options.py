@@ -27,7 +27,7 @@ from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing
 from policy.ssa.field_sets import as_tree, fields_of
 from policy.ssa.ignore_fields import ignoring
-from policy.ssa.merge_lists import Lists, Member, atomic, leave, lists_in, merged
+from policy.ssa.merge_lists import Lists, Member, atomic, is_anothers, leave, lists_in, merged
 from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
@@ -181,7 +181,8 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     only_other_entries = wanted and decision.reason == Reason.DRIFTED and same(body, found)
     reason = Reason.CHANGED if only_other_entries else decision.reason
     decision = replace(decision, created=created, reason=reason)
-    return PreparedApply(decision, body, tuple(pinned(found, before)), frozenset(wanted))
+    shared = frozenset(path for path in wanted if not is_anothers(found, member(decision, owner), path))
+    return PreparedApply(decision, body, tuple(pinned(found, before)), shared)
 
 
 def _with_spared(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:

@@ -19,14 +19,15 @@ def from_parents(found: Manifest, desired: Desired, holders: Collection[str]) ->
         holder = next((holder for holder in holders if is_own(entry, holder)), "")
         fields = without_marks(fields_of(entry)) if holder else frozenset()
         staying = fixed(fields, desired.key.kind) - rendered(fields, desired.manifest)
-        return fields - staying - named(*desired.policy.merge_lists) - _lists_of_users(found, holder)
+        return fields - staying - _shared_lists(found, holder, desired)
 
     return Transfer(passing, previous=frozenset(map(field_manager, holders)))
 
 
-def _lists_of_users(found: Manifest, holder: str) -> Fields:
-    """The merged lists of an adopted object. They have entries that do not belong to the parent."""
-    return frozenset() if _has_created(found, holder) else named(*merged_paths(found, holder.rpartition("/")[2]))
+def _shared_lists(found: Manifest, holder: str, desired: Desired) -> Fields:
+    """The merged lists that do not pass, because they have entries of other clients. Each parent removes only its own."""
+    merged = named(*merged_paths(found, holder.rpartition("/")[2]))
+    return merged & named(*desired.policy.merge_lists) if _has_created(found, holder) else merged
 
 
 def _has_created(found: Manifest, holder: str) -> bool:
@@ -57,7 +58,7 @@ def needs_fields(found: Manifest, holder: str, heir: str, desired: Desired | Non
     merged = named(*desired.policy.merge_lists)
     if summarize(found).held_by(heir) is None and rendered(falling & merged, desired.manifest):
         return True
-    falling -= merged | _lists_of_users(found, holder)
+    falling -= _shared_lists(found, holder, desired)
     has_content = bool(desired.manifest.keys() - {"apiVersion", "kind", "metadata"})
     empties = _is_sole_author(found, holder) and any(map(is_content, falling - fixed(falling, desired.key.kind)))
     return bool(rendered(falling, desired.manifest)) or (has_content and empties)
@@ -66,7 +67,7 @@ def needs_fields(found: Manifest, holder: str, heir: str, desired: Desired | Non
 def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> Manifest:
     """The object with the managedFields that make a release safe, if no other parent has inherited the content.
 
-    That happens after a limited wait, and between owners of the library. Subjects and rules never pass in this way.
+    That happens after a limited wait. Subjects and rules never pass in this way.
     """
     version = found["apiVersion"]
     own = _entries_of_leaver(found, holder)

@@ -18,7 +18,7 @@ import orjson
 from apis.meta import LISTS_PREFIX, Manifest
 from policy.ssa.entries import below, entries_of, field_set, granted, is_own, replacing, sheltered
 from policy.ssa.fields import at
-from policy.ssa.ownership import pointer
+from policy.ssa.ownership import MANAGER_PREFIX, pointer
 from policy.ssa.payload import digest_of
 
 Lists = Mapping[str, list[Any]]
@@ -58,7 +58,7 @@ def merged(manifest: Manifest, wanted: Lists, found: Manifest, member: Member) -
     """The manifest with the live lists plus the `wanted` entries, and with the record of those entries."""
     recorded: dict[str, list[str]] = {}
     for path, entries in wanted.items():
-        live = _live(found, path)
+        live = [] if is_anothers(found, member, path) else _live(found, path)
         mine, shared = _recorded_digests(found, member, path)
         by_digest = {digest_of(entry): entry for entry in entries}
         kept = [entry for entry in live if (digest := digest_of(entry)) in by_digest or digest not in mine - shared]
@@ -116,8 +116,19 @@ def _recorded_digests(found: Manifest, member: Member, path: str) -> tuple[set[s
     if mine is not None:
         return set(mine), shared
     # Before the path was listed in mergeLists, the parent may have applied the list as a whole.
-    owners = [is_own(entry, member.holder) for entry in entries_of(found) if below(entry, _keys(path)) is not None]
+    owners = [is_own(entry, member.holder) for entry in _owners(found, path)]
     return set(map(digest_of, _live(found, path))) if owners == [True] else set(), shared
+
+
+def _owners(found: Manifest, path: str) -> list[Manifest]:
+    return [entry for entry in entries_of(found) if below(entry, _keys(path)) is not None]
+
+
+def is_anothers(found: Manifest, member: Member, path: str) -> bool:
+    """Whether only other parents own a list, and apply it as a whole. After a merge, nothing would remove their entries."""
+    managers = [entry.get("manager", "") for entry in _owners(found, path)]
+    others = [name for name in managers if name.startswith(MANAGER_PREFIX) and name != member.holder]
+    return bool(others) and others == managers and all(path not in _record(found, name.rpartition("/")[2]) for name in others)
 
 
 def _record(found: Manifest, uid: str) -> Lists:

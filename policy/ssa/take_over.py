@@ -71,7 +71,7 @@ class TakeOver:
         """The transfer of the fields that release 0.3.0 has left with the clients in these roles."""
         applied = applied_by_parents(self.found)
         is_child = (controller_of(self.found) or {}).get("uid") == self.holder.rpartition("/")[2]
-        previous = [entry for entry in self._clients() if role_of(entry, applied, is_child=is_child) in roles]
+        previous = [entry for entry in self._clients() if role_of(self.found, entry, applied, is_child=is_child) in roles]
         transfer = self._from(previous)
         return replace(
             transfer,

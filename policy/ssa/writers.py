@@ -58,8 +58,8 @@ _FIXED = {
     "PersistentVolumeClaim": named(*(f".spec.{name}" for name in _CLAIM)),
     "PersistentVolume": named(".spec.claimRef"),
     "Service": named(".spec.clusterIP", ".spec.clusterIPs"),
-    "Job": named(".spec.selector", ".spec.manualSelector", ".spec.template"),
-    "Pod": named(".spec"),
+    "Job": named(".spec.selector", ".spec.manualSelector", ".spec.template.metadata.labels"),
+    "Pod": named(".spec.nodeName"),
     "Namespace": named(".spec"),
     "RoleBinding": named(".roleRef"),
     "ClusterRoleBinding": named(".roleRef"),
@@ -142,7 +142,7 @@ def is_tracked(fields: Fields) -> bool:
     return any(has_key(field, TRACKING) for field in fields)
 
 
-def role_of(entry: Manifest, applied: Fields, *, is_child: bool) -> Role:
+def role_of(found: Manifest, entry: Manifest, applied: Fields, *, is_child: bool) -> Role:
     """Recognise the previous writer of an object that release 0.3.0 has taken over. It `is_child` if a parent is its controller.
 
     A client owns a map or a list itself only if it has created it, and a parent creates the labels and annotations at once.
@@ -158,8 +158,23 @@ def role_of(entry: Manifest, applied: Fields, *, is_child: bool) -> Role:
     if LABELS in created or (ANNOTATIONS in created and has_account):
         return Role.CREATOR
     has_whole_map = any(len(field) == 1 for field in created & with_ancestors(applied) - applied)
-    is_tool = entry.get("manager") in TOOLS or has_whole_map
-    return Role.TOOL if is_tool and not is_tracked(fields) else Role.OTHER
+    if is_tracked(fields):
+        return Role.OTHER
+    if entry.get("operation") == "Apply" and entry.get("manager") in TOOLS:
+        return _role_of_applier(found, entry)
+    return Role.TOOL if has_whole_map else Role.OTHER
+
+
+def _role_of_applier(found: Manifest, entry: Manifest) -> Role:
+    """An apply owns no map itself. Helm and Flux always set tracking keys, which only a takeover removes."""
+    if entry["manager"] in (*HELM, "kustomize-controller"):
+        return Role.CREATOR
+    metadata = found["metadata"]
+    written = entry.get("time", "")
+    if written != metadata.get("creationTimestamp"):  # after a restore, all entries are older than the object
+        return Role.OTHER
+    is_first = all(written < other.get("time", "") for other in metadata["managedFields"] if is_parent(other))
+    return Role.CREATOR if is_first else Role.TOOL
 
 
 def writers_of(found: Manifest, applied: Fields, *, is_child: bool = False) -> tuple[Writer, ...]:
@@ -167,7 +182,7 @@ def writers_of(found: Manifest, applied: Fields, *, is_child: bool = False) -> t
     writers = []
     for entry in clients(found):
         fields = fields_of(entry)
-        role = role_of(entry, applied, is_child=is_child)
+        role = role_of(found, entry, applied, is_child=is_child)
         extra = without_marks(fields) - with_ancestors(applied) - fixed(fields, found.get("kind", "")) - guarding(fields)
         if role is Role.OTHER:
             extra = frozenset(filter(is_content, extra - REPLICAS))

@@ -13,9 +13,10 @@ from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import inherited, transfer_patch
 from policy.ssa.writers import Role, role_of, writers_of
 from tests.support.api import ref
-from tests.support.build import MANAGER, entry, want
+from tests.support.build import MANAGER, applied, entry, want
 
 KYVERNO = ".metadata.labels[generate.kyverno.io/policy-name]"
+LATER = {"time": "2026-01-02T00:00:00Z"}
 KEEP = ".metadata.annotations[helm.sh/resource-policy]"
 
 
@@ -120,7 +121,11 @@ def test_only_a_valid_release_name_reaches_a_command(name, origin):
         (wrote("kubectl-create", ".data.x"), Role.CREATOR),
         (wrote("helm", ".metadata.labels"), Role.CREATOR),
         (wrote("kubectl-client-side-apply", ".metadata.annotations"), Role.CREATOR),
-        (wrote("kustomize-controller", ".data.x", "Apply"), Role.TOOL),
+        (wrote("kustomize-controller", ".data.x", "Apply"), Role.CREATOR),
+        (wrote("kubectl", ".data.x", "Apply"), Role.CREATOR),
+        (wrote("kubectl", ".data.x", "Apply") | LATER, Role.OTHER),
+        (wrote("kubectl", ".data.x", "Apply") | {"time": "2025-01-01T00:00:00Z"}, Role.OTHER),
+        (wrote("kubectl-client-side-apply", ".data.x"), Role.OTHER),
         (wrote("z", ".data .data.x"), Role.TOOL),
         (wrote("helm", f".data.x {KYVERNO}"), Role.OTHER),
         (wrote("velero-server", ".metadata.labels .data"), Role.OTHER),
@@ -129,7 +134,8 @@ def test_only_a_valid_release_name_reaches_a_command(name, origin):
     ],
 )
 def test_an_entry_shows_whether_its_client_came_before_the_parent(client, role):
-    assert role_of(client, fields(f".data.a .metadata.annotations[{ACCOUNT_PREFIX}1]"), is_child=False) is role
+    found = stored(client, applied() | LATER, creationTimestamp="2026-01-01T00:00:00Z")
+    assert role_of(found, client, fields(f".data.a .metadata.annotations[{ACCOUNT_PREFIX}1]"), is_child=False) is role
 
 
 def test_a_message_names_the_outermost_fields_and_the_defaults_last():

@@ -7,7 +7,7 @@ from tests.support.api import ref
 from tests.support.edits import BINDING, OTHER, Edits, claim
 from tests.support.rollouts import later
 from tests.support.stage import config_map, group
-from tests.support.workloads import deployment
+from tests.support.workloads import deployment, job
 
 pytestmark = pytest.mark.essential
 
@@ -145,3 +145,63 @@ def test_an_invalid_manifest_takes_nothing_over(stage):
     before = stage.create(it.at(config_map("x", {"a": "1"})))
     it.parent("a", group(config_map("x", {"not a key": ""}), policy=TAKE), ready="False")
     assert stage.read(before) == before
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("force", [False, True])
+def test_a_merging_parent_does_not_keep_the_subjects_of_another(stage, force):
+    it = Edits(stage)
+    old = it.parent("a", group(binding("alice")))
+    new = it.parent("b", group(binding("bob"), policy={"mergeLists": [".subjects"], "force": force}), ready=str(force))
+    stage.delete(old)
+    stage.ready(new)
+    assert users_of(stage.read(it.at(BINDING))) == ["bob"]
+
+
+@pytest.mark.e2e
+def test_a_binding_with_another_role_is_created_when_the_old_parent_gives_up(stage):
+    it = Edits(stage)
+    old = it.parent("a", group(BINDING))
+    editing = group(BINDING | {"roleRef": BINDING["roleRef"] | {"name": "edit"}}, policy={"force": True})
+    new = it.parent("b", editing, ready="False")
+    it.edit(old, group(OTHER))
+    it.manager.clock.forward(seconds=31)
+    stage.nudge(old)
+    stage.ready(new)
+    assert stage.read(it.at(BINDING))["roleRef"]["name"] == "edit"
+
+
+@pytest.mark.e2e
+def test_a_job_is_recreated_to_lose_a_field_of_its_template(stage):
+    it = Edits(stage)
+    old = job(it.space, suspend=True)
+    pod_of(old)["hostPID"] = True
+    stage.api.create(old, fieldManager="kubectl-create").expect(201)
+    parent = it.parent("a", group(job(suspend=True), policy=TAKE), ready="False")
+    assert "copyhold.dev" not in str(stage.read(old))
+    it.edit(parent, group(job(suspend=True), policy=TAKE | {"recreate": True}))
+    assert "hostPID" not in str(stage.read(old))
+
+
+@pytest.mark.e2e
+def test_a_takeover_whose_result_is_invalid_changes_nothing(stage):
+    it = Edits(stage)
+    secret = ref("v1", "Secret", "tls", it.space)
+    before = stage.create(secret | {"type": "kubernetes.io/tls", "data": {"tls.crt": "YQ==", "tls.key": "Yg=="}})
+    it.parent("a", group(secret | {"data": {"ca.crt": "YQ=="}}, policy=TAKE), ready="False")
+    assert stage.read(before) == before
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("verb", ["create", "apply"])
+def test_a_job_and_a_deployment_with_defaults_are_taken_over(stage, verb):
+    """The Job has generated labels, and the default strategy of the Deployment contradicts `Recreate`."""
+    it = Edits(stage)
+    wanted = [job(suspend=True), web()]
+    if verb == "create":
+        uids = [stage.api.create(it.at(old), fieldManager="helm").body["metadata"]["uid"] for old in wanted]
+    else:
+        uids = [stage.api.apply(it.at(old), manager="kubectl").body["metadata"]["uid"] for old in wanted]
+    wanted[1]["spec"]["strategy"] = {"type": "Recreate"}
+    it.parent("a", group(*wanted, policy=TAKE))
+    assert list(map(it.uid, wanted)) == uids

@@ -5,6 +5,7 @@ import pytest
 from apis.meta import TAKEN_FROM
 from tests.scenario.cases.reconciles import writes_of_another_look
 from tests.scenario.transfer.test_situations import TAKE
+from tests.support.api import ref
 from tests.support.edits import OTHER, Edits, claim
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows
@@ -70,3 +71,15 @@ def test_a_claim_that_did_not_exist_needs_no_confirmation(stage):
     it.edit(parent, claim("fast", protect=False, **TAKE))
     it.edit(parent, group(OTHER))
     assert it.uid(claim("fast")["targets"][0]) is None
+
+
+@pytest.mark.e2e
+def test_values_that_no_manifest_has_need_a_confirmation(stage):
+    it = Edits(stage)
+    secret = ref("v1", "Secret", "db", it.space)
+    stage.api.create(secret | {"data": {"password": "YQ=="}}, fieldManager="helm").expect(201)
+    parent = it.parent("a", group(secret, policy=TAKE))
+    message = it.edit(parent, group(OTHER), ready="False")
+    assert stage.read(secret)["data"] == {"password": "YQ=="}
+    it.confirm(parent, message)
+    stage.gone(secret)
