@@ -253,7 +253,10 @@ class Recorder:
 
     def _record_loss(self, notice: Notice, problem: Problem | None) -> bool:
         self._count(EventResult.FAILED)
-        log.warning("event_lost", parent=notice.parent, reason=notice.reason, problem=problem)
+        is_deleted = isinstance(problem, Gone) and problem.what != "kind"
+        is_terminating = isinstance(problem, Forbidden) and problem.namespace_terminating
+        if not (is_deleted or is_terminating):  # the Event would have been deleted with its namespace
+            log.warning("event_lost", parent=notice.parent, reason=notice.reason, problem=problem)
         return False
 
     def _keep(self, notice: Notice, series: Series) -> None:
