@@ -2,22 +2,21 @@
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping
-from dataclasses import dataclass, field, replace
-from itertools import product
-from math import inf
+from dataclasses import dataclass, replace
 from time import monotonic
 from typing import Protocol
 
 import structlog
 
-from manager.controller.triggers import Triggers, namespace_of
+from manager.controller.source_matches import SourceMatches
+from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event
 from manager.reconcile.sources import Source
 
 log = structlog.get_logger("copyhold")
 
-OWN_WATCHES = 32
-"""How many sources with the same kind and selector get a watch of their own."""
+OWN_WATCHES = 4
+"""How many sources of one kind get a watch of their own. These watches receive no unrelated objects."""
 
 
 class Stream(Protocol):
@@ -29,14 +28,13 @@ class Stream(Protocol):
 @dataclass(slots=True)
 class _Watch:
     stream: Stream
-    sources: set[Source] = field(default_factory=set)
-    changed: float = -inf  # when it last had an event
+    matches: SourceMatches
     listed: bool = False
     reported: bool = False  # whether the refusal was reported to the parents
 
 
 class SourceWatches:
-    """Runs at most `limit` watches. Further sources are read again only at the resync."""
+    """`limit` matters only if the controller may not watch a kind in all namespaces."""
 
     def __init__(self, triggers: Triggers, follow: Callable[..., Stream], end: Callable[[Hashable], None], limit: int) -> None:
         self._triggers = triggers
@@ -48,26 +46,29 @@ class SourceWatches:
 
     def put(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float) -> None:
         """Set the sources of a parent. `since` is the time at which it began to read them."""
-        for source, units in sources.items():
-            if source in self._assigned and self._watches[self._assigned[source]].changed >= since:
-                self._triggers.missed(uid, source, units)
-
-        for unread in self._triggers.read_by(uid, sources.items()):
-            self._leave(unread)
-
+        moved = set()
         for source, query in self._choose(sources).items():
             if query is None:
                 log.warning("too many sources to watch: this one is read at the resync", source=str(source))
             elif query != self._assigned.get(source):
-                self._assign(source, query, since)
+                self._assign(source, query)
+                moved.add(source)
 
-    def _assign(self, source: Source, query: Source, since: float) -> None:
+        queries = {self._assigned[source] for source in sources if source in self._assigned}
+        changes = {query: self._watches[query].matches.changed_since(since) for query in queries}
+        changed = {source for source in sources if source in self._assigned and source in changes[self._assigned[source]]}
+        for source in changed - moved:
+            self._triggers.missed(uid, source, sources[source])
+        for unread in self._triggers.read_by(uid, sources.items()):
+            self._leave(unread)
+        for source in changed & moved:
+            self._triggers.source_seen(source)
+
+    def _assign(self, source: Source, query: Source) -> None:
         self._leave(source)
         watch = self._watches.get(query) or self._start(query)
-        watch.sources.add(source)
+        watch.matches.add(source)
         self._assigned[source] = query
-        if watch.changed >= since:
-            self._triggers.source_seen(source)
 
     def unwatched(self, sources: Iterable[Source]) -> list[Source]:
         """The sources whose watch is refused, or that are beyond the limit."""
@@ -84,9 +85,10 @@ class SourceWatches:
         alike = Counter(map(_cluster_wide, queries))
         for source in unserved:
             shared = _cluster_wide(source)
-            shares = alike[shared] >= OWN_WATCHES and not self._is_refused(shared)
+            is_crowded = shared in queries or alike[shared] >= OWN_WATCHES or len(queries) >= self._limit
+            shares = is_crowded and not self._is_refused(shared)
             query = shared if shares else source
-            if query not in queries and len(queries) < self._limit:
+            if query not in queries and (shares or len(queries) < self._limit):
                 queries.add(query)
                 alike[shared] += 1
             if query in queries:
@@ -98,41 +100,36 @@ class SourceWatches:
 
     def _leave(self, source: Source) -> None:
         if (query := self._assigned.pop(source, None)) is not None:
-            self._watches[query].sources.remove(source)
-            if not self._watches[query].sources:
+            self._watches[query].matches.remove(source)
+            if not self._watches[query].matches.sources:
                 del self._watches[query]
                 self._end(("source", query))
 
     def _start(self, query: Source) -> _Watch:
         def handle(event: Event) -> None:
-            if watch.listed:
-                watch.changed = monotonic()
-                namespace = namespace_of(event.object)
-                names = ("", event.object["metadata"]["name"])
-                places = product(("", namespace), names)
-                matching = {Source(query.resource, space, name, query.selector) for space, name in places}
-                for source in matching & watch.sources:
-                    self._triggers.source(source, namespace)
+            change = watch.matches.note(event, monotonic())
+            for source in watch.matches.affected(change) if watch.listed else ():
+                self._triggers.source(source, change.namespace)
 
         def seen() -> None:
             watch.listed = True
             watch.reported = False
-            watch.changed = monotonic()
-            for source in watch.sources:
+            watch.matches.listed(monotonic())
+            for source in watch.matches.sources:
                 self._triggers.source_seen(source)
 
         def lost() -> None:
             if watch.stream.refused and not watch.reported:  # the readers report it in their status
                 watch.reported = True
-                for source in watch.sources:
+                for source in watch.matches.sources:
                     self._triggers.source_seen(source)
 
         fields = f"metadata.name={query.name}" if query.name else ""
         selection = {"namespace": query.namespace, "labels": query.selector, "fields": fields}
         stream = self._follow(("source", query), query.resource, handle, metadata=True, seen=seen, lost=lost, **selection)
-        watch = self._watches[query] = _Watch(stream)
+        watch = self._watches[query] = _Watch(stream, SourceMatches(query))
         return watch
 
 
 def _cluster_wide(source: Source) -> Source:
-    return replace(source, namespace="", name="")
+    return replace(source, namespace="", name="", selector="")

@@ -15,6 +15,7 @@ from manager.reconcile.status import StatusInput, is_waiting, listing
 from policy.kube.timestamps import format_time
 from policy.plan.access import describe_revocations
 from policy.plan.denials import SEE_RBAC
+from policy.plan.failures import some
 from policy.plan.hints import health_hints, source_hints
 from policy.plan.upgrade import closed_namespaces, stays_closed
 
@@ -78,7 +79,8 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
             message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
-    if unwatched := ctx.scheduler.unwatched(state):
+    sources = ctx.scheduler.unwatched_sources(state.last_plan.sources)
+    if unwatched := [*ctx.scheduler.unwatched(state), *([f"the sources {some(sources)}"] if sources else [])]:
         message = (
             f"the controller may not watch {', '.join(unwatched)}, so it detects changes only at the resync: grant it "
             'list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'

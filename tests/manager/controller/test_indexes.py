@@ -191,7 +191,26 @@ def test_sources_get_their_own_watches_if_the_shared_one_is_refused() -> None:
     """The controller may be allowed to watch only some namespaces. The sources beyond the limit are then reported."""
     it, sources = Watching(limit=40), {Source(SECRETS, f"n{number}", "x", ""): frozenset({""}) for number in range(50)}
     it.watches.put("uid", sources, float("inf"))
-    assert (len(it.streams), it.watches.unwatched(sources), it.change("n49", "x")) == (33, [], {("uid", None)})
+    assert (len(it.streams), it.watches.unwatched(sources), it.change("n49", "x")) == (5, [], {("uid", None)})
     it.streams["source", Source(SECRETS, "", "", "")].refused = True
     it.watches.put("uid", sources, float("inf"))
     assert (len(it.streams), len(it.watches.unwatched(sources)), it.change("n35", "x")) == (40, 11, {("uid", None)})
+
+
+def test_a_shared_watch_queues_only_the_readers_of_the_labels_before_and_after_a_change() -> None:
+    it = Watching(limit=0)
+    for uid, selector in {"a": "for in (a)", "b": "for in (b),!skip", "any": "for", "invalid": "for in ("}.items():
+        it.watches.put(uid, {Source(SECRETS, "", "", selector): frozenset({""})}, float("inf"))
+    [stream] = it.streams.values()
+    stream.seen()
+
+    def readers(type_, labels):
+        it.queued.clear()
+        stream.handle(Event(type_, {"metadata": {"namespace": "n", "name": "x", "labels": labels}}))
+        return {uid for uid, _ in it.queued}
+
+    assert readers("ADDED", {"owner": "helm"}) == set()
+    assert readers("MODIFIED", {"for": "b", "skip": ""}) == {"any"}
+    assert readers("MODIFIED", {"for": "a"}) == {"a", "any"}
+    assert readers("MODIFIED", {"for": "b"}) == {"a", "b", "any"}
+    assert readers("DELETED", {}) == {"b", "any"}

@@ -142,9 +142,9 @@ def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Sta
     assert len(statuses) <= 3 * len(parents), "one write before the targets are created, one after, one for the edit"
 
 
-def test_case_077_sources_beyond_the_watch_limit_are_read_at_the_resync(stage: Stage) -> None:
+def test_case_077_sources_beyond_the_watch_limit_share_a_watch(stage: Stage) -> None:
     sources = [stage.create(config_map(f"source-{number}", {"a": "1"}, stage.home)) for number in range(3)]
-    manager = stage.manager(streams=1)
+    manager = stage.manager(streams=0)
     reads = [
         {"index": f"s{number}", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": f"source-{number}"}
         for number in range(3)
@@ -152,7 +152,7 @@ def test_case_077_sources_beyond_the_watch_limit_are_read_at_the_resync(stage: S
     before = _watches(manager)
     text = {f"a{number}": f"{{{{ context.s{number}[0].data.a }}}}" for number in range(3)}
     target = config_map("sum", text, stage.home)
-    parent = _none(stage, "capped", group(target, context={"resources": reads}), resyncPeriod="1s")
+    parent = _none(stage, "capped", group(target, context={"resources": reads}))
     stage.ready(parent)
     assert _watches(manager) - before == 2, "one watch for the targets, and one for the three sources"
     for source in sources:

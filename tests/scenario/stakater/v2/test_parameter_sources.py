@@ -198,7 +198,9 @@ def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: Tem
     value(stage, "one;")
 
 
-def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None:
+def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The limit applies only if the watch of all namespaces is refused."""
+    monkeypatch.setattr("manager.controller.source_watches.SourceWatches._is_refused", lambda _self, query: not query.namespace)
     stage.manager(streams=0)
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
     instance = stage.v2_instance("app", template, stage.home, secret(stage, "s3cret"))

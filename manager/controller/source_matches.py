@@ -1,0 +1,104 @@
+"""Matches the events of one watch with the sources that it serves."""
+
+from collections import deque
+from collections.abc import Container, Iterator, Mapping
+from itertools import product, takewhile
+from math import inf
+from typing import NamedTuple
+
+import orjson
+
+from apis.selector import Selector
+from manager.apimachinery.meta import selectors
+from manager.apimachinery.meta.status import StatusError
+from manager.kube.interfaces import Event
+from manager.reconcile.sources import Source
+from policy.tenancy import labels_of
+
+RECENT = 1000
+"""How many changes are kept for the sources that a running reconcile has read."""
+
+
+class Change(NamedTuple):
+    """A change of one object. `labels` are those before and after it."""
+
+    at: float
+    namespace: str
+    name: str
+    labels: tuple[Mapping[str, str], ...]
+
+
+class SourceMatches:
+    """The cost of an event depends on the labels of its object, and not on the number of sources."""
+
+    def __init__(self, query: Source) -> None:
+        self.sources: dict[Source, Selector] = {}
+        self._query = query
+        self._index: dict[tuple[str, str], set[Source]] = {}  # by namespace, and by name or label
+        self._labels: dict[str, str] = {}  # as JSON, by "namespace/name": an object that loses a label leaves a source
+        self._recent: deque[Change] = deque()
+        self._known_since = -inf
+
+    def add(self, source: Source) -> None:
+        """Serve a source."""
+        self.sources[source] = self._selector(source)
+        for term in self._terms(source):
+            self._index.setdefault(term, set()).add(source)
+
+    def _terms(self, source: Source) -> set[tuple[str, str]]:
+        for requirement in self.sources[source].requirements:
+            if requirement.operator == "In":
+                return {(source.namespace, f"{requirement.key}={value}") for value in requirement.values}
+        return {(source.namespace, source.name)}
+
+    def _selector(self, source: Source) -> Selector:
+        if source.name or source.selector == self._query.selector:
+            return Selector()
+        try:
+            return selectors.parse(source.selector)
+        except StatusError:  # the read has failed too, and the parent reports that
+            return Selector.of({"": ""})
+
+    def remove(self, source: Source) -> None:
+        """Stop serving a source."""
+        for term in self._terms(source):
+            self._index[term].remove(source)
+            if not self._index[term]:
+                del self._index[term]
+        del self.sources[source]
+
+    def listed(self, now: float) -> None:
+        """The watch has started, so the earlier changes are unknown."""
+        self._known_since = now
+        self._recent.clear()
+
+    def note(self, event: Event, now: float) -> Change:
+        """Record an event."""
+        metadata = event.object["metadata"]
+        namespace = metadata.get("namespace", "")
+        place = f"{namespace}/{metadata['name']}"
+        labels = labels_of(event.object)
+        before = orjson.loads(self._labels.pop(place, "{}"))
+        if labels and event.type != "DELETED":
+            self._labels[place] = orjson.dumps(labels).decode()
+
+        change = Change(now, namespace, metadata["name"], (labels,) if event.type == "ADDED" else (before, labels))
+        self._recent.append(change)
+        if len(self._recent) > RECENT:
+            self._known_since = self._recent.popleft().at
+        return change
+
+    def affected(self, change: Change) -> Iterator[Source]:
+        """The sources that had the object, or have it now."""
+        terms = {"", change.name, *(f"{key}={value}" for labels in change.labels for key, value in labels.items())}
+        candidates = (self._index.get(term, ()) for term in product({"", change.namespace}, terms))
+        for source in set[Source]().union(*candidates):
+            if any(map(self.sources[source].matches, change.labels)):
+                yield source
+
+    def changed_since(self, since: float) -> Container[Source]:
+        """The sources that may have changed."""
+        if since <= self._known_since:
+            return self.sources
+        recent = takewhile(lambda change: change.at >= since, reversed(self._recent))
+        return {source for change in recent for source in self.affected(change)}
