@@ -34,6 +34,7 @@ nav:
       - concepts/policies.md
       - concepts/deletion.md
       - concepts/transfers.md
+      - concepts/fairness.md
       - concepts/health.md
       - concepts/copies.md
       - concepts/permits.md

@@ -56,6 +56,7 @@ class Reason(StrEnum):
     SOURCE_MISSING = "SourceMissing"
     ACCOUNT_MISSING = "AccountMissing"
     ACCOUNT_REFUSED = "AccountRefused"
+    TARGET_LIMIT_REACHED = "TargetLimitReached"  # the TenantResources of a Tenant have too many targets for another one
     NO_TENANT = "NoTenant"
     TENANTS_UNKNOWN = "TenantsUnknown"  # Capsule's Tenants cannot be listed
     NAMESPACE_CORDONED = "NamespaceCordoned"  # Capsule refuses every write in the namespace

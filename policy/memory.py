@@ -41,6 +41,15 @@ SMALLEST = {"render": 128 * MIB, "helm": 160 * MIB, "pull": 128 * MIB}
 """With these limits, ordinary templates and a chart with 3 MiB of manifests still render."""
 
 
+SPARE_RENDER = SMALLEST["render"]
+"""The memory of the spare render worker, which runs only if it fits beside all other processes."""
+
+
+def source_bytes(limit: int | None) -> int:
+    """The JSON of the sources that one step of a reconcile may list. Parsing and rendering them takes several times as much."""
+    return (limit or 1024 * MIB) // 12
+
+
 def divide(limit: int, wanted: Budget, files: int) -> Budget:
     """The largest part of `wanted` that fits into `limit`, beside the controller and `files` bytes of files in memory.
 

@@ -123,6 +123,9 @@ serviceAccountGracePeriod: 60
 # confirmation. The field policy.confirmDeletion does the same for one group.
 confirmDataDeletion: false
 
+# The number of targets that the TenantResources of one Tenant may have. Further ones are not created, and none is deleted.
+maxTenantTargets: 50000
+
 # The kinds that the controller may watch. Common built-in kinds are always included. For any other kind, a change is noticed
 # only at the next resync (ten minutes by default), and the parent reports WatchForbidden.
 watch:

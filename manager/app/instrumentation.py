@@ -55,7 +55,16 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
         else:
             metrics.template(Ref.of(manifest), ready=ready)
 
-    return Observer(event, passed, dropped, template, templates.kept, conflict, metrics.watch_restarted)
+    return Observer(
+        event,
+        passed,
+        dropped,
+        template,
+        templates.kept,
+        conflict,
+        metrics.watch_restarted,
+        usage=lambda parent: metrics.usage.of(parent.ref),
+    )
 
 
 def _share(state: ParentState) -> Share:

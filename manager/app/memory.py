@@ -13,7 +13,7 @@ from manager.render.helm.binary import HelmLimits
 from manager.render.helm.charts import RUNS
 from manager.render.helm.pull.job import PullLimits
 from manager.render.wire import WorkerLimits
-from policy.memory import MIB, Budget, Share, divide, needed
+from policy.memory import MIB, SPARE_RENDER, Budget, Share, divide, needed
 
 log = structlog.get_logger("copyhold")
 
@@ -32,8 +32,7 @@ def budget(render_workers: int, *, charts: bool, root: Path = ROOT) -> Budget:
     limit = container_limit(root)
     if limit is None:
         return wanted
-    # Without charts, the only temporary files are certificates.
-    files = min(_temporary_memory(root), ROOM + PULLS * PullLimits().archive if charts else MIB)
+    files = _files(root, charts=charts)
     chosen = divide(limit, wanted, files)
     shares = {"render": chosen.render, "helm": chosen.helm, "pull": chosen.pull}
     fields = {name: f"{share.count} x {share.each // MIB}Mi" for name, share in shares.items() if share.count}
@@ -51,6 +50,17 @@ def budget(render_workers: int, *, charts: bool, root: Path = ROOT) -> Budget:
     else:
         log.info("memory limits of child processes", **fields)
     return chosen
+
+
+def fits_spare_worker(chosen: Budget, root: Path = ROOT) -> bool:
+    """Whether the container has memory for the spare render worker."""
+    limit = container_limit(root)
+    return limit is None or needed(chosen, _files(root, charts=bool(chosen.helm.count)) + SPARE_RENDER) <= limit
+
+
+def _files(root: Path, *, charts: bool) -> int:
+    """The temporary files in memory. Without charts, they are only certificates."""
+    return min(_temporary_memory(root), ROOM + PULLS * PullLimits().archive if charts else MIB)
 
 
 def container_limit(root: Path = ROOT) -> int | None:

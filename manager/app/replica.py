@@ -147,6 +147,7 @@ async def replica(
             ),
             rendered=metrics.rendered,
             restarted=metrics.render_worker_restarted,
+            has_spare=memory.fits_spare_worker(budget),
         )
         stack.push_async_callback(renderer.close)
         startup = Startup(restored=probes.restores > 0)
@@ -178,6 +179,8 @@ async def replica(
                 keeps=settings.keeps,
                 account_grace=settings.account_grace,
                 confirm_data_deletion=settings.confirm_data_deletion,
+                max_tenant_targets=settings.max_tenant_targets,
+                memory_limit=memory.container_limit(),
                 tenants=settings.tenants,
             ),
             elector=electing.holder,

@@ -8,7 +8,8 @@ from typing import Any
 import structlog
 
 from apis.problems import Unavailable
-from manager.transport.client import URGENT, Client
+from manager.app.fair_client import FairClient
+from manager.transport.client import URGENT
 from manager.transport.endpoint import Endpoint, Response
 
 log = structlog.get_logger("copyhold")
@@ -56,7 +57,7 @@ class RestoreGuard:
             await asyncio.sleep(POLL)
 
 
-class GuardedClient(Client):
+class GuardedClient(FairClient):
     """Asks the guard before each apply, patch and delete. Reviews and dry runs do not wait, because the webhook needs them."""
 
     def __init__(self, endpoint: Endpoint, guard: RestoreGuard, **options: Any) -> None:

@@ -12,6 +12,7 @@ from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
 from policy.election.leases import Terms
 from policy.plan.backoff import ACCOUNT_GRACE
+from policy.plan.target_limit import MAX_TENANT_TARGETS
 from policy.tenancy import TenantSource
 
 
@@ -56,6 +57,7 @@ class Settings:
     terms: Terms = field(default_factory=Terms)
     tenants: TenantSource = TenantSource.COPYHOLD
     confirm_data_deletion: bool = False
+    max_tenant_targets: int = MAX_TENANT_TARGETS
 
     @property
     def accounts(self) -> Accounts:

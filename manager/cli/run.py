@@ -180,11 +180,18 @@ def _address() -> str:
 @_lease_option("renew-deadline", "30s", "How long a replica keeps writing while it cannot renew its Leases.")
 @_lease_option("retry-period", "5s", "The time between two attempts to write a Lease. A Lease is renewed every 1.5 periods.")
 @click.option(
+    "--max-tenant-targets",
+    type=click.IntRange(min=1),
+    default=50_000,
+    show_default=True,
+    help="The number of targets that the TenantResources of one Tenant may have. Further ones are not created.",
+)
+@click.option(
     "--workers",
     type=click.IntRange(min=1),
     default=4,
     show_default=True,
-    help="The number of parents that are reconciled concurrently. TenantResources have four times as many of their own.",
+    help="The number of concurrent reconciles. TenantResources and permits each have four times as many of their own.",
 )
 @click.option(
     "--width",

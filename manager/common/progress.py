@@ -58,6 +58,10 @@ class Progress:
             del self._running[uid]
             _CURRENT.reset(token)
 
+    def is_quiet(self, uid: str, seconds: float) -> bool:
+        """Whether a running reconcile has completed neither a request nor a render for this long."""
+        return uid in self._running and self._clock() - self._running[uid].last >= seconds
+
     def stuck(self) -> list[str]:
         """The UIDs of the parents whose reconcile is stuck."""
         return [uid for uid, each in tuple(self._running.items()) if not each.renders and self._clock() - each.last > STUCK]

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from apis import capsule
 from apis.copyhold.tenant import namespaces as selector_of
+from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.intent import Group, Intent, Scope, ScopeKind
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref, text_at
@@ -32,6 +33,7 @@ class Cache:
     _outlines: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
     _tenancy: TenancyIndex = field(default_factory=TenancyIndex)
     _by_reference: Index[Hashable] = field(default_factory=Index)  # parents by their name and by their references
+    _sizes: dict[str, int] = field(default_factory=dict)  # `status.size` of each TenantResource
     _by_home: Index[str] = field(default_factory=Index)
     _by_tenant_selector: Index[Label] = field(default_factory=Index)
     _by_namespace_selector: Index[Label] = field(default_factory=Index)
@@ -67,6 +69,9 @@ class Cache:
         scope = intent.scope if intent else Scope(ScopeKind.NONE)
         self._by_reference.put(uid, _references(parent, intent) if parent else ())
         self._by_home.put(uid, [scope.home] if scope.home else ())
+        self._sizes.pop(uid, None)
+        if parent is not None and parent.kind is TENANT_RESOURCE:
+            self._sizes[uid] = parent.status.get("size", 0)
 
         for index, selector, selects in (
             (self._by_tenant_selector, scope.tenants, scope.kind in WITH_TENANTS),
@@ -98,6 +103,11 @@ class Cache:
         """The parents that may have targets in these namespaces. "" stands for cluster-scoped targets."""
         selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), world or self.tenancy))
         return [*selecting, *self._parents_referring_to("cluster-scoped" if "" in namespaces else "any namespace")]
+
+    def sizes_in(self, tenant: str) -> dict[str, int]:
+        """The stored number of targets of each TenantResource of a Tenant, by UID."""
+        self._update_indexes()
+        return {uid: self._sizes[uid] for uid in self._by_home.find(self.tenancy.members(tenant)) if uid in self._sizes}
 
     def awaiting(self, heir: Parent) -> Iterator[Parent]:
         """The parents that wait to hand over targets to `heir`."""

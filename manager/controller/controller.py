@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import partial
 from time import monotonic
 from typing import Any
 
@@ -19,12 +18,16 @@ from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
 from manager.common.pacing import paced
 from manager.common.progress import Progress, ended
+from manager.common.source_budget import SourceBudget
+from manager.common.turns import TURN, Turn
 from manager.controller.cache import Cache, is_ready
 from manager.controller.informers import Informers
 from manager.controller.overdue import OverdueParents
 from manager.controller.queue import Queue, Work
 from manager.controller.scheduler import ReplicaScheduler, kinds_of
+from manager.controller.target_limit import TargetLimit
 from manager.controller.triggers import Listeners, Triggers
+from manager.controller.workers import Workers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.reconcile.apply import patch_finalizer, retry_delay
@@ -42,14 +45,16 @@ from manager.reconcile.prune import prune_all
 from manager.reconcile.recover import recover
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
 from manager.render.coercion import Schemas
-from manager.render.long_renders import BEFORE_LONG_RENDER
 from manager.render.pool import Renderer
 from manager.transport import client
 from policy.account import Accounts
+from policy.fairness import tenant_of
 from policy.indexes import Tracked
 from policy.inventory import INLINE
+from policy.memory import source_bytes
 from policy.plan.backoff import ACCOUNT_GRACE
 from policy.plan.deletion import lacks_finalizer
+from policy.plan.target_limit import MAX_TENANT_TARGETS
 from policy.record_index import RecordIndex
 from policy.tenancy import TenantSource
 
@@ -67,8 +72,8 @@ TENANTS = "tenants"
 TENANT_WORKERS = 4
 """That subqueue has this many times `Options.workers` workers, because a small parent sends few requests at a time."""
 
-LONG_RENDERS = 8
-"""How many reconciles can wait for a long render at a time. Each keeps its inputs in memory, so further ones are postponed."""
+PERMITS = "permits"
+"""The name of the subqueue for the permits that are not urgent. It has as many workers as that of TenantResources."""
 
 SILENT_ATTEMPTS = 3
 """The number of consecutive transient failures that are only logged, and not reported in the status."""
@@ -91,7 +96,7 @@ class Options:
     workers: int = 4  # concurrent reconciles for each API group
     width: int = 24  # concurrent requests for the targets of one parent
     waits: int = 64  # the maximum number of watches on unmanaged objects that a target waits for
-    streams: int = 200  # the maximum number of watches on sources
+    streams: int = 200  # the maximum number of watches on single sources; the watches of whole kinds have no limit
     patience: float = 1.0  # seconds that an unwanted target waits for another parent to adopt it
     families: frozenset[Family] = NATIVE
     kinds: frozenset[Kind] | None = None  # reconcile only these kinds; None means all
@@ -99,6 +104,8 @@ class Options:
     account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
     tenants: TenantSource = TenantSource.COPYHOLD
     confirm_data_deletion: bool = False
+    max_tenant_targets: int = MAX_TENANT_TARGETS
+    memory_limit: int | None = None  # the container's, in bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +144,7 @@ class Controller:
         self.extensions = extensions
 
         self.index = TargetIndex()
-        self.queue: Queue[str] = Queue(self._line)
+        self.queue: Queue[str] = Queue(self._line, self._tenant)
         self.states: Tracked[str, ParentState] = Tracked()
         reserved = frozenset({options.accounts.manager_namespace})
         listeners = extensions.listeners
@@ -156,6 +163,8 @@ class Controller:
             observer,
             self.triggers,
             self.informers,
+            TargetLimit(cache, self.states, options.max_tenant_targets),
+            SourceBudget(source_bytes(options.memory_limit)),
             options.confirm_data_deletion,
         )
         self.ctx = ReconcileContext(
@@ -163,8 +172,8 @@ class Controller:
         )
 
         self._tasks: list[asyncio.Task[None]] = []
-        self._replaced: set[asyncio.Task[Any] | None] = set()  # workers that end after their current reconcile
         self._progress = Progress()
+        self._workers = Workers(self.queue, self._progress, self._work)
         self._overdue = OverdueParents(self.queue, self._revoke_queued)
         self._draining: dict[int, Callable[[str], bool]] = {}
         self._halts: Counter[str] = Counter()  # consecutive reconciles that ended before the status was written
@@ -174,17 +183,21 @@ class Controller:
         await self.informers.start()
         self.triggers.resync()
 
-        lines = [*self.options.families] + [TENANTS] * TENANT_WORKERS
+        lines = [*self.options.families] + [TENANTS, PERMITS] * TENANT_WORKERS
         lines *= self.options.workers
         lines += [URGENT] * URGENT_WORKERS
-        work = [*map(self._work, lines), self.queue.review(), self._overdue.run(), *(task() for task in self.extensions.tasks)]
+        for line in lines:
+            self._workers.add(line)
+        work = [self._workers.supervise(), self.queue.review(), self._overdue.run(), *(task() for task in self.extensions.tasks)]
         self._tasks.extend(map(asyncio.create_task, work))
 
     async def stop(self) -> None:
         """Cancel the workers. That loses nothing, because targets are recorded before they are created."""
-        for task in self._tasks:
+        tasks = [*self._tasks, *self._workers.tasks.values()]
+        for task in tasks:
             task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await asyncio.gather(*tasks, return_exceptions=True)
+        self._workers.tasks.clear()
         self._tasks.clear()
         self.queue.stop()
         await self.informers.stop()
@@ -211,7 +224,7 @@ class Controller:
 
     def ended(self) -> list[str]:
         """One line for each worker, background task or watch that has ended."""
-        return ended(self._tasks) + self.informers.ended()
+        return ended([*self._tasks, *self._workers.tasks.values()]) + self.informers.ended()
 
     def stuck(self) -> list[str]:
         """One line for each reconcile that makes no progress."""
@@ -228,30 +241,39 @@ class Controller:
         reconciler = self.extensions.reconcilers.get(parent.kind)
         if reconciler is not None and reconciler.urgent(parent):
             return URGENT
+        if parent.traits.temporary:
+            return PERMITS
         return TENANTS if parent.kind is TENANT_RESOURCE else parent.kind.family
 
-    async def _work(self, line: str) -> None:
-        client.URGENT.set(line == URGENT)
-        worker = asyncio.current_task()
-        BEFORE_LONG_RENDER.set(partial(self._replace_worker, worker, line))
-        while worker not in self._replaced:
-            uid, work = await self.queue.take(line)
-            try:
-                await self._overdue.ended(uid.__eq__)
-                with self._progress.of(uid):
-                    with self.elector.writing(uid):
-                        await self._attempt(uid, work)
-                    await self._stand_by(uid)
-            except Exception:
-                log.exception("reconcile failed with an internal error", parent=self._name(uid))
-                self.queue.later(uid, None, FAILURE_DELAY)
-            finally:
-                self._pack_state(uid)
-                self.queue.done(uid)
-            await asyncio.sleep(0)  # a reconcile that sends no request has not let other tasks run
+    def _tenant(self, uid: str) -> str:
+        parent = self.cache.parents.get(uid)
+        return "" if parent is None else tenant_of(parent, self.cache.tenancy)
 
-        self._replaced.remove(worker)
-        self._tasks = [task for task in self._tasks if task is not worker]
+    def _turn(self, uid: str) -> Turn:
+        parent = self.cache.parents.get(uid)
+        if parent is None or not self._leads(parent):
+            return Turn(uid)
+        tenant = self._tenant(uid) or uid
+        is_permit = parent.traits.temporary
+        return Turn(f"{PERMITS} of {tenant}" if is_permit else tenant, is_permit, self.observer.usage(parent))
+
+    async def _work(self, line: str, uid: str, work: Work) -> None:
+        client.URGENT.set(line == URGENT)
+        client.GRANTING.set(line == PERMITS)
+        try:
+            TURN.set(self._turn(uid))
+            await self._overdue.ended(uid.__eq__)
+            with self._progress.of(uid):
+                with self.elector.writing(uid):
+                    await self._attempt(uid, work)
+                await self._stand_by(uid)
+        except Exception:
+            log.exception("reconcile failed with an internal error", parent=self._name(uid))
+            self.queue.later(uid, None, FAILURE_DELAY)
+        finally:
+            self.scheduler.limit.release(uid)
+            self._pack_state(uid)
+            self.queue.done(uid)
 
     async def _revoke_queued(self, uid: str) -> None:
         parent = self.cache.parents.get(uid)
@@ -268,16 +290,6 @@ class Controller:
         if (state := self.states.get(uid)) is not None:
             self.states.changed.add(uid)
             state.pack(self.cache.parents.get(uid))
-
-    def _replace_worker(self, worker: asyncio.Task[Any] | None, line: str) -> None:
-        """Start another worker in place of one that waits for a long render, so that the other parents do not wait too."""
-        if worker in self._replaced:
-            return
-        if len(self._replaced) >= LONG_RENDERS:
-            message = f"{LONG_RENDERS} other instances are waiting for long Go templates: Copyhold will try this one again"
-            raise Unavailable(message, retry_after=FAILURE_DELAY)
-        self._replaced.add(worker)
-        self._tasks.append(asyncio.create_task(self._work(line)))
 
     async def _stand_by(self, uid: str) -> None:
         parent = self.cache.parents.get(uid)

@@ -4,9 +4,11 @@ import asyncio
 from collections import OrderedDict, defaultdict
 from collections.abc import Callable, Hashable, Iterable, Set
 from dataclasses import dataclass, field
+from operator import countOf
 from time import monotonic
 from typing import Generic, TypeVar
 
+from policy.fairness import may_start
 from policy.plan.backoff import follow
 
 K = TypeVar("K", bound=Hashable)
@@ -35,23 +37,69 @@ class _Timer:
     handle: asyncio.Handle  # for a zero delay, uvloop returns a Handle without `when()`
 
 
-class _Line(Generic[K]):
-    """A subqueue. It prefers keys with single units on every second turn, so that a resync does not delay drift repairs."""
+class _Rotation(Generic[K]):
+    """Waiting keys. It prefers those with single units on every second turn, so that a resync does not delay drift repairs."""
 
     def __init__(self) -> None:
         self.keys: OrderedDict[K, None] = OrderedDict()
         self.with_units: OrderedDict[K, None] = OrderedDict()
-        self.wake = asyncio.Event()
         self._skipped = False
 
-    def pop(self) -> K:
-        self._skipped = bool(self.with_units) and not self._skipped
-        self.remove(key := next(iter(self.with_units if self._skipped else self.keys)))
+    def add(self, key: K, *, has_units: bool) -> None:
+        self.keys[key] = None
+        if has_units:
+            self.with_units[key] = None
+
+    def pop(self, is_eligible: Callable[[K], bool] = lambda _key: True) -> K:
+        self._skipped = not self._skipped and any(map(is_eligible, self.with_units))
+        self.remove(key := next(filter(is_eligible, self.with_units if self._skipped else self.keys)))
         return key
 
     def remove(self, key: K) -> None:
         self.keys.pop(key, None)
         self.with_units.pop(key, None)
+
+
+class _Line(Generic[K]):
+    """A subqueue, in which tenants take turns. The keys of the tenant "" may have all workers."""
+
+    def __init__(self) -> None:
+        self.keys: dict[K, str] = {}  # the tenant of each waiting key
+        self.running: dict[K, str] = {}
+        self.idle = 0  # the workers that wait for a key
+        self.wake = asyncio.Event()
+        self._tenants: _Rotation[str] = _Rotation()
+        self._by_tenant: defaultdict[str, _Rotation[K]] = defaultdict(_Rotation)
+
+    def add(self, key: K, tenant: str, *, has_units: bool) -> None:
+        tenant = self.keys.setdefault(key, tenant)
+        self._by_tenant[tenant].add(key, has_units=has_units)
+        self._tenants.add(tenant, has_units=has_units)
+        self.wake.set()
+
+    def can_start(self) -> bool:
+        return any(map(self._is_eligible, self._tenants.keys))
+
+    def _is_eligible(self, tenant: str) -> bool:
+        return not tenant or may_start(countOf(self.running.values(), tenant), self.idle)
+
+    def pop(self) -> K:
+        tenant = self._tenants.pop(self._is_eligible)
+        own = self._by_tenant[tenant]
+        key = own.pop()
+        self._tenants.add(tenant, has_units=bool(own.with_units))
+        self.remove(key)
+        self.running[key] = tenant
+        return key
+
+    def remove(self, key: K) -> None:
+        tenant = self.keys.pop(key, None)
+        if tenant is None:
+            return
+        self._by_tenant[tenant].remove(key)
+        if not self._by_tenant[tenant].keys:
+            del self._by_tenant[tenant]
+            self._tenants.remove(tenant)
 
 
 class Queue(Generic[K]):
@@ -60,8 +108,9 @@ class Queue(Generic[K]):
     `line` assigns each key to a subqueue. Each subqueue has its own workers, so it never waits for another one.
     """
 
-    def __init__(self, line: Callable[[K], Hashable] = lambda _key: "") -> None:
+    def __init__(self, line: Callable[[K], Hashable] = lambda _key: "", tenant: Callable[[K], str] = lambda _key: "") -> None:
         self._line = line
+        self._tenant = tenant
         self._work: dict[K, Work] = {}
         self._lines: defaultdict[Hashable, _Line[K]] = defaultdict(_Line)
         self._running: set[K] = set()
@@ -84,6 +133,10 @@ class Queue(Generic[K]):
         """The keys whose work has waited this long, and that no worker has."""
         latest = monotonic() - seconds
         return [key for key, work in self._work.items() if work.since <= latest and key not in self._running]
+
+    def is_busy(self, line: Hashable) -> bool:
+        """Whether a subqueue has no worker for another tenant."""
+        return not self._lines[line].idle
 
     def is_waiting(self, key: K) -> bool:
         """Whether a key has work, and no worker."""
@@ -108,10 +161,7 @@ class Queue(Generic[K]):
         line = self._lines[self._line(key)]
         if key not in line.keys:
             self._dequeue(key)
-            line.keys[key] = None
-        if self._work[key].units:
-            line.with_units[key] = None
-        line.wake.set()
+        line.add(key, self._tenant(key), has_units=bool(self._work[key].units))
 
     async def review(self) -> None:
         """Periodically move waiting keys to their current subqueue. A permit can expire while it waits behind slow parents."""
@@ -168,10 +218,14 @@ class Queue(Generic[K]):
     async def take(self, line: Hashable = "") -> tuple[K, Work]:
         """Wait for the next key of a subqueue. The caller must call `done` with it."""
         waiting = self._lines[line]
-        while not waiting.keys:
-            waiting.wake.clear()
-            await waiting.wake.wait()
-        key = waiting.pop()
+        waiting.idle += 1
+        try:
+            while not waiting.can_start():
+                waiting.wake.clear()
+                await waiting.wake.wait()
+            key = waiting.pop()
+        finally:
+            waiting.idle -= 1
         self._running.add(key)
         return key, self._work.pop(key, Work())
 
@@ -189,6 +243,9 @@ class Queue(Generic[K]):
     def done(self, key: K) -> None:
         """Release a key, and queue the work that arrived for it in the meantime."""
         self._running.discard(key)
+        for line in self._lines.values():
+            if line.running.pop(key, None) and line.keys:
+                line.wake.set()
         for waiter in self._waiting:
             if not waiter.done():
                 waiter.set_result(None)

@@ -7,9 +7,11 @@ from functools import partial
 from apis.kind import Parent
 from apis.meta import older
 from apis.reasons import Reason
+from manager.common.source_budget import SourceBudget
 from manager.controller.current_tenancy import current_tenancy
 from manager.controller.informers import Informers
 from manager.controller.inventories import Inventories
+from manager.controller.target_limit import TargetLimit
 from manager.controller.triggers import Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
@@ -38,6 +40,8 @@ class ReplicaScheduler:
     observer: Observer
     triggers: Triggers
     informers: Informers
+    limit: TargetLimit
+    budget: SourceBudget
     confirms_data: bool = False
 
     def plan_context(self, parent: Parent | None = None) -> PlanContext:
@@ -63,6 +67,8 @@ class ReplicaScheduler:
             records_of=others.of,
             check_create=partial(check_creation, self.cluster),
             refresh=self._refresh,
+            limit=self.limit.apply,
+            budget=self.budget,
             confirms_data=self.confirms_data,
         )
 

@@ -20,6 +20,7 @@ import orjson
 from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from manager.common.source_budget import READING
 from manager.kube import retries
 from manager.kube.addressing import collection_path, object_path, request_info
 from manager.kube.discovery import Discovery
@@ -71,6 +72,11 @@ Observer = Callable[[str, str, int, float], None]
 
 Heard = Callable[[str, float, float], None]
 """Called with the `Date` header of each response, and the start and end times of its request according to `clock`."""
+
+
+SOURCE_PAGE = 16
+SOURCE_PAGE_BYTES = 4 << 20
+"""The objects in the first page of a source, whose sizes are unknown, and the intended size of the later pages."""
 
 
 class ApiCluster:
@@ -145,6 +151,8 @@ class ApiCluster:
             if gone.what == "kind":
                 raise
             return None
+        if (step := READING.get()) is not None:
+            step.turn.usage.source_bytes += len(response.body)
         return with_kind(resource, parse_object(request, response))
 
     async def list(
@@ -180,8 +188,13 @@ class ApiCluster:
         """The API server prepares the next page while the caller processes the previous one."""
         request = request_info("GET", resource, namespace)
         send = partial(self._send, request, collection_path(resource, namespace), headers=headers)
+        step = READING.get()
+        size = size if step is None else SOURCE_PAGE
         response = await send(query=urlencode({**selected, "limit": size}))
         while True:
+            if step is not None:
+                await step.receive(len(response.body))
+                size = min(size * SOURCE_PAGE_BYTES // (len(response.body) + 1) + 1, 4 * size, PAGE)
             page = parse_object(request, response)
             if "items" not in page:
                 raise unexpected(request, response.status, response.body)

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
-from functools import partial
 
 import policy.inventory
 from apis.intent import Group
@@ -14,7 +13,6 @@ from apis.problems import Forbidden, Invalid
 from apis.record import Record
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
-from manager.library.refusals import skip_refused
 from manager.library.scheduler import ConditionsOnly
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
@@ -49,7 +47,6 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent, groups: Seque
         exists=lambda _uid: True,
         created_by=_never,
         optimistic=False,
-        recheck=partial(skip_refused, cluster),
     )
     records = await _recover_records(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
     return plan_ctx, ParentState(parent, inventory, RecordIndex(records))

@@ -23,6 +23,7 @@ from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import execute
 from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
+from manager.reconcile.logs import logger
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import Proposal, plan_units
 from manager.reconcile.recreation import guard_batch
@@ -38,6 +39,9 @@ from policy.plan.records import announce
 
 MAX_ATTEMPTS = 3
 """How many times one reconcile plans a target that keeps changing concurrently."""
+
+REPORT_AFTER = 8
+"""After this many writes of one plan have failed for an outage, the status shows that before the other writes have ended."""
 
 Save = Callable[[], Awaitable[None]]
 """Saves the current records together with a status."""
@@ -161,6 +165,7 @@ class _Tally:
     unsent: set[Key]  # the writes without an outcome
     stale: set[Key] = field(default_factory=set)  # the targets to plan again
     failed: dict[str, list[Problem]] = field(default_factory=dict)  # by unit
+    outages: int = 0
     pruned: int = 0
     data: int = 0  # the deletions of data among `pruned`
     result: Result = field(default_factory=Result)
@@ -168,6 +173,7 @@ class _Tally:
     def count(self, outcome: Outcome, *, last: bool) -> None:
         decision = outcome.decision
         self.unsent.discard(decision.key)
+        self.outages += isinstance(outcome.problem, Unavailable)
         has_pruned = outcome.wrote and decision.verb in PRUNES
         if has_pruned and not is_harmless(decision.item.record):
             self.pruned += 1
@@ -201,6 +207,8 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
             tally.count(outcome, last=last)
             if key in tally.stale:  # no urgent batch may decide about it before it is planned again
                 state.in_flight.add(key)
+            if isinstance(outcome.problem, Unavailable) and tally.outages == REPORT_AFTER and len(tally.unsent) > ctx.width:
+                await _report_outage(state, hooks, outcome.problem)
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
 
@@ -213,6 +221,17 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
     for unit, problems in tally.failed.items():
         tally.result.merge(retry(state, unit, problems))
     return tally
+
+
+async def _report_outage(state: ParentState, hooks: ApplyHooks, problem: Problem) -> None:
+    logger().warning("writes are failing", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
+    if not state.parent.traits.has_groups:
+        return
+    try:
+        async with hooks.turns.recording:
+            await hooks.write()
+    except Problem as refusal:  # the writes in flight must be recorded first; the last save raises it again
+        logger().warning("status not written", parent=str(state.parent), reason=str(refusal.reason), message=str(refusal))
 
 
 def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> ExecuteOptions:

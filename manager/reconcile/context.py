@@ -9,6 +9,7 @@ from typing import Protocol
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
+from manager.common.turns import Usage
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.actions.outcome import MAX_CONCURRENT_WRITES, Outcome
 from manager.reconcile.plan_context import Dependencies, PlanContext
@@ -103,6 +104,7 @@ class Observer:
     conflict: Callable[[Parent], None] = lambda _parent: None
     interrupted: Callable[[str, str], None] = lambda _resource, _cause: None  # a watch failed
     settled: Callable[[ParentState, Outcome], None] = lambda _state, _outcome: None  # a decision was executed
+    usage: Callable[[Parent], Usage] = lambda _parent: Usage()  # where its reconciles count
 
 
 @dataclass(frozen=True, slots=True)

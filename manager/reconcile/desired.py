@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from itertools import chain, groupby
 
 from apis.intent import NO_GROUP, Group, GroupRef, Intent, ScopeKind
 from apis.meta import Key, Ref
@@ -16,6 +17,7 @@ from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document, Documents, Job
+from policy.plan.batching import lists_own_namespace, units_per_step
 from policy.plan.decide import Owner
 from policy.plan.groups import group_refs
 from policy.plan.hints import template_finding, warning_finding
@@ -66,7 +68,7 @@ async def render(
     refs = group_refs(intent)
     in_controller = inputs.parent.traits.in_controller
     documents: list[tuple[Document, Place]] = []
-    answers = await _render_pairs(plan_ctx, inputs, intent, pairs, now)
+    answers = await _render_in_steps(plan_ctx, inputs, intent, pairs, now)
     async for (unit, group, index), answer in paced(zip(pairs, answers, strict=True)):
         group_ref = refs[index]
         if isinstance(answer, Problem):
@@ -134,6 +136,29 @@ def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, grou
         result.observed.update(made.generated.observed)
     for problem in made.problems:
         result.fail(unit.key, problem, group.path, group=group)
+
+
+async def _render_in_steps(
+    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
+) -> list[RenderedInstance | list[Document] | Problem]:
+    """Like `_render_pairs`. If each unit lists its own namespace, only a few of these lists are in memory at a time."""
+    if intent.instance is not None:  # its units are rendered together
+        return await _render_pairs(plan_ctx, inputs, intent, pairs, now)
+    if not lists_own_namespace(intent):
+        with inputs.step(plan_ctx.budget):
+            return await _render_pairs(plan_ctx, inputs, intent, pairs, now)
+
+    waiting = [list(own) for _, own in groupby(pairs, key=lambda pair: pair[0].key)]
+    answers = []
+    count = 1
+    while units := waiting[:count]:
+        with inputs.step(plan_ctx.budget) as step:
+            rendered = await _render_pairs(plan_ctx, inputs, intent, list(chain.from_iterable(units)), now)
+        if len(units) == 1 or not step.is_exceeded:  # otherwise each of them may fit alone
+            answers += rendered
+            del waiting[:count]
+        count = 1 if step.is_exceeded else units_per_step(len(units), step.size)
+    return answers
 
 
 async def _render_pairs(

@@ -1,7 +1,7 @@
 """The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Set
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol
 
@@ -11,6 +11,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.record import Record
 from apis.values import value_class
+from manager.common.source_budget import SourceBudget
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import CreatedBy
@@ -71,12 +72,13 @@ class PlanContext:
     note: Callable[[str], None] = lambda _text: None
     instances: InstanceSource | None = None
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
-    recheck: Callable[[Plan], Awaitable[Plan]] | None = None  # may skip writes of a plan that is about to be executed
+    limit: Callable[[Plan], Plan] = lambda plan: plan  # skips the new targets that exceed the limit of the parent's Tenant
     reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents with possible targets there
     records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
     check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     confirms_data: bool = False  # the flag --confirm-data-deletion
+    budget: SourceBudget = field(default_factory=SourceBudget)
 
     @property
     def reserved(self) -> frozenset[str]:

@@ -12,6 +12,7 @@ from apis.meta import Key, Manifest, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.common.pacing import gathered
+from manager.common.source_budget import READING, SourceBudget, Step
 from manager.kube.interfaces import Actor, ClusterReader, Resource
 from manager.reconcile.bases import Bases
 from manager.reconcile.denials import Denials
@@ -66,11 +67,28 @@ class Inputs:
     _seen: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)
     _denials: Denials = field(default_factory=Denials)
     _reads: Reads = field(default_factory=dict)
-    _uses: dict[tuple[Source, SourceUse], list[Manifest]] = field(default_factory=dict)
+    _local: Reads = field(default_factory=dict)  # of single units
+    _local_step: Step | None = None
+    _shared_step: Step | None = None
+    _uses: dict[tuple[Source, SourceUse], list[Key]] = field(default_factory=dict)
     common: Reads | None = None  # the sources of all units, if several batches share them
     readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
     records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
     bases: Bases = field(default_factory=Bases)
+
+    @contextmanager
+    def step(self, budget: SourceBudget) -> Iterator[Step]:
+        """Count the lists that this block reads. Yields the count for those of single units, which are discarded at its end.
+
+        The sources of all units count separately, so that one large namespace cannot make them fail.
+        """
+        with budget.step() as local, budget.step() as self._shared_step:
+            self._local_step = local
+            try:
+                yield local
+            finally:
+                self._local.clear()
+                self._seen.clear()
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""
@@ -87,7 +105,7 @@ class Inputs:
             context = await self._context(unit, group, ref, variables)
             copies = await self._copies(unit, group, ref, variables)
         except Problem as problem:
-            return problem
+            return problem.reworded(str(problem))  # its traceback refers to the objects that were read
         return Job(group=group, variables={**variables, "context": context}, copies=tuple(copies), place=ref.path)
 
     async def _context(self, unit: Unit, group: Group, ref: GroupRef, variables: Manifest) -> dict[str, list[Manifest]]:
@@ -154,7 +172,8 @@ class Inputs:
         if query.name and not items:
             self._report_missing(query, namespace, place, copied=copied)
         shared = copied or (bool(namespace) and not follows)
-        self._uses.setdefault((source, SourceUse(place, shared)), items)
+        if (use := (source, SourceUse(place, shared))) not in self._uses:
+            self._uses[use] = [Key(resource.group, resource.kind, *_place_of(item)) for item in items]
         if not (copied and items):  # whether a source is copied also depends on its namespace
             self.found(unit, query_finding(place, query, namespace, found=bool(items), copied=copied))
         return items
@@ -179,11 +198,8 @@ class Inputs:
 
     def uses(self) -> dict[Key, SourceUse]:
         """The objects that were read, and those that the spec names for other units."""
-        found = {
-            Key(source.resource.group, source.resource.kind, item["metadata"].get("namespace", ""), item["metadata"]["name"]): use
-            for (source, use), items in sorted(self._uses.items(), key=lambda entry: (entry[0][1].shared, entry[0][1].place))
-            for item in items
-        }
+        uses = sorted(self._uses.items(), key=lambda entry: (entry[0][1].shared, entry[0][1].place))
+        found = {key: use for (_, use), keys in uses for key in keys}
         for index, group in enumerate(self.intent.groups):
             for name, queries in (("context.resources", group.context), ("namespacedItems", group.copies)):
                 for at, query in enumerate(queries):
@@ -205,7 +221,7 @@ class Inputs:
 
     def impersonating(self, account: Identity) -> "Inputs":
         """A reader for another ServiceAccount. It shares `sources`, but none of the objects that were read."""
-        return replace(self, actor=replace(self.actor, identity=account), _reads={}, common=None)
+        return replace(self, actor=replace(self.actor, identity=account), _reads={}, _local={}, common=None)
 
     def watch(self, source: Source, unit: str = "") -> None:
         """Record a source of the unit. The unit "" means all units."""
@@ -216,20 +232,26 @@ class Inputs:
     ) -> list[Manifest]:
         """Read a source, and record it (or `watched`) as a source of the unit."""
         self.watch(watched or source, unit)
-        reads = self._reads if unit or newest or self.common is None else self.common
+        shared = self._reads if newest or self.common is None else self.common
+        reads = self._local if unit else shared
         if source not in reads:
-            reads[source] = asyncio.ensure_future(self._fetch(source))
+            reads[source] = asyncio.ensure_future(self._fetch(source, self._local_step if unit else self._shared_step))
         try:
             return await reads[source]
         except Forbidden as problem:
             raise await self._denials.explain(self.reader, problem) from None
 
-    async def _fetch(self, source: Source) -> list[Manifest]:
+    async def _fetch(self, source: Source, step: Step | None) -> list[Manifest]:
+        READING.set(step)
         if source.name:
             found = await self.reader.get(source.resource, source.namespace, source.name, actor=self.actor)
             return [] if found is None else [found]
         listing = await self.reader.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
-        return sorted(listing.items, key=lambda item: (item["metadata"].get("namespace", ""), item["metadata"]["name"]))
+        return sorted(listing.items, key=_place_of)
+
+
+def _place_of(item: Manifest) -> tuple[str, str]:
+    return item["metadata"].get("namespace", ""), item["metadata"]["name"]
 
 
 @dataclass(slots=True)

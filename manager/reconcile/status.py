@@ -204,7 +204,8 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         return _deleting_ready(status_input)
     if halted := status_input.rollout_in(Phase.HALTED):
         return "False", Reason.ROLLOUT_HALTED, _halted_message(status_input, halted)
-    if status_input.working and not _still_fails(status_input):
+    has_outage = any(indexed(status_input.records).with_reason(Reason.UNAVAILABLE))  # each further write may take 30 seconds
+    if status_input.working and not _still_fails(status_input) and not has_outage:
         return "Unknown", Reason.PROGRESSING, _waiting_message(status_input) if is_waiting(status_input) else "processing"
 
     texts = _failures(status_input)

@@ -16,6 +16,7 @@ from manager.reconcile.outlook import has_bindings
 from manager.reconcile.plan_context import NO_UNIT, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.prune import prune, remaining_bindings
+from manager.reconcile.refusals import skip_refused
 from manager.reconcile.revocation import open_bindings, replacements_in, revoke
 from manager.reconcile.rollout import Waves
 from manager.reconcile.selection import divide
@@ -42,6 +43,7 @@ from policy.plan.departure import departures
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
 from policy.plan.removal import Facts
+from policy.plan.target_limit import limit_problems
 from policy.tenancy import Tenancy
 
 
@@ -166,9 +168,8 @@ class Steps:
         state = self.state
         plan = step.planned.plan
         self._expect_records(step)
-        if recheck := self._plan_ctx.recheck:
-            plan = await recheck(plan)
-        plan, throttled = throttle_repairs(self.ctx, state, self.waves.withhold(plan))
+        plan, refusals = await skip_refused(self.ctx.cluster, self._plan_ctx.limit(self.waves.withhold(plan)))
+        plan, throttled = throttle_repairs(self.ctx, state, plan)
         self.result.merge(throttled)
 
         turns = Turns(self._turns.recording) if step.batch.urgent else self._turns
@@ -176,9 +177,17 @@ class Steps:
         self.result.merge(await apply_plan(self.ctx, state, plan, hooks))
         if has_bindings(state):
             self._note_unapplied(step.planned.plan)
-        for unit, problem in step.planned.problems:
-            self.result.merge(retry(state, unit, [problem]))
+        self._retry([*step.planned.problems, *refusals, *limit_problems(plan)])
         return Written(step.batch, batch_size(self.intent, state.records, state.inventory.layout))
+
+    def _retry(self, problems: list[tuple[str, Problem]]) -> None:
+        """Requeue the units whose problems the executor has not seen. It has reset their back-off."""
+        by_unit: dict[str, list[Problem]] = {}
+        for unit, problem in problems:
+            by_unit.setdefault(unit, []).append(problem)
+        with self.state.retries.counting_from(self._earlier_failures, by_unit):
+            for unit, found in by_unit.items():
+                self.result.merge(retry(self.state, unit, found))
 
     def _note_unapplied(self, written: Plan) -> None:
         for decision in written.decisions:

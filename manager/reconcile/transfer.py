@@ -11,6 +11,7 @@ from manager.kube.interfaces import Cluster
 from manager.reconcile.ssa import (
     actor_for,
     check_unchanged,
+    dry_run,
     patch,
     prepare,
     read_unchanged_metadata,
@@ -32,7 +33,7 @@ async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     """Returns the decision for the patched object. A problem of the apply is raised first, and leaves the object unchanged."""
     if not may_inherit(decision, owner):
         return decision
-    found = await try_read(cluster, owner, decision, required=False) or await read_unchanged_metadata(cluster, owner, decision)
+    found = await _read(cluster, owner, decision)
     planned = await PlannedTransfer.of(cluster, owner, decision, found)
     operations = transfer_patch(found, planned.after)
     if not operations:
@@ -42,6 +43,19 @@ async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     if not decision.remark:
         await planned.dry_run()
     return await patch(cluster, owner, decision, operations) or decision
+
+
+async def planned_dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
+    """Raise the problem that a write would have, after its transfer if it has one."""
+    if not may_inherit(decision, owner):
+        await dry_run(cluster, owner, decision)
+        return
+    planned = await PlannedTransfer.of(cluster, owner, decision, await _read(cluster, owner, decision))
+    await planned.dry_run()
+
+
+async def _read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
+    return await try_read(cluster, owner, decision, required=False) or await read_unchanged_metadata(cluster, owner, decision)
 
 
 @dataclass(frozen=True, slots=True)

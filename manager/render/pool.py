@@ -10,6 +10,7 @@ time, and pauses it for the other requests.
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from time import monotonic
@@ -22,7 +23,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.common.progress import rendering
-from manager.render import wire
+from manager.common.turns import TURN, FairSlots
+from manager.render import spare, wire
 from manager.render.copies import Copier, blank_copy
 from manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob
 from manager.render.godata import GoJobs
@@ -58,14 +60,16 @@ class Renderer:
         limits: wire.WorkerLimits | None = None,
         rendered: Callable[[str, float], None] = lambda _result, _seconds: None,
         restarted: Callable[[str], None] = lambda _cause: None,
+        has_spare: bool = False,
     ) -> None:
         """`rendered` is called for each job with "ok" or "invalid" and its share of the time.
 
-        `restarted` is called with the reason why a worker was replaced.
+        `restarted` is called with the reason why a worker was replaced. `has_spare` allows a `SpareWorker`.
         """
         self._limits = limits or wire.WorkerLimits()
-        self._slots = asyncio.Semaphore(workers)
-        self._long_slots = asyncio.Semaphore(max(workers - 1, 1))
+        self._slots = FairSlots(workers)
+        self._spare = spare.SpareWorker(self._limits) if has_spare else None
+        self._long_slots = FairSlots(max(workers - 1, 1))
         self._shares_worker = workers == 1
         self._long_renders = LongRenders()
         self.long_seconds = 0.0  # the time that long renders have taken so far
@@ -251,6 +255,8 @@ class Renderer:
         self._closed = True
         idle, self._idle = self._idle, []
         await asyncio.gather(*(worker.end() for worker in idle))
+        if self._spare is not None:
+            await self._spare.close()
 
     def _record_metrics(self, answers: Sequence[Any], started: float) -> None:
         for answer in answers:
@@ -351,7 +357,7 @@ class Renderer:
         worker: Worker | None = None
         try:
             while True:
-                async with self._slots:  # first in, first out: all requests that wait run between two slices
+                async with self._slots:  # the other tenants have a turn between two slices
                     if worker is None:
                         worker = await self._worker_with_engines(wire.GOTEMPLATE)
                     elif worker in self._idle:
@@ -377,19 +383,39 @@ class Renderer:
             raise
 
     async def _ask(self, frame: bytes, needs: str) -> list[Any]:
-        async with self._slots:
+        turn = TURN.get()
+        if not self._slots.try_acquire(turn) and (spared := await self._wait_for_slot(frame, needs)) is not None:
+            return spared
+        try:
             worker = await self._worker_with_engines(needs)
             answer = await worker.ask(frame, self._limits, wire.patience(self._limits, len(frame)))
             await self._release(worker, answer)
+        except (Ended, Overran):
+            if self._spare is not None:
+                self._spare.exclude()
+            raise
+        finally:
+            self._slots.release(turn)
         answers: list[Any] = answer["answers"]
         return answers
+
+    async def _wait_for_slot(self, frame: bytes, needs: str) -> list[Any] | None:
+        """Acquire a slot and return None, or return the answers of the spare worker."""
+        turn = TURN.get()
+        if self._spare is not None and self._spare.accepts(frame) and not self._slots.is_running(turn):
+            with suppress(TimeoutError):  # the regular workers are busy with slow batches
+                async with asyncio.timeout(spare.AFTER):
+                    await self._slots.acquire(turn)
+                    return None
+            if not self._closed and (answers := await self._spare.ask(frame, needs)) is not None:
+                return answers
+        await self._slots.acquire(turn)
+        return None
 
     async def _worker_with_engines(self, needs: str) -> Worker:
         """A worker that has loaded the engines in `needs`, which are separated by spaces."""
         worker = await self._worker()
-        for engine in set(needs.split()) - worker.knows:
-            await worker.ask(orjson.dumps({"op": "prepare", "what": engine}), self._limits, self._limits.start)
-            worker.knows.add(engine)
+        await worker.load(needs, self._limits)
         return worker
 
     async def _release(self, worker: Worker, answer: Manifest) -> None:

@@ -5,11 +5,13 @@ import contextlib
 import os
 import sys
 from dataclasses import asdict
+from time import monotonic
 from typing import Any
 
 import orjson
 
 from manager.common import processes
+from manager.common.turns import TURN
 from manager.render import wire
 
 LIBRARIES = ("jinja2", "markupsafe", "orjson", "yaml", "re2", "tzdata", "cryptography", "_cffi_backend", "bcrypt")
@@ -60,7 +62,17 @@ class Worker:
 
     async def ask(self, frame: bytes, limits: wire.WorkerLimits, bound: float) -> Any:
         """The decoded answer, within `bound` seconds. Raises Overran and Ended."""
-        return await self._with_timeout(self._exchange(frame, limits), bound)
+        started = monotonic()
+        try:
+            return await self._with_timeout(self._exchange(frame, limits), bound)
+        finally:
+            TURN.get().usage.render_seconds += monotonic() - started
+
+    async def load(self, engines: str, limits: wire.WorkerLimits) -> None:
+        """Load these engines, which are separated by spaces."""
+        for engine in set(engines.split()) - self.knows:
+            await self.ask(orjson.dumps({"op": "prepare", "what": engine}), limits, limits.start)
+            self.knows.add(engine)
 
     async def end(self) -> None:
         """Close the process's stdin so that it exits, and kill it if it does not. Safe to call again."""

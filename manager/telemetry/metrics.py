@@ -1,6 +1,6 @@
 """The controller's Prometheus metrics, in one object without global state.
 
-Label values are limited to Copyhold's kinds, the verbs and `KINDS_BOUND` target kinds. Only `copyhold_parent_condition`,
+Label values are limited to Copyhold's kinds, the verbs and `KINDS_BOUND` target kinds. Only `copyhold_parent_*`,
 `copyhold_rollout_*`, `copyhold_revocation_pending`, `copyhold_permit_phase` and `copyhold_permit_template_ready` have series
 per object. `parent()`, `permit()` and `template()` replace all values of one object, and the `forget` methods remove them, so a
 deleted object leaves no series.
@@ -28,6 +28,7 @@ from prometheus_client.registry import Collector
 
 from apis.meta import GROUP, Ref
 from manager.telemetry.notifications import NotificationMetrics
+from manager.telemetry.usage import ParentUsage
 
 CONTENT_TYPE = CONTENT_TYPE_LATEST
 KINDS_BOUND = 100
@@ -150,6 +151,8 @@ class Metrics:
             "copyhold_targets", "Targets in the inventories, by kind and state", ["kind", "state"], registry=registry
         )
         registry.register(_Parents(self._shares))
+        self.usage = ParentUsage(kind_word)
+        registry.register(self.usage)
         self._contested = Gauge(
             "copyhold_contested_targets",
             "Targets that another client keeps changing or deleting, by kind of parent",
@@ -265,6 +268,7 @@ class Metrics:
         """Remove the series of a parent. An unknown parent is ignored."""
         self.parent(parent, Share())
         del self._shares[parent]
+        self.usage.forget(parent)
 
     def conflict(self, kind: str) -> None:
         """Count an apply that conflicted with another field manager, for a parent of `kind`."""

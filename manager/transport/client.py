@@ -47,6 +47,9 @@ URGENT: ContextVar[bool] = ContextVar("urgent", default=False)
 REVOKING: ContextVar[bool] = ContextVar("revoking", default=False)
 """Like `URGENT`, with connections of its own: tenants cause these requests, so they must not delay the urgent ones."""
 
+GRANTING: ContextVar[bool] = ContextVar("granting", default=False)
+"""Like `URGENT`, with connections of its own, for the other work on permits."""
+
 READ_TIMEOUT = 90.0
 IDLE = 50.0
 """Seconds after which an idle connection is not reused.
@@ -61,6 +64,11 @@ Gate = Callable[[], float | None]
 
 A renewal of the Lease extends the time.
 """
+
+
+def is_reserved() -> bool:
+    """Whether the requests of this task use connections of their own."""
+    return URGENT.get() or REVOKING.get() or GRANTING.get()
 
 
 class Client:
@@ -106,8 +114,7 @@ class Client:
         `path` and `query` must be percent-encoded. `headers` are complete lines that end with CRLF. `timeout` is in seconds.
         `late` sends a write without checking the gate. Raises Unavailable, or Invalid if the request is not valid HTTP.
         """
-        is_reserved = URGENT.get() or REVOKING.get()
-        if is_reserved and not self._closing and (other := self._reserved_client()) is not self:
+        if is_reserved() and not self._closing and (other := self._reserved_client()) is not self:
             return await other.request(method, path, query=query, headers=headers, body=body, timeout=timeout, late=late)
         loop = asyncio.get_running_loop()
         deadline = loop.time() + timeout
@@ -206,9 +213,9 @@ class Client:
         )
 
     def _reserved_client(self) -> "Client":
-        purpose = URGENT if URGENT.get() else REVOKING
+        purpose = next(purpose for purpose in (URGENT, REVOKING, GRANTING) if purpose.get())
         if purpose not in self._reserved:
-            other = Client(self.endpoint, connections=self._limit, gate=self._gate)
+            other = Client(self.endpoint, connections=self._limit, spare=self._spare, gate=self._gate)
             other._reserved[purpose] = self._reserved[purpose] = other
         return self._reserved[purpose]
 

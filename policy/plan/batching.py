@@ -102,3 +102,18 @@ def concerns_budget(limited: LimitedPlan, records: RecordIndex, units: frozenset
     if limited.records or blocked & units:
         return True
     return bool(blocked and limited.plan.removals)
+
+
+STEP_UNITS = 8
+STEP_BYTES = 4 << 20
+"""The most units whose lists are read at a time, and the intended size of these lists together."""
+
+
+def lists_own_namespace(intent: Intent) -> bool:
+    """Whether a context lists the namespace of each unit."""
+    return any(not query.name and not query.namespace for group in intent.groups for query in group.context)
+
+
+def units_per_step(units: int, size: int) -> int:
+    """How many units are read next, after the lists of `units` had `size` bytes."""
+    return max(min(units * STEP_BYTES // (size + 1), 2 * units, STEP_UNITS), 1)

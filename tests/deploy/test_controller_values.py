@@ -173,3 +173,7 @@ def test_the_chart_works_as_a_conditional_subchart(helm: Helm, tmp_path: Path, e
 @pytest.mark.parametrize("values", [{}, {"confirmDataDeletion": True}])
 def test_data_needs_a_confirmation_only_on_request(helm: Helm, values: Manifest) -> None:
     assert ("--confirm-data-deletion" in pod_of(helm.rendered(values))["containers"][0]["args"]) == bool(values)
+
+
+def test_the_limit_of_a_tenants_targets_is_passed_as_an_integer(helm: Helm) -> None:
+    assert "--max-tenant-targets=2000000" in pod_of(helm.rendered({"maxTenantTargets": 2_000_000}))["containers"][0]["args"]

@@ -174,6 +174,9 @@ The arguments of the controller, as a JSON list.
 {{- if .Values.confirmDataDeletion -}}
 {{- $args = append $args "--confirm-data-deletion" -}}
 {{- end -}}
+{{- if and .Values.maxTenantTargets (ne (int64 .Values.maxTenantTargets) 50000) -}}
+{{- $args = append $args (printf "--max-tenant-targets=%d" (int64 .Values.maxTenantTargets)) -}}
+{{- end -}}
 {{- if and .Values.maxTemplateSteps (ne (int64 .Values.maxTemplateSteps) 200000000) -}}
 {{- $args = append $args (printf "--max-template-steps=%d" (int64 .Values.maxTemplateSteps)) -}}
 {{- end -}}

@@ -10,6 +10,7 @@ FOLLOWED = {
     "test_capsule_tenants.py::test_nothing_is_pruned_while_tenants_are_unknown": "TenantsUnknown",
     "test_cleaned_up_jobs.py::test_a_job_runs_again_only_when_its_manifest_changes": "CleanedUp",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
+    "test_fairness.py::test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more": "TargetLimitReached",
     "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
     "test_rbac_remedies.py::test_remedy_works_for_a_kind_that_the_controller_may_not_watch": "WatchForbidden",
     "test_rollout_commands.py::test_the_commands_steer_a_rollout": "RolloutPaused RolloutPromotionNeeded",

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from manager.controller import controller
+from manager.controller import workers
 from tests.support.api import eventually
 from tests.support.rendering import Shared
 from tests.support.templates import TemplateStage
@@ -28,12 +28,12 @@ def test_a_short_instance_is_reconciled_while_more_long_ones_wait_than_there_are
         return await ask_long(self, frame)
 
     monkeypatch.setattr(Shared, "_ask_long", blocked)
-    monkeypatch.setattr(controller, "LONG_RENDERS", 2)
-    monkeypatch.setattr(controller, "FAILURE_DELAY", 0.2)
+    monkeypatch.setattr(workers, "LONG_RENDERS", 2)
+    monkeypatch.setattr(workers, "LONG_RENDER_DELAY", 0.2)
     running = stage.manager(workers=1).controller
     try:
         long = [stage.v2_instance(word, stage.v2_template(word, stage.home, LONG + settings(word)), stage.home) for word in "abc"]
-        eventually(lambda: len(running._replaced) == 2)
+        eventually(lambda: sum(worker.renders_long for worker in list(running._workers.tasks)) == 2)
         stage.phase(stage.v2_instance("short", stage.v2_template("short", stage.home, settings("short")), stage.home))
     finally:
         released.set_result(None)

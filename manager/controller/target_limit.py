@@ -1,0 +1,47 @@
+"""Counts the targets of a Tenant's TenantResources. Those of other replicas count as their status last showed them."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from manager.controller.cache import Cache
+from manager.reconcile.state import ParentState
+from policy.plan.order import Plan
+from policy.plan.target_limit import admitted, new_targets, within_limit
+
+
+@dataclass(slots=True)
+class TargetLimit:
+    """The limit for all Tenants."""
+
+    cache: Cache
+    states: Mapping[str, ParentState]
+    most: int
+    _reserved: dict[str, int] = field(default_factory=dict)  # the targets of each running reconcile, with the unrecorded ones
+
+    def apply(self, plan: Plan) -> Plan:
+        """The plan within the limit. Its new targets count from now on."""
+        parent = self.cache.parents.get(plan.owner.parent)
+        if parent is None or parent.kind is not TENANT_RESOURCE or not (wanted := len(new_targets(plan))):
+            return plan
+
+        tenant = self.cache.tenancy.owner.get(parent.namespace, "")
+        sizes = self.cache.sizes_in(tenant)
+        room = self.most - sum(map(self._at_most, sizes, sizes.values()))
+        if room < wanted:
+            room = max(self.most - sum(map(self._count, sizes, sizes.values())), 0)
+        self._reserved[parent.uid] = self._count(parent.uid) + min(wanted, room)
+        return within_limit(plan, room, tenant, self.most)
+
+    def release(self, uid: str) -> None:
+        """A reconcile has ended, so its records are complete."""
+        self._reserved.pop(uid, None)
+
+    def _at_most(self, uid: str, stored: int) -> int:
+        """A faster estimate of `_count`, which is never too low."""
+        state = self.states.get(uid)
+        return stored if state is None else len(state.records) + self._reserved.get(uid, 0)
+
+    def _count(self, uid: str, stored: int = 0) -> int:
+        state = self.states.get(uid)
+        return stored if state is None else max(admitted(state.records), self._reserved.get(uid, 0))

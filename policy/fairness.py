@@ -1,0 +1,19 @@
+"""Decides how tenants share workers and connections."""
+
+from apis.kind import Parent
+from policy.tenancy import Tenancy
+
+SHARE = 3
+"""A tenant may have this many slots for each free one. Alone, it gets three quarters of all slots."""
+
+
+def may_start(running: int, free: int) -> bool:
+    """Whether a tenant that has `running` slots gets another one. The last ones are left to the tenants that have few."""
+    return running < SHARE * free
+
+
+def tenant_of(parent: Parent, world: Tenancy) -> str:
+    """The Tenant of a parent, or else its namespace. It is "" for a cluster-scoped parent."""
+    if not parent.namespace:
+        return ""
+    return world.owner.get(parent.namespace) or f"/{parent.namespace}"

@@ -1,0 +1,42 @@
+"""Stops the new targets of a Tenant that has reached its limit. Existing targets are still updated and repaired."""
+
+from apis.problems import Blocked, Problem
+from apis.reasons import Reason
+from policy.plan.decision import Decision
+from policy.plan.order import Plan
+from policy.record_index import RecordIndex
+
+MAX_TENANT_TARGETS = 50_000
+
+
+def admitted(records: RecordIndex) -> int:
+    """The number of a parent's targets that count towards the limit."""
+    return sum(count for tally, count in records.counts.items() if tally.reason != Reason.TARGET_LIMIT_REACHED)
+
+
+def new_targets(plan: Plan) -> list[Decision]:
+    """The writes to targets that do not count yet."""
+    return [
+        write for write in plan.writes if write.item.record is None or write.item.record.reason == Reason.TARGET_LIMIT_REACHED
+    ]
+
+
+def within_limit(plan: Plan, room: int, tenant: str, limit: int) -> Plan:
+    """The plan with at most `room` new targets."""
+    excess = {decision.key for decision in new_targets(plan)[room:]}
+    if not excess:
+        return plan
+    message = (
+        f"the TenantResources of Tenant {tenant} have reached the limit of {limit} targets: "
+        "remove targets from one of them, or ask an administrator to raise --max-tenant-targets"
+    )
+    return plan.having(
+        decision.postponed(Reason.TARGET_LIMIT_REACHED, message) if decision.key in excess else decision
+        for decision in plan.decisions
+    )
+
+
+def limit_problems(plan: Plan) -> list[tuple[str, Problem]]:
+    """The units that must be retried, because no event shows that another parent has removed targets."""
+    units = {decision.source.unit for decision in plan.decisions if decision.reason is Reason.TARGET_LIMIT_REACHED}
+    return [(unit, Blocked(Reason.TARGET_LIMIT_REACHED, "")) for unit in sorted(units)]

@@ -1,0 +1,116 @@
+"""What one tenant can consume: targets, watches, the bytes of sources, and retries."""
+
+import asyncio
+import threading
+
+import pytest
+
+from apis.problems import Unavailable
+from policy.memory import MIB
+from tests.support.api import eventually
+from tests.support.stage import config_map, group
+from tests.support.workloads import shows
+
+pytestmark = pytest.mark.essential
+
+CONFIG_MAPS = {"apiVersion": "v1", "kind": "ConfigMap"}
+
+
+def space_with_account(stage, word):
+    space = stage.namespace(word, stage.tenant(word))
+    stage.service_account("default", space, cluster_admin=True)
+    return space
+
+
+def test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more(stage):
+    def maps(names, value="1"):
+        return group(*(config_map(name, {"v": value}) for name in names))
+
+    full, other = (space_with_account(stage, word) for word in ("full", "other"))
+    stage.manager(max_tenant_targets=3)
+    first = stage.tenant_resource("first", full, maps("ab"))
+    stage.ready(first)
+    second = stage.tenant_resource("second", full, maps("cd"))
+    assert "limit of 3 targets" in stage.ready(second, "False")["message"]
+    assert [stage.api.get(config_map(name, None, full)).status for name in "abcd"] == [200, 200, 200, 404]
+    stage.ready(stage.tenant_resource("third", other, maps("abc")))
+    stage.ready(stage.edit(first, resources=[maps("ab", "2")]))
+
+    stage.edit(first, resources=[maps("a")])
+    stage.ready(second, timeout=40)
+
+
+def test_hundreds_of_selectors_share_a_watch_and_see_a_removed_label(stage):
+    space = stage.namespace("team")
+    manager = stage.manager()
+    items = [CONFIG_MAPS | {"namespace": stage.home, "selector": {"matchLabels": {"for": f"n{at}"}}} for at in range(210)]
+    groups = [group(namespacedItems=items[at : at + 30], namespaceNames={"include": [space]}) for at in range(0, 210, 30)]
+    parent = stage.global_resource("copies", *groups, scope="AllNamespaces")
+    stage.ready(parent)
+
+    source = stage.create(config_map("late", {"a": "1"}, stage.home, labels={"for": "n209"}))
+    stage.there(config_map("late", None, space))
+    manager.idle()
+    stage.api.merge_patch(source, {"metadata": {"labels": None}}).expect(200)
+    stage.gone(config_map("late", None, space))
+    assert "WatchForbidden" not in str(stage.read(parent)["status"])
+
+
+def test_large_namespaces_are_read_in_steps_and_only_an_oversized_one_fails(stage):
+    spaces = [stage.namespace(f"n{at}") for at in range(4)]
+    for space, count in zip(spaces, (0, 2, 2, 3), strict=True):
+        for at in range(count):
+            stage.create(config_map(f"large-{at}", {"a": "x" * 400_000}, space, labels={"large": f"n{at}"}))
+    stage.manager(memory_limit=12 * MIB)
+
+    def counting(**requirement):
+        query = CONFIG_MAPS | {"index": "found", "selector": {"matchExpressions": [{"key": "large", **requirement}]}}
+        target = config_map("count", {"n": "n{{ context.found | length }}"})
+        return group(target, context={"resources": [query]}, namespaceNames={"include": spaces})
+
+    parent = stage.global_resource("count", counting(operator="Exists"), scope="AllNamespaces")
+    assert "more than 1 MiB: narrow the query" in stage.ready(parent, "False")["message"]
+    counts = [stage.api.get(config_map("count", None, space)).body.get("data") for space in spaces]
+    assert counts == [{"n": "n0"}, {"n": "n2"}, {"n": "n2"}, None]
+    stage.ready(stage.edit(parent, resources=[counting(operator="In", values=["n0"])]))
+
+
+def test_an_unchanged_refusal_stores_no_status(stage):
+    space = stage.namespace("team", stage.tenant())
+    account = stage.service_account("default", space)
+    manager = stage.manager()
+    parent = stage.tenant_resource("denied", space, group(config_map("x")))
+    stage.ready(parent, "False")
+    version = stage.read(parent)["metadata"]["resourceVersion"]
+    mark = manager.so_far()
+    eventually(lambda: any(request.method == "PATCH" and request.status == 403 for request in manager.since(mark)))
+    manager.idle()
+    assert stage.read(parent)["metadata"]["resourceVersion"] == version
+
+    stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}], space)
+    stage.ready(parent, timeout=40)
+
+
+def test_parents_that_wait_for_a_webhook_report_it_and_give_way(stage):
+    ended = threading.Event()
+
+    def with_webhook(cluster):
+        async def apply(resource, namespace, name, *arguments, send=cluster.apply, **options):
+            if name.startswith("failing") and not ended.is_set():
+                raise Unavailable("failed calling webhook")
+            while name.startswith("hanging") and not ended.is_set():  # noqa: ASYNC110 - another thread sets it
+                await asyncio.sleep(0.05)
+            return await send(resource, namespace, name, *arguments, **options)
+
+        cluster.apply = apply
+        return cluster
+
+    stage.wrapped_manager(with_webhook)
+    try:
+        for word in "abcd":
+            names = [f"{'failing' if at < 8 else 'hanging'}-{word}{at}" for at in range(40)]
+            parent = stage.global_resource(word, group(*(config_map(name, None, stage.home) for name in names)), scope="None")
+            shows(stage, parent, "Failed", "failed calling webhook")
+        stage.ready(stage.global_resource("neighbour", group(config_map("x", None, stage.home)), scope="None"))
+    finally:
+        ended.set()
