@@ -25,6 +25,8 @@ def _metrics() -> dict[str, tuple[str, list[str]]]:
         Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"),
         Share({"Ready": True}, rollout={"updated": 1}, revocations={("User alice", "Cordoned"): 1}),
     )
+    usage = metrics.usage.of(Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"))
+    usage.requests = usage.render_seconds = usage.source_bytes = 1
     TemplateMetrics(metrics.registry, {Family.V1, Family.V2})
     found = {}
     for collector in metrics.registry._collector_to_names:  # a metric without samples has no public list of labels

@@ -124,3 +124,13 @@ def test_remedy_covers_each_namespace_of_a_tenant_resource(stage: Stage, follow:
     recovers(stage, parent)
     stage.there(config_map("x", namespace=other))
     stage.delete(parent)
+
+
+@pytest.mark.essential
+def test_the_generated_role_allows_recreate(stage: Stage, follow: Follow) -> None:
+    old, new = (config_map("fixed", {"a": value}, stage.home) | {"immutable": True} for value in "12")
+    parent = parent_of(stage, group(old, policy={"recreate": True}))
+    follow(denial(stage, parent, "does not exist"), parent)
+    recovers(stage, parent)
+    stage.ready(stage.edit(parent, resources=[group(new, policy={"recreate": True})]))
+    assert stage.read(new)["data"] == {"a": "2"}

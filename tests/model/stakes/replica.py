@@ -45,8 +45,8 @@ class StillClock(Clock):
 class StillQueue(Queue):
     """The work queue, with timers on that clock."""
 
-    def __init__(self, clock, line):
-        super().__init__(line)
+    def __init__(self, clock, line, tenant):
+        super().__init__(line, tenant)
         self._clock = clock
         self.times = {}
 
