@@ -17,12 +17,13 @@ from manager.apimachinery.policies.request import AdmissionRequest, Operation, V
 from manager.apimachinery.policies.variables import questions, values
 from manager.kube.interfaces import Cluster
 from manager.kube.interfaces import Resource as Served
+from manager.kube.permissions import REVIEWS
 from manager.kube.resources import CRDS
 
 QUESTIONS = 32
 """The maximum number of permission checks for one admission request. The user waits for each of them."""
 
-REVIEWS = Served("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)
+
 NAMESPACES = Served("", "v1", "Namespace", "namespaces", namespaced=False)
 
 

@@ -5,11 +5,10 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
 from apis import capsule
-from apis.intent import Deletion, Identity
+from apis.intent import Deletion
 from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
-from manager.admission.evaluate import REVIEWS
 from manager.common.pacing import gathered
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
@@ -18,6 +17,7 @@ from manager.dryrun.preview import DryRun, Preview
 from manager.inspect.plan import Planner, plan
 from manager.inspect.plan_report import PlannedTarget, PlanReport
 from manager.kube.client import ApiCluster
+from manager.kube.permissions import is_allowed_for
 from manager.reconcile.live import resource_of
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
@@ -110,15 +110,9 @@ class Preflight:
                     needed.setdefault((verb, target.ref.group, target.resource), []).append(target.key)
         for (verb, group, resource), keys in needed.items():
             action = {"verb": verb, "group": group, "resource": resource}
-            for key in () if await self._is_allowed(account, action) else keys:
-                if not await self._is_allowed(account, action | {"namespace": key.namespace, "name": key.name}):
+            for key in () if await is_allowed_for(self.cluster, account, action) else keys:
+                if not await is_allowed_for(self.cluster, account, action | {"namespace": key.namespace, "name": key.name}):
                     denied.setdefault(key, []).append(verb)
                     break
         name, remedy = f"{account.namespace}/{account.name}", "grant that, for example with the output of --rbac-only"
         return [f"ServiceAccount {name} cannot {', '.join(verbs)} {key}: {remedy}" for key, verbs in denied.items()]
-
-    async def _is_allowed(self, account: Identity, attributes: dict[str, str]) -> bool:
-        groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account.namespace}"]
-        spec = {"user": account.user, "groups": groups, "resourceAttributes": attributes}
-        review = await self.cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
-        return bool(review["status"].get("allowed"))

@@ -1,12 +1,22 @@
-"""Asks the API server what the client's own user may do."""
+"""Asks the API server what the client's own user, or a ServiceAccount, may do."""
 
+from apis.intent import Identity
 from apis.meta import Manifest
 from manager.kube.interfaces import Cluster, Resource
 
 REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", namespaced=False)
+REVIEWS = Resource("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)
 
 
 async def is_allowed(cluster: Cluster, attributes: Manifest) -> bool:
     """The result of a SelfSubjectAccessReview with these `resourceAttributes`. Raises a Problem if the request fails."""
     review = {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "spec": {"resourceAttributes": attributes}}
     return bool(((await cluster.create(REVIEW, "", review)).get("status") or {}).get("allowed"))
+
+
+async def is_allowed_for(cluster: Cluster, account: Identity, attributes: Manifest) -> bool:
+    """The same for a ServiceAccount, with a SubjectAccessReview."""
+    groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account.namespace}"]
+    spec = {"user": account.user, "groups": groups, "resourceAttributes": attributes}
+    review = await cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
+    return bool(review["status"].get("allowed"))

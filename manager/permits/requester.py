@@ -7,8 +7,8 @@ import asyncio
 
 from apis.copyhold.resourcepermit import KIND
 from apis.meta import Manifest
-from manager.admission.evaluate import REVIEWS
 from manager.kube.interfaces import Cluster
+from manager.kube.permissions import REVIEWS
 from manager.permits.snapshot.grants import RBAC_RESOURCES
 from policy.permits.requester import bindings_of, may_request
 from policy.permits.roles import Binding
