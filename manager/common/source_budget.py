@@ -71,7 +71,7 @@ class Step:
         if self.is_exceeded:
             remedy = "narrow the query with name or selector, or ask an administrator to raise the controller's memory limit"
             raise Invalid(Reason.RENDER_FAILED, f"the sources have more than {self.budget.most // MIB} MiB: {remedy}")
-        if self.size > SMALL and not self.has_ended:
+        if self.size > SMALL and not self.has_ended and not self.turn.is_permit:
             await self.budget.admit(self)
 
 

@@ -17,6 +17,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from contextlib import suppress
+from contextvars import Context
 from functools import partial
 from math import inf
 from time import monotonic
@@ -262,7 +263,8 @@ class Informers:
             on_rewound=on_rewound,
             on_confirmed=on_confirmed if core else None,
         )
-        task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
+        # A watch serves all tenants, so it must not inherit the turn of the reconcile that starts it.
+        task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}", context=Context())
         stream = Informer(task, again, core=core, plural=resource.plural)
         changes.stream = stream
         self._streams[name] = stream
