@@ -82,8 +82,10 @@ def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> M
     heir = next((hold.manager for hold in held if hold.mark == "created"), "")
     if heir and _is_sole_author(found, holder):
         ending = within(fields, named(".subjects", ".rules", ".metadata.ownerReferences", ".metadata.finalizers"))
-        ending |= named(*merged_paths(found, holder.rpartition("/")[2]))
-        return inherited(found, own_entry(heir, version), giving(fields - ending))
+        merged = named(*merged_paths(found, holder.rpartition("/")[2]))
+        edited = Transfer(lambda _entry: named(".subjects"))  # a user's edit must not keep the people whom the parent has added
+        found = found if merged else inherited(found, own_entry(holder, version), edited)
+        return inherited(found, own_entry(heir, version), giving(fields - ending - merged))
 
     shared = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, holder)))
     staying = fixed(fields, found["kind"]) - shared if _has_created(found, holder) else named(".roleRef") - shared
