@@ -163,10 +163,7 @@ def _adopt_restored(item: Item, live: Live, origin: Origin, owner: Owner) -> Dec
 
 def _decide_managed(item: Item, desired: Desired, live: Live, owner: Owner, *, created: bool) -> Decision:
     """Decide whether an object of this parent, or of a related one, needs an apply."""
-    if item.offered_by:
-        return Decision(item, Verb.APPLY, Reason.HANDED_OVER, created=created)
-
-    reason = _compare(item, desired, live, owner, created=created)
+    reason = Reason.HANDED_OVER if item.offered_by else _compare(item, desired, live, owner, created=created)
     if reason is Reason.UNCHANGED:
         return Decision(item, Verb.SKIP, reason, created=created)
     if reason is Reason.KEPT_SINCE_UPGRADE:
@@ -217,9 +214,9 @@ def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor)
 def _repeat_conflict(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
     """Repeat the recorded Conflict if nothing has changed since the last attempt."""
     record = item.record
-    if record is None or record.reason not in TRIED or item.offered_by:
+    if record is None or record.reason not in TRIED:
         return None
-    if record.seen != conflict_basis(desired, live):
+    if record.seen != conflict_basis(desired, live, item.offered_by):
         return None
     return Decision(item, Verb.CONFLICT, record.reason, record.message, created=created)
 
@@ -351,12 +348,12 @@ def _awaits_own_finalizer(live: Live, owner: Owner) -> bool:
     return live.terminating and owner.finalizer in live.finalizers and live.held_by(owner.manager) is not None
 
 
-def conflict_basis(desired: Desired, live: Live) -> ConflictBasis:
+def conflict_basis(desired: Desired, live: Live, offered_by: tuple[str, ...] = ()) -> ConflictBasis:
     """The state on which a Conflict was decided.
 
-    The Conflict remains until the object, the payload, `force` or a peer changes.
+    The Conflict remains until the object, the payload, `force`, a peer or an offer changes.
     """
-    peers = digest_of(desired.peers) if desired.peers else ""
+    peers = digest_of([*desired.peers, *offered_by]) if desired.peers or offered_by else ""
     forcing = "force" if desired.policy.force else peers
     return ConflictBasis.of(payload=desired.digest, version=live.version, forcing=forcing)
 

@@ -128,7 +128,8 @@ class Decision:
 
         Its labels are applied even if the content must wait.
         """
-        return self.verb == Verb.APPLY and self.item.kin and not self.item.offered_by
+        has_inherited = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
+        return self.verb == Verb.APPLY and self.item.kin and not has_inherited
 
     @property
     def forces(self) -> bool:

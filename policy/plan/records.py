@@ -38,6 +38,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,
+        original=desired.policy.creation is Creation.TAKE_OVER,  # the annotation TAKEN_FROM shows a later takeover
         account=account,
         pending=pending,
         reason=reason,
@@ -219,7 +220,7 @@ def _after_conflict(decision: Decision, desired: Desired, record: Record) -> Rec
         record = replace(record, uid="", created=False, pending=False)
 
     live = decision.item.live
-    basis = conflict_basis(desired, live) if live is not None else ""
+    basis = conflict_basis(desired, live, decision.item.offered_by) if live is not None else ""
     return replace(record, seen=basis, ok=False, reason=decision.reason, message=_cut(decision.message))
 
 
@@ -248,7 +249,7 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
         group_id=desired.group_id,
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
-        seen=conflict_basis(desired, live) if problem.reason in TRIED and live is not None else "",
+        seen=conflict_basis(desired, live, decision.item.offered_by) if problem.reason in TRIED and live is not None else "",
         ok=False,
         reason=problem.reason if refused else Reason.STALE,
         message=_cut(_failure_message(problem, desired, owner)),

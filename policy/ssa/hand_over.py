@@ -59,8 +59,10 @@ def needs_fields(found: Manifest, holder: str, heir: str, desired: Desired | Non
     if summarize(found).held_by(heir) is None and rendered(falling & merged, desired.manifest):
         return True
     falling -= _shared_lists(found, holder, desired)
+    if _has_created(found, holder):
+        falling -= fixed(falling, desired.key.kind)  # `before_release` keeps them
     has_content = bool(desired.manifest.keys() - {"apiVersion", "kind", "metadata"})
-    empties = _is_sole_author(found, holder) and any(map(is_content, falling - fixed(falling, desired.key.kind)))
+    empties = _is_sole_author(found, holder) and any(map(is_content, falling))
     return bool(rendered(falling, desired.manifest)) or (has_content and empties)
 
 
