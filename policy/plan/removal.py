@@ -13,7 +13,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
-from policy.kube.contents import grants_access
+from policy.kube.contents import grants_access, has_data
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import with_change, withdrawal
 from policy.plan.confirmations import is_confirmed
@@ -195,4 +195,5 @@ def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
         return SHORT_WAIT
     if grants_access(key) and not claim.rendered:
         return SHORT_WAIT
-    return LONG_WAIT if claim.tenant or not claim.named else inf
+    is_limited = claim.tenant and not has_data(facts.records.get(key))
+    return LONG_WAIT if is_limited or not claim.named else inf

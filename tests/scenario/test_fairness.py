@@ -39,6 +39,11 @@ def test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more(stage):
     stage.edit(first, resources=[maps("a")])
     stage.ready(second, timeout=40)
 
+    uid = stage.read(config_map("a", None, full))["metadata"]["uid"]
+    stage.ready(stage.edit(second, resources=[maps("acd")]))
+    stage.delete(first)
+    assert stage.read(config_map("a", None, full))["metadata"]["uid"] == uid
+
 
 def test_hundreds_of_selectors_share_a_watch_and_see_a_removed_label(stage):
     space = stage.namespace("team")

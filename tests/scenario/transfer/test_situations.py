@@ -205,3 +205,15 @@ def test_a_job_and_a_deployment_with_defaults_are_taken_over(stage, verb):
     wanted[1]["spec"]["strategy"] = {"type": "Recreate"}
     it.parent("a", group(*wanted, policy=TAKE))
     assert list(map(it.uid, wanted)) == uids
+
+
+@pytest.mark.e2e
+def test_a_claim_waits_for_a_tenant_resource_without_a_limit(stage):
+    it = Edits(stage)
+    stage.service_account("default", it.space, cluster_admin=True)
+    old = stage.tenant_resource("a", it.space, claim("fast"))
+    stage.ready(old)
+    stage.tenant_resource("b", it.space, claim("fast"), cordoned=True)
+    assert "takes it over" in it.edit(old, group(OTHER))
+    later(it.manager, hours=1)
+    assert it.uid(claim("fast")["targets"][0])
