@@ -397,6 +397,7 @@ _CAUSES = frozenset(
         "FieldValueNotFound",
     }
 )
+_FAILED_CALL = re.compile(rf'Internal error occurred: failed calling webhook "({_NAME})"')
 _FIELD = re.compile(r"[A-Za-z0-9.\[\]_-]+")
 
 
@@ -406,6 +407,8 @@ def _without_content(answer: _Answer) -> str:
         found = known.search(answer.text)
         if found and re.fullmatch(_NAME, found[1]):
             return f"{words} {found[1]}"
+    if failed := _FAILED_CALL.match(answer.text):
+        return f"failed calling webhook {failed[1]}: check that it is running and responds in time"
     if any(shape.fullmatch(answer.text) for shape in _SAFE):
         return answer.text
     if escalation := _ESCALATION.match(answer.text):

@@ -324,6 +324,7 @@ def _failures(status_input: StatusInput) -> list[str]:
         if record.message not in reported
         and record.reason not in (Reason.UNHEALTHY, Reason.ROLLOUT_PENDING, Reason.CONFIRMATION_PENDING)
         and not is_awaited(record)
+        and not (status_input.working and record.reason == Reason.PROGRESSING)
     ]
     pruning = [record for record in failed if record.key in status_input.leaving]
     applying = [record for record in failed if record.key not in status_input.leaving]

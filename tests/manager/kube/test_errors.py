@@ -408,3 +408,8 @@ def test_error_for_an_immutable_field_says_to_recreate_the_object(message: str, 
     found = problem(APPLY, 422, status("it is invalid", causes=[cause("FieldValueInvalid", message, "spec.x")]))
     assert isinstance(found, Invalid)
     assert str(found).endswith(ANEW) is remedy
+
+
+def test_a_failed_webhook_is_named_for_a_secret_too() -> None:
+    found = problem(SECRET, 500, status(f'Internal error occurred: failed calling webhook "hook.example.org": {VALUE}'))
+    assert ("failed calling webhook hook.example.org" in str(found), VALUE in str(found)) == (True, False)
