@@ -2,16 +2,20 @@
 
 import asyncio
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager, contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from traceback import clear_frames
 
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.common.progress import rendering
 from manager.common.turns import TURN, Turn
 from policy.memory import MIB
+
+LISTS = 4
+"""The concurrent lists of a step. The size of a first page is unknown until it has arrived."""
 
 SMALL = MIB
 """A step of up to this size never waits."""
@@ -58,11 +62,23 @@ class Step:
     turn: Turn
     size: int = 0
     has_ended: bool = False  # a read may outlive it, if another query of its group has failed
+    _lists: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(LISTS))
 
     @property
     def is_exceeded(self) -> bool:
         """Whether a list was stopped."""
         return self.size > self.budget.most
+
+    @asynccontextmanager
+    async def listing(self) -> AsyncIterator[None]:
+        """One list. It does not start while the step must wait, or after it is exceeded."""
+        async with self._lists:
+            await self.receive(0)
+            try:
+                yield
+            except Invalid as problem:
+                clear_frames(problem.__traceback__)  # they have the pages, and the problem is kept for all units
+                raise
 
     async def receive(self, size: int) -> None:
         """Count a page before it is parsed. Raises Invalid."""

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
@@ -165,8 +165,10 @@ class Inputs:
         newest = self.intent.rollout is not None and group.policy.rollout is Pace.IMMEDIATE  # a rollout pins the common ones
         if self.common is not None and not follows and not newest:
             self.readers.setdefault(source, set()).add(SourceReader(unit.key, ref))
+        is_own_list = not (copied or query.name) and bool(namespace) and namespace == unit.namespace  # it may be templated
+        local = is_own_list and self.intent.rollout is None
         with _with_field_path(place):
-            items = await self.read(source, unit.key if follows else "", watched, newest=newest)
+            items = await self.read(source, unit.key if follows else "", watched, newest=newest, local=local)
         self.bases.note(unit, ref, namespace, items)
 
         if query.name and not items:
@@ -228,14 +230,15 @@ class Inputs:
         self.sources.setdefault(source, set()).add(unit)
 
     async def read(
-        self, source: Source, unit: str = "", watched: Source | None = None, *, newest: bool = False
+        self, source: Source, unit: str = "", watched: Source | None = None, *, newest: bool = False, local: bool = False
     ) -> list[Manifest]:
-        """Read a source, and record it (or `watched`) as a source of the unit."""
+        """Read a source, and record it (or `watched`) as a source of the unit. A `local` one is kept only for this step."""
         self.watch(watched or source, unit)
+        local = local or bool(unit)
         shared = self._reads if newest or self.common is None else self.common
-        reads = self._local if unit else shared
+        reads = self._local if local else shared
         if source not in reads:
-            reads[source] = asyncio.ensure_future(self._fetch(source, self._local_step if unit else self._shared_step))
+            reads[source] = asyncio.ensure_future(self._fetch(source, self._local_step if local else self._shared_step))
         try:
             return await reads[source]
         except Forbidden as problem:
@@ -246,7 +249,8 @@ class Inputs:
         if source.name:
             found = await self.reader.get(source.resource, source.namespace, source.name, actor=self.actor)
             return [] if found is None else [found]
-        listing = await self.reader.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
+        async with step.listing() if step else nullcontext():
+            listing = await self.reader.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
         return sorted(listing.items, key=_place_of)
 
 

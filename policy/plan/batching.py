@@ -110,8 +110,9 @@ STEP_BYTES = 4 << 20
 
 
 def lists_own_namespace(intent: Intent) -> bool:
-    """Whether a context lists the namespace of each unit."""
-    return any(not query.name and not query.namespace for group in intent.groups for query in group.context)
+    """Whether a context may list the namespace of each unit."""
+    lists = (query for group in intent.groups for query in group.context if not query.name)
+    return any(not query.namespace or ("{" in query.namespace and intent.rollout is None) for query in lists)
 
 
 def units_per_step(units: int, size: int) -> int:

@@ -61,7 +61,8 @@ def test_hundreds_of_selectors_share_a_watch_and_see_a_removed_label(stage):
     assert "WatchForbidden" not in str(stage.read(parent)["status"])
 
 
-def test_large_namespaces_are_read_in_steps_and_only_an_oversized_one_fails(stage):
+@pytest.mark.parametrize("where", [{}, {"namespace": "{{ namespace.metadata.name }}"}], ids=["own", "templated"])
+def test_large_namespaces_are_read_in_steps_and_only_an_oversized_one_fails(stage, where):
     spaces = [stage.namespace(f"n{at}") for at in range(4)]
     for space, count in zip(spaces, (0, 2, 2, 3), strict=True):
         for at in range(count):
@@ -69,7 +70,7 @@ def test_large_namespaces_are_read_in_steps_and_only_an_oversized_one_fails(stag
     stage.manager(memory_limit=12 * MIB)
 
     def counting(**requirement):
-        query = CONFIG_MAPS | {"index": "found", "selector": {"matchExpressions": [{"key": "large", **requirement}]}}
+        query = CONFIG_MAPS | where | {"index": "found", "selector": {"matchExpressions": [{"key": "large", **requirement}]}}
         target = config_map("count", {"n": "n{{ context.found | length }}"})
         return group(target, context={"resources": [query]}, namespaceNames={"include": spaces})
 
