@@ -20,6 +20,7 @@ from manager.reconcile.ssa import (
     try_read,
 )
 from policy.plan.decide import Decision, Owner
+from policy.plan.rejections import lacks_required
 from policy.plan.transfers import after_transfer, may_inherit, needs_unowned
 from policy.ssa.entries import UNKNOWN, entries_of
 from policy.ssa.field_sets import Fields, fields_of
@@ -87,7 +88,6 @@ class PlannedTransfer:
             await self._check_alone(problem)
             merged = self.after
 
-        is_exact = merged is not self.after  # otherwise the merge is simulated too
         merged = merged | {"metadata": merged["metadata"] | {"managedFields": entries_of(self.after)}}
         result = simulate_apply(merged, writing.body, self.owner.manager)
         if result == merged:
@@ -95,7 +95,7 @@ class PlannedTransfer:
         try:
             return await self._check_result(result)
         except Rejected as problem:
-            if is_exact or problem.immutable:
+            if problem.immutable or lacks_required(problem, writing.body, result):
                 raise
             return result
 

@@ -25,6 +25,12 @@ def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:
     return problem.fields if all(at(desired.manifest, steps(field)) is None for field in problem.fields) else frozenset()
 
 
+def lacks_required(problem: Rejected, manifest: Manifest, result: Manifest) -> bool:
+    """Whether a rendered map lacks a required field. The apply can resolve a rejection of leftovers, but not this one."""
+    paths = map(steps, problem.fields)
+    return any(at(result, path) is None and at(manifest, path[:-1]) is not None for path in paths)
+
+
 def claim(decision: Decision, owner: Owner, found: Manifest, fields: Collection[str]) -> list[Manifest]:
     """The JSON patch that makes the parent the owner of these leftovers, so that its next apply removes them.
 

@@ -8,7 +8,7 @@ from policy.ssa.payload import Desired
 
 RENAME = "give the target another name"
 ADOPT = "set policy.creation: Merge to adopt it"
-TAKE = "set policy.creation: TakeOver to move it in from another tool"
+TAKE = "set policy.creation: TakeOver to move it in from another tool and lose that tool's other fields"
 
 NOT_TAKEN = (
     "another parent manages the object, and creation: TakeOver never takes from a parent: `copyhold explain` shows that parent; "

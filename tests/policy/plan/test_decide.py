@@ -847,7 +847,7 @@ def test_every_verb_is_produced_by_a_row() -> None:
 
 def test_conflict_message_names_both_remedies() -> None:
     message = decide(item(WANT, THEIRS), OWNER).message
-    take = "set policy.creation: TakeOver to move it in from another tool"
+    take = "set policy.creation: TakeOver to move it in from another tool and lose that tool's other fields"
     remedy = f"set policy.creation: Merge to adopt it, {take}, or delete it if you do not need it"
     assert message == "the object exists and was not created by this parent: " + remedy
 

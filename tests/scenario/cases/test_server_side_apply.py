@@ -104,13 +104,14 @@ def test_ready_stays_false_while_a_refused_apply_is_retried(stage: Stage) -> Non
     parent = _none(stage, "refused", group(_service(stage, {"port": 70000})))
     stage.ready(parent, "False")
     before = stage.read(parent)
+    mark = manager.so_far()
     look_again(stage, manager, parent)
+    assert any(request.status == 422 for request in manager.since(mark)), "nothing was attempted"
     stage.api.merge_patch(parent, {"metadata": {"labels": {"tests/end": "yes"}}}).expect(200)
     named, since = f"metadata.name={before['metadata']['name']}", before["metadata"]["resourceVersion"]
     with stage.api.watch(parent["apiVersion"], parent["kind"], fieldSelector=named, resourceVersion=since) as events:
         told = [_verdict(event.object) for event in takewhile(lambda event: "labels" not in event.object["metadata"], events)]
-    assert len(told) > 1, "nothing was attempted"
-    assert told == [_verdict(before)] * len(told)
+    assert told == [_verdict(before)], "only the annotation of the retry was written"
 
 
 def _verdict(parent: Manifest) -> tuple[Manifest, Manifest, str]:

@@ -296,7 +296,9 @@ ROWS = {
         unmanaged,
         {
             "set policy.creation: Merge to adopt it": lambda scene: (scene.keep(in_a(scene, X)), _merge(scene)),
-            "set policy.creation: TakeOver": lambda scene: (scene.keep(in_a(scene, X)), scene.regroup(policy=TAKE)),
+            "TakeOver to move it in from another tool and lose that tool's other fields": lambda scene: scene.regroup(
+                policy=TAKE
+            ),
             "delete it if you do not need it": lambda scene: scene.api.delete(in_a(scene, X)).expect(200),
         },
     ),

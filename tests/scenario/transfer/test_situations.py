@@ -217,3 +217,13 @@ def test_a_claim_waits_for_a_tenant_resource_without_a_limit(stage):
     assert "takes it over" in it.edit(old, group(OTHER))
     later(it.manager, hours=1)
     assert it.uid(claim("fast")["targets"][0])
+
+
+@pytest.mark.e2e
+def test_a_takeover_removes_a_probe_of_which_an_edit_owns_a_part(stage):
+    it = Edits(stage)
+    stage.api.create(it.at(web(probe=HTTP)), fieldManager="helm").expect(201)
+    edited = web(probe={"httpGet": {"port": 80, "path": "/live"}})
+    stage.api.merge_patch(it.at(web()), {"spec": edited["spec"]}, fieldManager="kubectl-edit").expect(200)
+    it.parent("a", group(web(), policy=TAKE))
+    assert "livenessProbe" not in str(stage.read(it.at(web())))
