@@ -236,10 +236,12 @@ async def _report_outage(state: ParentState, hooks: ApplyHooks, problem: Problem
 
 def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> ExecuteOptions:
     parent = state.parent
+    plan_ctx = ctx.scheduler.plan_context(parent)
     return ExecuteOptions(
         cluster=ctx.cluster,
         now=ctx.clock.now,
-        exists=ctx.scheduler.plan_context(parent).exists,
+        exists=plan_ctx.exists,
+        created_by=plan_ctx.created_by,
         holds=partial(ctx.scheduler.holds, parent.uid),
         between=hooks.between,
         until=hooks.until,

@@ -10,6 +10,7 @@ from apis.record import Record
 from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.reconcile.denials import Denials
+from manager.reconcile.live import CreatedBy
 from manager.reconcile.writing import UNGUARDED, RecreateGuard
 from policy.plan.decide import Decision, Owner
 from policy.plan.records import settle
@@ -63,6 +64,7 @@ class ExecuteOptions:
     writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
     stopped: Stopped = never
     recreate: RecreateGuard = UNGUARDED
+    created_by: CreatedBy | None = None
 
 
 def failure_outcome(owner: Owner, decision: Decision, problem: Problem) -> Outcome:

@@ -30,7 +30,7 @@ from policy.ssa.added_fields import removal_patch
 from policy.ssa.entries import entries_of, pinned, replacing
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import leave
-from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, pointer, without_owner
+from policy.ssa.ownership import Holding, Live, field_manager, observe, orphan_patch, pointer, without_owner
 from policy.ssa.payload import identity_only
 
 REQUIRED_FIELDS = "the applied fields stay, because the object would be invalid without them: edit or delete it by hand"
@@ -84,8 +84,7 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     found = await try_read(options.cluster, owner, decision, required=has_merged(decision))
     found = found or await read_unchanged_metadata(options.cluster, owner, decision)
     check_unchanged(decision, found)
-    heirs = () if decision.source.policy.until else decision.item.held  # temporary content must end
-    safe = before_release(found, owner.manager, heirs) if owner.traits.has_groups else found
+    safe = before_release(found, owner.manager, await _heirs(options, decision)) if owner.traits.has_groups else found
     operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)
@@ -112,6 +111,14 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         outcome = await orphan(options, owner, decision)
         return replace(outcome, decision=replace(decision, reason=Reason.TARGETS_LEFT_BEHIND, message=REQUIRED_FIELDS))
     return Outcome(decision, None, live=observe(applied.object), wrote=True)
+
+
+async def _heirs(options: ExecuteOptions, decision: Decision) -> list[Holding]:
+    """The other parents that will delete the object. A user can forge managedFields, so their records must agree."""
+    if options.created_by is None or decision.source.policy.until:  # temporary content must end
+        return []
+    creators = (hold for hold in decision.item.held if hold.mark == "created")
+    return [hold for hold in creators if await options.created_by(hold.parent, decision.key)]
 
 
 async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
