@@ -49,13 +49,3 @@ def test_an_operators_child_loses_the_fields_of_its_earlier_code(shop):
         False,
         True,
     )
-
-
-@pytest.mark.essential
-def test_a_plan_shows_the_removed_fields_and_no_defaults(shop):
-    old = web(probe=HTTP, dnsPolicy="Default", hostPID=True)
-    old["metadata"]["namespace"] = shop.home
-    shop.api.create(old, fieldManager="kubectl-create").expect(201)
-    taking = Group("web", [web(probe=HTTP, dnsPolicy="Default")], Policy(creation="TakeOver", protect=False))
-    assert [change.fields for change in shop.plan(shop.owner(), taking)] == [(".spec.template.spec.hostPID",)]
-    assert "copyhold.dev" not in str(shop.stage.read(old))

@@ -1,10 +1,14 @@
 """What `plan` and the status say about a takeover, and what protects the data in it."""
 
+import json
+import subprocess
+import sys
+
 import pytest
 
 from apis.meta import TAKEN_FROM
 from tests.scenario.cases.reconciles import writes_of_another_look
-from tests.scenario.transfer.test_situations import TAKE
+from tests.scenario.transfer.test_situations import HTTP, TAKE, web
 from tests.support.api import ref
 from tests.support.edits import OTHER, Edits, claim
 from tests.support.stage import config_map, group
@@ -83,3 +87,19 @@ def test_values_that_no_manifest_has_need_a_confirmation(stage):
     assert stage.read(secret)["data"] == {"password": "YQ=="}
     it.confirm(parent, message)
     stage.gone(secret)
+
+
+@pytest.mark.e2e
+def test_a_plan_shows_the_removed_fields_and_warns_of_helm(stage, server, tmp_path):
+    old, new = web(probe=HTTP, hostPID=True), web(probe=HTTP)
+    old["metadata"]["namespace"] = new["metadata"]["namespace"] = stage.home
+    stage.api.create(old, fieldManager="helm").expect(201)
+    parent = stage.global_resource("web", group(new, policy=TAKE), scope="None")
+    kubeconfig = server.kubeconfig(tmp_path / "kubeconfig")
+
+    command = ["plan", "--kubeconfig", str(kubeconfig), "-o", "json", f"gtr/{parent['metadata']['name']}"]
+    done = subprocess.run([sys.executable, "-m", "copyhold", *command], capture_output=True, check=False)
+    [planned] = json.loads(done.stdout)["parents"]
+    assert [change["path"] for change in planned["targets"][0]["changes"]] == [".spec.template.spec.hostPID"]
+    assert ["helm uninstall" in warning for warning in planned["warnings"]] == [True]
+    assert "copyhold.dev" not in str(stage.read(old))
