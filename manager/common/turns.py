@@ -87,6 +87,8 @@ class FairSlots:
 
         waiters = self._waiting.pop(tenant)
         granted = waiters.popleft()
+        while granted.cancelled() and waiters:
+            granted = waiters.popleft()
         if waiters:
             self._waiting[tenant] = waiters
         if not granted.cancelled():

@@ -74,6 +74,7 @@ class Renderer:
         self._long_renders = LongRenders()
         self.long_seconds = 0.0  # the time that long renders have taken so far
         self._idle: list[Worker] = []
+        self._busy: dict[Worker, float] = {}  # when each began its batch
         self._closed = False
         self._rendered = rendered
         self._restarted = restarted
@@ -388,7 +389,7 @@ class Renderer:
             return spared
         try:
             worker = await self._worker_with_engines(needs)
-            answer = await worker.ask(frame, self._limits, wire.patience(self._limits, len(frame)))
+            answer = await self._ask_regular(worker, frame)
             await self._release(worker, answer)
         except (Ended, Overran):
             if self._spare is not None:
@@ -399,14 +400,22 @@ class Renderer:
         answers: list[Any] = answer["answers"]
         return answers
 
+    async def _ask_regular(self, worker: Worker, frame: bytes) -> Any:
+        self._busy[worker] = monotonic()
+        try:
+            return await worker.ask(frame, self._limits, wire.patience(self._limits, len(frame)))
+        finally:
+            del self._busy[worker]
+
     async def _wait_for_slot(self, frame: bytes, needs: str) -> list[Any] | None:
         """Acquire a slot and return None, or return the answers of the spare worker."""
         turn = TURN.get()
         if self._spare is not None and self._spare.accepts(frame) and not self._slots.is_running(turn):
-            with suppress(TimeoutError):  # the regular workers are busy with slow batches
-                async with asyncio.timeout(spare.AFTER):
-                    await self._slots.acquire(turn)
-                    return None
+            while all(monotonic() - since < spare.AFTER for since in self._busy.values()):
+                with suppress(TimeoutError):  # the tenant keeps its place
+                    async with asyncio.timeout(spare.AFTER / 2):
+                        await self._slots.acquire(turn)
+                        return None
             if not self._closed and (answers := await self._spare.ask(frame, needs)) is not None:
                 return answers
         await self._slots.acquire(turn)

@@ -10,8 +10,8 @@ from manager.render import wire
 from manager.render.process import Ended, Overran, Worker
 from policy.memory import SPARE_RENDER
 
-AFTER = 0.1
-"""Seconds that a batch waits for a regular worker first."""
+AFTER = 0.25
+"""Seconds after which the batch of a regular worker is slow. A queue of quick batches starts no spare worker."""
 
 SECONDS = 1.0
 FRAME = wire.MIB // 2
