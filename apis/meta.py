@@ -28,6 +28,7 @@ ORIGIN_PREFIX = f"origin.{GROUP}/"
 LISTS_PREFIX = f"merged-lists.{GROUP}/"
 ORPHAN_PREFIX = f"orphan.{GROUP}/"
 ADDED_PREFIX = f"added-fields.{GROUP}/"
+LINEAGE_PREFIX = f"lineage.{GROUP}/"
 
 FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"

@@ -19,11 +19,13 @@ from manager.reconcile.sources import Inputs
 from manager.render.documents import Document, Documents, Job
 from policy.plan.batching import lists_own_namespace, units_per_step
 from policy.plan.decide import Owner
+from policy.plan.feedback import independent_targets
 from policy.plan.groups import group_refs
 from policy.plan.hints import template_finding, warning_finding
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.prune_budget import is_blocked
+from policy.ssa.lineage import NO_LINEAGE
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit, serves
@@ -66,6 +68,7 @@ async def render(
     ]
 
     refs = group_refs(intent)
+    independent = [independent_targets(group) for group in intent.groups]
     in_controller = inputs.parent.traits.in_controller
     documents: list[tuple[Document, Place]] = []
     answers = await _render_in_steps(plan_ctx, inputs, intent, pairs, now)
@@ -82,6 +85,7 @@ async def render(
             group_ref = inputs.bases.with_basis(unit, group, group_ref)
 
         reads_secrets = group.reads_secrets
+        lineage = inputs.lineages.get((unit.key, group_ref.path), NO_LINEAGE)
         for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
             where = Place(
                 unit,
@@ -97,6 +101,7 @@ async def render(
                 immutable=bool(group.rendered) and in_controller,
                 library=not in_controller,
                 group=group_ref,
+                lineage=NO_LINEAGE if document.source in independent[index] else document.lineage or lineage,
             )
             documents.append((document, where))
 

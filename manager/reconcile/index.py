@@ -1,7 +1,7 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
 Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...".
-A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K]". Field managers and finalizers are stored as
+A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K],<lineage>". Managers and finalizers are stored as
 numbers, because all targets of a parent have the same ones. An object with other writers has their JSON after a tab.
 """
 
@@ -145,7 +145,8 @@ class TargetIndex:
             parts += [f"/{self._number(name)}" for name in live.finalizers]
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
-            parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}{'K' if hold.keeps else ''}")
+            details = f"{hold.data_keys}{'K' if hold.keeps else ''},{hold.lineage}"
+            parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{details}")
         line = " ".join(parts)
         if live.taken_from or live.writers:
             line += "\t" + orjson.dumps([live.taken_from, *map(tuple, live.writers)]).decode()
@@ -192,10 +193,18 @@ class TargetIndex:
 
 @lru_cache(maxsize=256)  # the copies of a target mostly have equal holdings
 def _parse_holding(manager: str, text: str) -> Holding:
-    (fields, _, keys) = text[3:].rpartition(":")
+    fields, _, details = text[3:].rpartition(":")
+    keys, _, lineage = details.partition(",")
     count = int(keys.removesuffix("K"))
     return Holding(
-        manager, _WORDS[text[0]], fields, _PROTECTIONS.get(text[1], ""), text[2] == "L", count, keeps=keys.endswith("K")
+        manager,
+        _WORDS[text[0]],
+        fields,
+        _PROTECTIONS.get(text[1], ""),
+        text[2] == "L",
+        count,
+        keeps=keys.endswith("K"),
+        lineage=lineage,
     )
 
 

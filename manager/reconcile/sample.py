@@ -52,16 +52,12 @@ async def sample(
     names = {unit_for(intent, key) for key in keys}
     if not groups or not keys:
         return found
-    # The other groups are emptied instead of removed, because messages name a group by its position.
-    part = replace(
-        intent, groups=tuple(group if group in groups else Group("", namespace_names=_NOWHERE) for group in intent.groups)
-    )
     try:
         selected = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units
         units = [selected[name] for name in (selected if "" in names else sorted(names)) if name in selected]
         units = list(filter(among, units))
         names = {unit.key for unit in units}
-        failed = await _render(plan_ctx, parent, part, units, keys, now, found)
+        failed = await _render(plan_ctx, parent, intent, groups, units, keys, now, found)
     except Problem as problem:
         failed = {} if problem.reason == Reason.NO_TENANT else dict.fromkeys(names, problem)
     if failed:
@@ -71,15 +67,33 @@ async def sample(
 
 
 async def _render(
-    plan_ctx: PlanContext, parent: Parent, intent: Intent, units: Sequence[Unit], keys: Set[Key], now: datetime, found: Sample
+    plan_ctx: PlanContext,
+    parent: Parent,
+    whole: Intent,
+    groups: Sequence[Group],
+    units: Sequence[Unit],
+    keys: Set[Key],
+    now: datetime,
+    found: Sample,
 ) -> dict[str, Problem]:
+    # The other groups are emptied instead of removed, because messages name a group by its position.
+    empty = Group("", namespace_names=_NOWHERE)
+    intent = replace(whole, groups=tuple(group if group in groups else empty for group in whole.groups))
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     reads = Reads()
     failed = dict[str, Problem]()
     frozen = frozen_units(plan_ctx, parent, intent)
     for at in range(0, len(units), UNITS):
         inputs = Inputs(
-            plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, sources=found.sources, common=reads
+            plan_ctx.reader,
+            plan_ctx.renderer,
+            parent,
+            intent,
+            plan_ctx.tenancy,
+            actor,
+            sources=found.sources,
+            common=reads,
+            all_groups=whole.groups,
         )
         part = [unit for unit in units[at : at + UNITS] if unit.key not in frozen]
         rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), part, {}, now)

@@ -4,11 +4,12 @@ import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
+from functools import reduce
 from typing import NamedTuple
 
 from apis.intent import Engine, Group, GroupRef, Identity, Intent, Pace, Query
 from apis.kind import Parent
-from apis.meta import Key, Manifest, split_api_version
+from apis.meta import Key, Manifest, Ref, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.common.pacing import gathered
@@ -19,9 +20,11 @@ from manager.reconcile.denials import Denials
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from manager.render.requests import query_problem
+from policy.plan.feedback import Screened, cycle_finding, distinction, is_ancestor, reads_own_output, screen
 from policy.plan.groups import group_refs
 from policy.plan.hints import Finding, copy_finding, keys_finding, query_finding
 from policy.record_index import RecordIndex
+from policy.ssa.lineage import NO_LINEAGE, Lineage, query_id
 from policy.ssa.payload import SourceUse
 from policy.tenancy import Tenancy, TenantSource, Unit, check_reference
 
@@ -75,6 +78,10 @@ class Inputs:
     readers: dict[Source, set[SourceReader]] = field(default_factory=dict)  # of the `common` sources
     records: RecordIndex | None = None  # the inventory, if the rendering is for the parent's own plan
     bases: Bases = field(default_factory=Bases)
+    all_groups: Sequence[Group] = ()  # if `intent` has only some of them
+    lineages: dict[tuple[str, str], Lineage] = field(default_factory=dict)  # of each context, by unit and group path
+    _screened: dict[tuple[Source, str], Screened] = field(default_factory=dict)  # by the field path of the query
+    _distinctions: dict[str, str] = field(default_factory=dict)
 
     @contextmanager
     def step(self, budget: SourceBudget) -> Iterator[Step]:
@@ -89,6 +96,7 @@ class Inputs:
             finally:
                 self._local.clear()
                 self._seen.clear()
+                self._screened.clear()
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""
@@ -114,7 +122,8 @@ class Inputs:
         found = await asyncio.gather(
             *(self._read(unit, group, ref, query, unit.namespace, f"{place}[{at}]") for at, query in enumerate(queries))
         )
-        return {query.index: self._visible(items) for query, items in zip(queries, found, strict=True)}
+        self.lineages[unit.key, ref.path] = reduce(Lineage.joined, (each.lineage for each in found), NO_LINEAGE)
+        return {query.index: self._visible(each.items) for query, each in zip(queries, found, strict=True)}
 
     def _visible(self, items: list[Manifest]) -> list[Manifest]:
         """A source as templates see it. All units get the same list, so that it is sent to a worker once."""
@@ -130,12 +139,16 @@ class Inputs:
             found = await self._read(unit, group, ref, query, self.parent.namespace, f"{place}[{at}]", copied=True)
             # An object is never copied onto itself.
             renamed = query.copy_name not in ("", query.name)
-            others = [item for item in found if renamed or item["metadata"].get("namespace") != unit.namespace]
-            if found:
+            others = [each for each in found.copies if renamed or each[0]["metadata"].get("namespace") != unit.namespace]
+            if found.items:
                 self.found(unit, copy_finding(f"{place}[{at}]", unit.namespace, copies=bool(others)))
             if query.keys:
-                self.found(unit, keys_finding(f"{place}[{at}].keys", query, others))
-            copies += [Copy(item, at, query.copy_name) for item in others]
+                self.found(unit, keys_finding(f"{place}[{at}].keys", query, (item for item, _ in others)))
+            for item, lineage in others:
+                if is_ancestor(item, lineage, unit.namespace, query.copy_name):
+                    self.found(unit, cycle_finding(f"{place}[{at}]", Ref.of(item).key))
+                else:
+                    copies.append(Copy(item, at, query.copy_name, lineage))
         return copies
 
     async def _render_queries(self, group: Group, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
@@ -150,7 +163,7 @@ class Inputs:
 
     async def _read(
         self, unit: Unit, group: Group, ref: GroupRef, query: Query, default: str, place: str, *, copied: bool = False
-    ) -> list[Manifest]:
+    ) -> Screened:
         with _with_field_path(place):
             resource = await self.reader.resource(query.api_version, query.kind)
         if copied and not resource.namespaced:
@@ -169,16 +182,34 @@ class Inputs:
         local = is_own_list and self.intent.rollout is None
         with _with_field_path(place):
             items = await self.read(source, unit.key if follows else "", watched, newest=newest, local=local)
+        if (source, place) not in self._screened:
+            reads_own = not copied and reads_own_output(group, query)
+            self._screened[source, place] = screen(items, self._query_id(group, query, watched, place), reads_own=reads_own)
+        screened = self._screened[source, place]
+        items = screened.items
         self.bases.note(unit, ref, namespace, items)
 
-        if query.name and not items:
+        if screened.looped:
+            self._report_cycle(unit, query, cycle_finding(place, screened.looped[0]))
+        elif query.name and not items:
             self._report_missing(query, namespace, place, copied=copied)
         shared = copied or (bool(namespace) and not follows)
         if (use := (source, SourceUse(place, shared))) not in self._uses:
             self._uses[use] = [Key(resource.group, resource.kind, *_place_of(item)) for item in items]
-        if not (copied and items):  # whether a source is copied also depends on its namespace
+        if not (copied and items) and not screened.looped:  # whether a source is copied also depends on its namespace
             self.found(unit, query_finding(place, query, namespace, found=bool(items), copied=copied))
-        return items
+        return screened
+
+    def _query_id(self, group: Group, query: Query, source: Source, place: str) -> str:
+        if place not in self._distinctions:
+            self._distinctions[place] = distinction(self.all_groups or self.intent.groups, group, query)
+        return query_id(self.parent.uid, source.resource.group, str(source), query.index, self._distinctions[place])
+
+    def _report_cycle(self, unit: Unit, query: Query, finding: Finding) -> None:
+        """Raise Blocked for a required source."""
+        if query.name and not query.optional:
+            raise Blocked(Reason.SOURCE_MISSING, f"{finding.place}: {finding.gap}")
+        self.found(unit, finding)
 
     def _namespace(self, unit: Unit, query: Query, default: str, place: str) -> str:
         """The namespace in which a query reads a namespaced kind. Raises a Problem if the parent may not read there."""

@@ -28,7 +28,8 @@ def copy_document(query: Query, copy: Copy) -> Document:
     manifest = copy_of(with_keys(copy.manifest, query.keys), query.selector.keys if query.selector else frozenset())
     if copy.name:
         manifest["metadata"]["name"] = copy.name
-    return Document(manifest, f"namespacedItems[{copy.query}]", write_options=WriteOptions(ignore=sticky_fields(copy.manifest)))
+    options = WriteOptions(ignore=sticky_fields(copy.manifest))
+    return Document(manifest, f"namespacedItems[{copy.query}]", write_options=options, lineage=copy.lineage)
 
 
 class Copier:

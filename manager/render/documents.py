@@ -9,6 +9,7 @@ from apis.meta import Manifest
 from apis.values import value_class
 from manager.render.output import RenderedText
 from policy.copies import copy_of as copy_of
+from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.substitution import Values
 
 Path = tuple[str | int, ...]
@@ -23,6 +24,7 @@ class Copy:
     manifest: Manifest
     query: int
     name: str = ""  # the rendered `as`
+    lineage: Lineage = NO_LINEAGE
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +116,7 @@ class Document:
     scalars: tuple[Path, ...] = field(default=())
     write_options: WriteOptions = field(default=WriteOptions())
     origin: Origin | None = field(default=None, compare=False, repr=False)
+    lineage: Lineage | None = None  # of a copy; other documents have that of their group's context
 
 
 class Documents(list[Document]):

@@ -48,6 +48,7 @@ from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
 from policy.plan.provenance import has_lost_ownership, is_earlier_child, is_managed, is_taken_over, restored_origin, was_created
 from policy.plan.remedies import NOT_TAKEN, foreign
 from policy.ssa.dropped import has_dropped_keys
+from policy.ssa.lineage import is_outdated
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live
 from policy.ssa.payload import Desired, digest_of, payload
@@ -195,8 +196,9 @@ def _compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created:
         return Reason.KEPT_SINCE_UPGRADE if spares_keys(mine, desired) else Reason.CHANGED
     if _origin_differs(mine, desired, owner):
         return Reason.CHANGED
-    # As a repair, this annotation waits for no wave, and starts no rollout after an upgrade.
-    return Reason.UNCHANGED if mine.keeps == desired.states_keep else Reason.DRIFTED
+    # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
+    differs = mine.keeps != desired.states_keep or is_outdated(mine.lineage, desired.lineage)
+    return Reason.DRIFTED if differs else Reason.UNCHANGED
 
 
 def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor) -> Decision:

@@ -12,6 +12,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from policy.kube.contents import is_stateless
 from policy.ssa.fields import at, steps
+from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
 from policy.ssa.placeholders import required_placeholders, without_placeholders
@@ -46,6 +47,7 @@ class Place:
     immutable: bool = False  # the document is part of a permit's snapshot, and never changes
     library: bool = False  # the parent is an owner of the Python library
     group: GroupRef = NO_GROUP
+    lineage: Lineage = NO_LINEAGE
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -150,6 +152,7 @@ def place(
         nulls=gone,
         own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
+        lineage=where.lineage,
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 

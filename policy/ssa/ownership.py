@@ -14,6 +14,7 @@ import orjson
 from apis.kind import EVERY, find, parents
 from apis.meta import (
     GROUP,
+    LINEAGE_PREFIX,
     LISTS_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
@@ -31,6 +32,7 @@ from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.field_sets import Fields, fields_of, key_of
 from policy.ssa.fields import at
+from policy.ssa.lineage import fingerprint
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, Origin, origins, protection_in, unguarded
 from policy.ssa.payload import KEEP, digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
@@ -95,6 +97,7 @@ class Holding:
     data_keys: int = field(default=0, compare=False)  # how many keys it owns in DATA_FIELDS
     orphans: bool = field(default=False, compare=False)  # see `Desired.states_orphan`; the index omits it
     keeps: bool = False  # see `Desired.states_keep`
+    lineage: str = ""  # the fingerprint of its lineage annotation
 
     @property
     def parent(self) -> str:
@@ -234,11 +237,13 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                 keys = sum([len(own) - ("." in own) for name in _OWNED_DATA if (own := fields.get(name))])
                 stated = annotations.get(f"{ORPHAN_PREFIX}{uid}")
                 orphans = stated not in (None, KEEP) and is_library(holder)
-                keeps = stated == KEEP and f"f:{ORPHAN_PREFIX}{uid}" in fields["f:metadata"].get("f:annotations", ())
+                applied = fields["f:metadata"].get("f:annotations", ())
+                keeps = stated == KEEP and f"f:{ORPHAN_PREFIX}{uid}" in applied
+                lineage = annotations.get(f"{LINEAGE_PREFIX}{uid}", "") if f"f:{LINEAGE_PREFIX}{uid}" in applied else ""
                 # The digest includes the time, because a late apply from before a crash may change values without changing the
                 # fields.
                 digest = digest_of([fields, entry.get("time")])
-                yield Holding(holder, labels[label], digest, protection, lists, keys, orphans, keeps)
+                yield Holding(holder, labels[label], digest, protection, lists, keys, orphans, keeps, fingerprint(lineage))
 
 
 def _holders(manager: str, labels: Manifest) -> Sequence[str]:

@@ -16,6 +16,7 @@ from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
     ADDED_PREFIX,
+    LINEAGE_PREFIX,
     LISTS_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
@@ -34,6 +35,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import STORAGE_KINDS, has_values, is_stateless
 from policy.kube.nulls import without_nulls
 from policy.kube.velero import EXCLUDE_LABEL
+from policy.ssa.lineage import NO_LINEAGE, Lineage, format_lineage
 from policy.ssa.origin import PERMIT_TITLE, origin_value
 
 # The metadata fields that only the server sets, or that have no effect in an apply.
@@ -61,6 +63,7 @@ ANNOTATION_PREFIXES = (
     LISTS_PREFIX,
     ORPHAN_PREFIX,
     ADDED_PREFIX,
+    LINEAGE_PREFIX,
 )
 _PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 
@@ -101,6 +104,7 @@ class Desired:
     as_source: SourceUse | None = None  # set if the parent also reads the object
     groups: tuple[GroupRef, ...] = (NO_GROUP,)  # those that render it, in the order of `sources`
     states_keep: bool = False  # its orphan annotation has the value KEEP
+    lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
 
     @property
     def group_id(self) -> str:
@@ -223,6 +227,8 @@ def marks(
         annotations[f"{ORPHAN_PREFIX}{parent}"] = "true"
     elif desired.states_keep:
         annotations[f"{ORPHAN_PREFIX}{parent}"] = KEEP
+    if desired.lineage.direct:
+        annotations[f"{LINEAGE_PREFIX}{parent}"] = format_lineage(desired.lineage)
     if desired.until:
         annotations[f"{ACTIVE_UNTIL_PREFIX}{parent}"] = desired.until
     if desired.policy.protect:

@@ -1,0 +1,95 @@
+"""Keeps a query from reading the objects that descend from its own output."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+from apis.intent import Group, Query
+from apis.meta import LINEAGE_PREFIX, MANAGED, Key, Manifest, Ref
+from policy.plan.groups import content_digest
+from policy.plan.hints import Finding
+from policy.ssa.lineage import NO_LINEAGE, Lineage, object_id, parse_lineage, queries_among
+from policy.ssa.ownership import summarize
+
+
+@dataclass(frozen=True)
+class Screened:
+    """The result of a query, without feedback."""
+
+    query: str  # its `query_id`
+    items: list[Manifest]
+    ancestors: list[frozenset[str]]  # of each item
+    looped: list[Key]  # left out, because they have returned through another query
+
+    @cached_property
+    def lineage(self) -> Lineage:
+        """That of the targets that have the result as their context. A template may use any item for any target."""
+        return Lineage(frozenset({self.query}), queries_among(frozenset[str]().union(*self.ancestors)))
+
+    @cached_property
+    def copies(self) -> list[tuple[Manifest, Lineage]]:
+        """Each item, with the lineage of its copies."""
+        pairs = zip(self.items, self.ancestors, strict=True)
+        return [(item, Lineage(frozenset({self.query, object_id(Ref.of(item).key)}), ancestors)) for item, ancestors in pairs]
+
+
+def screen(items: list[Manifest], query: str, *, reads_own: bool) -> Screened:
+    """Leave out the items that descend from the query. With `reads_own`, its direct output stays."""
+    kept = []
+    ancestors: list[frozenset[str]] = []
+    looped = []
+    for item in items:
+        lineage = lineage_of(item)
+        is_own = query in lineage.direct
+        if not is_own and query in lineage.inherited:
+            looped.append(Ref.of(item).key)
+        elif not is_own or reads_own:
+            kept.append(item)
+            ancestors.append(frozenset() if is_own else lineage.ancestors)
+    return Screened(query, items if len(kept) == len(items) else kept, ancestors, looped)
+
+
+def reads_own_output(group: Group, query: Query) -> bool:
+    """Whether a context may have the group's own targets. That is how a template keeps a value that it has generated."""
+    return bool(query.name) or group.policy.condition is not None
+
+
+def lineage_of(manifest: Manifest) -> Lineage:
+    """The lineage that the creators of an object have applied. An adopted object exists without its parent's sources."""
+    metadata = manifest["metadata"]
+    lineage = NO_LINEAGE
+    if MANAGED in (metadata.get("labels") or ()) and "managedFields" in metadata:
+        for hold in summarize(manifest).holdings:
+            if hold.lineage and hold.mark == "created":
+                lineage = lineage.joined(parse_lineage(metadata["annotations"][f"{LINEAGE_PREFIX}{hold.parent}"]))
+    return lineage
+
+
+def is_ancestor(source: Manifest, lineage: Lineage, namespace: str, name: str) -> bool:
+    """Whether a copy of the source would replace an object that the source was copied from. An empty name is the source's."""
+    if not lineage.inherited:
+        return False
+    key = Ref.of(source).key
+    return object_id(key._replace(namespace=namespace, name=name or key.name)) in lineage.inherited
+
+
+def distinction(groups: Sequence[Group], group: Group, query: Query) -> str:
+    """Distinguishes a query from an equal one in another group.
+
+    A position would not do: after a reordering, a group would take its sources for its output, and prune their copies.
+    """
+    others = (each for other in groups if other is not group for each in (*other.context, *other.copies))
+    has_twin = any((each.kind, each.index, each.selector) == (query.kind, query.index, query.selector) for each in others)
+    return content_digest(group) if has_twin else ""
+
+
+def independent_targets(group: Group) -> frozenset[str]:
+    """The entries of `targets` that do not mention the group's context, and so do not descend from it."""
+    entries = enumerate(group.targets) if group.context else ()
+    return frozenset(f"targets[{at}]" for at, target in entries if "context" not in str(target))
+
+
+def cycle_finding(place: str, source: Key) -> Finding:
+    """The finding of a source that was left out."""
+    remedy = "to use it, remove the query that leads back to this one"
+    return Finding(place, f"left out {source}, because it descends from what this query would write: {remedy}", always=True)

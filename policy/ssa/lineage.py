@@ -1,0 +1,73 @@
+"""The lineage of a target: the queries and the copied objects from which it descends. An annotation stores their digests."""
+
+from collections.abc import Iterable
+from functools import lru_cache
+from hashlib import blake2b
+from typing import NamedTuple
+
+from apis.meta import Key
+
+MAX_INHERITED = 200
+"""How many ancestors of its sources a target keeps."""
+
+_QUERY = "q"
+_OBJECT = "o"
+
+
+class Lineage(NamedTuple):
+    """The ancestors of a target. Its own group has the `direct` ones, and its sources have the `inherited` ones."""
+
+    direct: frozenset[str] = frozenset()
+    inherited: frozenset[str] = frozenset()
+
+    @property
+    def ancestors(self) -> frozenset[str]:
+        """Both sets together."""
+        return self.direct | self.inherited
+
+    def joined(self, other: "Lineage") -> "Lineage":
+        """The lineage of a target that descends from both."""
+        return Lineage(self.direct | other.direct, self.inherited | other.inherited)
+
+
+NO_LINEAGE = Lineage()
+
+
+def query_id(*parts: str) -> str:
+    """The ancestor that stands for a query."""
+    return _QUERY + fingerprint("\n".join(parts))
+
+
+def object_id(key: Key) -> str:
+    """The ancestor that stands for a copied object. It has no UID, so it also covers a later object with that name."""
+    return _OBJECT + fingerprint("\n".join(key))
+
+
+def queries_among(ancestors: Iterable[str]) -> frozenset[str]:
+    """The ancestors that stand for queries."""
+    return frozenset(ancestor for ancestor in ancestors if ancestor.startswith(_QUERY))
+
+
+@lru_cache(maxsize=256)
+def format_lineage(lineage: Lineage) -> str:
+    """The value of the annotation, or "" for a target without sources."""
+    return f"{','.join(sorted(lineage.direct))};{','.join(sorted(lineage.inherited)[:MAX_INHERITED])}".removesuffix(";")
+
+
+def parse_lineage(text: str) -> Lineage:
+    """The inverse of `format_lineage`."""
+    direct, _, inherited = text.partition(";")
+    return Lineage(frozenset(direct.split(",")) - {""}, frozenset(inherited.split(",")) - {""})
+
+
+def fingerprint(text: str) -> str:
+    """A short digest, or "" for an empty text."""
+    return text and blake2b(text.encode(), digest_size=6).hexdigest()
+
+
+def is_outdated(stated: str, lineage: Lineage) -> bool:
+    """Whether an annotation with this fingerprint needs an apply.
+
+    The targets of releases before 0.4.0 have none. They get it with their next change, or when a source has one.
+    """
+    return bool(stated or lineage.inherited) and stated != fingerprint(format_lineage(lineage))

@@ -1,0 +1,120 @@
+"""A query does not read what descends from its own output, and chains without a cycle work."""
+
+import pytest
+
+from tests.support.api import eventually
+from tests.support.stage import config_map, group
+
+pytestmark = pytest.mark.essential
+
+CONFIG_MAPS = {"apiVersion": "v1", "kind": "ConfigMap"}
+
+DERIVING = """
+{% for each in context.found if each.metadata.name != 'kube-root-ca.crt' %}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: "{{ each.metadata.name }}-d"}}
+{% endfor %}
+"""
+
+
+def copying(source, *spaces):
+    return group(namespacedItems=[CONFIG_MAPS | {"namespace": source}], namespaceNames={"include": list(spaces)})
+
+
+def deriving(source, space):
+    context = {"resources": [CONFIG_MAPS | {"namespace": source, "index": "found"}]}
+    return group(template=DERIVING, context=context, namespaceNames={"include": [space]})
+
+
+def parents(stage, *groups):
+    return [stage.global_resource(f"p{at}", one, scope="AllNamespaces") for at, one in enumerate(groups)]
+
+
+def names(stage, space):
+    items = stage.api.request("GET", f"/api/v1/namespaces/{space}/configmaps").body["items"]
+    return {item["metadata"]["name"] for item in items} - {"kube-root-ca.crt"}
+
+
+@pytest.mark.parametrize("edges", ["01 10", "01 12 20", "012 102 201"], ids=["pair", "ring", "mesh"])
+def test_a_deleted_original_does_not_return_from_its_copies(stage, edges):
+    spaces = [stage.namespace(f"n{at}") for at in range(len(edges.split()))]
+    original = stage.create(config_map("x", {"v": "1"}, spaces[0]))
+    stage.create(config_map("y", {"v": "1"}, spaces[1]))
+    manager = stage.manager()
+    made = parents(stage, *(copying(*(spaces[int(at)] for at in edge)) for edge in edges.split()))
+    eventually(lambda: all(names(stage, space) == {"x", "y"} for space in spaces))
+    eventually(lambda: f"left out ConfigMap {spaces[0]}/y" in stage.ready(made[0])["message"])
+
+    stage.api.merge_patch(original, {"data": {"v": "2"}}).expect(200)
+    eventually(lambda: all(stage.read(config_map("x", None, space))["data"] == {"v": "2"} for space in spaces))
+
+    mark = manager.so_far()
+    stage.api.delete(original).expect(200)
+    eventually(lambda: all(names(stage, space) == {"y"} for space in spaces))
+    manager.idle()
+    assert not [one for one in manager.since(mark) if one.method == "PATCH" and f"{spaces[0]}/configmaps/x" in one.path]
+
+
+def test_templates_in_a_cycle_go_round_once(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    original = stage.create(config_map("x", None, a))
+    manager = stage.manager()
+    first, _ = parents(stage, deriving(a, b), deriving(b, a))
+    eventually(lambda: "left out" in stage.ready(first)["message"])
+    manager.idle()
+    assert (names(stage, a), names(stage, b)) == ({"x", "x-d-d"}, {"x-d"})
+
+    stage.api.delete(original).expect(200)
+    eventually(lambda: not names(stage, a) | names(stage, b))
+
+
+def test_templates_that_start_together_come_to_rest(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    stage.create(config_map("x", None, a))
+    stage.create(config_map("y", None, b))
+    parents(stage, deriving(a, b), deriving(b, a))
+    manager = stage.manager()
+    results = [{"x", "y", "x-d", "y-d", last} for last in ("x-d-d", "y-d-d")]
+
+    def rests():
+        mark = manager.so_far()
+        manager.idle()
+        return names(stage, a) | names(stage, b) in results and not [one for one in manager.since(mark) if one.method == "PATCH"]
+
+    eventually(rests)
+
+
+def test_a_group_reads_the_output_of_another_group_and_not_its_own(stage):
+    a, b, c = (stage.namespace(word) for word in "abc")
+    stage.create(config_map("x", None, a))
+    manager = stage.manager()
+    groups = [deriving(a, a), deriving(a, b), copying(b, c)]
+    parent = stage.global_resource("chain", *groups, scope="AllNamespaces")
+    last = stage.there(config_map("x-d-d", None, c))
+
+    stage.ready(stage.edit(parent, resources=groups[::-1]))
+    manager.idle()
+    assert [names(stage, space) for space in (a, b, c)] == [{"x", "x-d"}, {"x-d", "x-d-d"}, {"x-d", "x-d-d"}]
+    assert stage.read(last)["metadata"]["uid"] == last["metadata"]["uid"]
+
+
+def test_a_source_is_used_once_the_cycle_is_removed(stage):
+    a, b, c = (stage.namespace(word) for word in "abc")
+    original = stage.create(config_map("x", {"v": "1"}, a))
+    stage.create(config_map("x", {"v": "1"}, c))
+    stage.manager()
+    there, back = parents(stage, copying(a, b), copying(b, a))
+    eventually(lambda: "remove the query" in stage.ready(back)["message"])
+
+    stage.ready(stage.edit(there, resources=[copying(c, b)]))
+    stage.api.delete(original).expect(200)
+    assert stage.there(original)["metadata"]["uid"] != original["metadata"]["uid"]
+
+
+def test_a_context_has_the_fixed_targets_of_its_own_group(stage):
+    space = stage.namespace("a")
+    manager = stage.manager()
+    parents(stage, deriving(space, space) | {"targets": [config_map("x")]})
+    stage.there(config_map("x-d", None, space))
+    manager.idle()
+    assert names(stage, space) == {"x", "x-d"}
