@@ -6,9 +6,10 @@ import sys
 
 import uvloop
 
-from bench import comparison, console, shared_console
+from bench import comparison, console, neighbours, shared_console
 from bench.expressions import measure as measure_expressions
 from bench.gotemplates import measure as measure_gotemplates
+from bench.loads import LOADS
 from bench.permits import measure as measure_permits
 from bench.servers import compare
 from bench.stand import Stand
@@ -39,11 +40,25 @@ def main() -> int:
     parser.add_argument("--gotemplate", action="store_true", help="only measure a Go template with 900,000 iterations")
     parser.add_argument("--console", action="store_true", help="only measure the console's page of 10,000 targets")
     parser.add_argument("--shared-console", action="store_true", help="only measure a console with 50 signed-in users")
+    parser.add_argument("--neighbours", nargs="*", choices=LOADS, help="only measure a tenant beside these loads, or beside all")
+    parser.add_argument("--churn", type=int, metavar="COUNT", help="only measure the memory after many short-lived namespaces")
     arguments = parser.parse_args()
     if arguments.size < 20 or arguments.targets < 1 or (arguments.rounds is not None and arguments.rounds < 1):
         parser.error("--size must be at least 20, and --targets and --rounds at least 1")
     if not 0.05 <= arguments.slice <= 2:
         parser.error("--slice must be between 0.05 and 2 seconds. A controller that is stopped for longer can lose its Leases.")
+    return _run(arguments)
+
+
+def _run(arguments: argparse.Namespace) -> int:
+    if arguments.neighbours is not None:
+        with _runner() as runner:
+            runner.run(neighbours.measure(arguments.neighbours or LOADS, _say))
+        return 0
+    if arguments.churn:
+        with _runner() as runner:
+            runner.run(neighbours.measure_churn(arguments.churn, _say))
+        return 0
     if arguments.shared_console:
         with _runner() as runner:
             runner.run(shared_console.measure(_say))

@@ -65,7 +65,7 @@ async def _create_namespace(stand: Stand) -> None:
 async def _time_deletions(stand: Stand) -> list[float]:
     """The duration of each plain deletion of a RoleBinding, in seconds."""
     names = [f"plain-{number}" for number in range(COUNT)]
-    await asyncio.gather(*(stand.apply(_binding(name, "view", _ALICE)) for name in names))
+    await asyncio.gather(*(stand.apply(_binding(name, "view", ALICE)) for name in names))
     times = []
     for name in names:
         started = perf_counter()
@@ -80,9 +80,9 @@ async def _create_template(stand: Stand) -> None:
         "approvals": {"auto": True},
         "defaultDuration": LASTING,
         "keepFor": "1h",
-        "resources": [{"targets": [_binding("{{ request.name }}", "view", _ALICE)]}],
+        "resources": [{"targets": [_binding("{{ request.name }}", "view", ALICE)]}],
     }
-    await _retry(
+    await retry(
         lambda: stand.apply(
             _manifest("copyhold.dev/v1alpha1", "ResourcePermitTemplate", "viewer", namespace=NAMESPACE) | {"spec": spec}
         )
@@ -95,7 +95,7 @@ async def _time_revocations(stand: Stand, word: str, victim: Process | None = No
     async with _watch_deletions(stand) as deleted:
         start = datetime.now(UTC) + PREPARING
         for name in names:
-            await _retry(lambda name=name: _create_permit(stand, name, start))
+            await retry(lambda name=name: _create_permit(stand, name, start))
         until = await _wait_for_activation(stand, names)
         if victim is not None:
             await asyncio.sleep(max((min(until.values()) - datetime.now(UTC)).total_seconds(), 0.0))
@@ -151,7 +151,7 @@ async def _wait_for_shards(*processes: Process) -> None:
             await asyncio.sleep(0.2)
 
 
-async def _retry(work: Callable[[], Awaitable[None]]) -> None:
+async def retry(work: Callable[[], Awaitable[None]]) -> None:
     """Retry for 30 seconds, because a new CRD, webhook or template is available only after a short delay."""
     async with asyncio.timeout(30):
         while True:
@@ -161,7 +161,7 @@ async def _retry(work: Callable[[], Awaitable[None]]) -> None:
                 await asyncio.sleep(0.1)
 
 
-_ALICE = {"apiGroup": RBAC, "kind": "User", "name": "alice"}
+ALICE = {"apiGroup": RBAC, "kind": "User", "name": "alice"}
 
 
 def _binding(name: str, role: str, subject: Manifest) -> Manifest:
