@@ -17,6 +17,7 @@ from apis.kind import NATIVE, Kind, Parent
 from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
 from manager.common.pacing import paced
+from manager.common.plan_memory import PlanMemory
 from manager.common.progress import Progress, ended
 from manager.common.source_budget import SourceBudget
 from manager.common.turns import TURN, Turn
@@ -165,6 +166,7 @@ class Controller:
             self.informers,
             TargetLimit(cache, self.states, options.max_tenant_targets),
             SourceBudget(source_bytes(options.memory_limit)),
+            PlanMemory(source_bytes(options.memory_limit)),
             options.confirm_data_deletion,
         )
         self.ctx = ReconcileContext(
@@ -272,6 +274,7 @@ class Controller:
             self.queue.later(uid, None, FAILURE_DELAY)
         finally:
             self.scheduler.limit.release(uid)
+            self.scheduler.memory.release(TURN.get())
             self._pack_state(uid)
             self.queue.done(uid)
 

@@ -4,9 +4,11 @@ from collections.abc import Callable, Iterable, Set
 from dataclasses import dataclass, replace
 from functools import partial
 
+from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.kind import Parent
 from apis.meta import older
 from apis.reasons import Reason
+from manager.common.plan_memory import PlanMemory
 from manager.common.source_budget import SourceBudget
 from manager.controller.current_tenancy import current_tenancy
 from manager.controller.informers import Informers
@@ -42,6 +44,7 @@ class ReplicaScheduler:
     informers: Informers
     limit: TargetLimit
     budget: SourceBudget
+    memory: PlanMemory
     confirms_data: bool = False
 
     def plan_context(self, parent: Parent | None = None) -> PlanContext:
@@ -69,6 +72,7 @@ class ReplicaScheduler:
             refresh=self._refresh,
             limit=self.limit.apply,
             budget=self.budget,
+            memory=self.memory if parent is not None and parent.kind is TENANT_RESOURCE else None,
             confirms_data=self.confirms_data,
         )
 

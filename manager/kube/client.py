@@ -20,6 +20,7 @@ import orjson
 from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from manager.common.plan_memory import check_limit, keep
 from manager.common.source_budget import READING
 from manager.kube import retries
 from manager.kube.addressing import collection_path, object_path, request_info
@@ -153,6 +154,8 @@ class ApiCluster:
             return None
         if (step := READING.get()) is not None:
             step.turn.usage.source_bytes += len(response.body)
+            keep(len(response.body))
+            check_limit()
         return with_kind(resource, parse_object(request, response))
 
     async def list(

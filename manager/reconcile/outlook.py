@@ -10,6 +10,7 @@ from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
+from manager.common.plan_memory import PlanMemory
 from manager.reconcile.actions.outcome import Stopped, never
 from manager.reconcile.apply import Save, unsaved
 from manager.reconcile.context import ReconcileContext, Result
@@ -96,6 +97,8 @@ async def look_ahead(ctx: ReconcileContext, state: ParentState, *, can_render: b
 
 async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> Outlook:
     plan_ctx = ctx.scheduler.plan_context(state.parent)
+    if plan_ctx.memory is not None:  # a revocation has the same limit, but waits for no other plan
+        plan_ctx = replace(plan_ctx, memory=PlanMemory(plan_ctx.memory.most))
     units = sorted(all_units(plan_ctx, state, intent))
     size = batch_size(intent, state.records, state.inventory.layout)
     reads = Reads()

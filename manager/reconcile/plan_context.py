@@ -11,6 +11,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.record import Record
 from apis.values import value_class
+from manager.common.plan_memory import PlanMemory
 from manager.common.source_budget import SourceBudget
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
@@ -79,6 +80,7 @@ class PlanContext:
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     confirms_data: bool = False  # the flag --confirm-data-deletion
     budget: SourceBudget = field(default_factory=SourceBudget)
+    memory: PlanMemory | None = None  # for the parents that tenants write
 
     @property
     def reserved(self) -> frozenset[str]:

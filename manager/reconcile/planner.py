@@ -1,6 +1,6 @@
 """Plans a parent without writing a target: select units, read sources, render, read the live targets, and decide."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
@@ -11,7 +11,7 @@ from apis.problems import Invalid, Problem
 from apis.record import Record
 from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Resource
-from manager.reconcile.desired import render
+from manager.reconcile.desired import Rendering, render
 from manager.reconcile.live import resource_of
 from manager.reconcile.observe import observe_records, observe_targets
 from manager.reconcile.peers import Peers
@@ -100,10 +100,13 @@ async def plan_units(
     if stays_closed(parent):
         closed = closed_namespaces(intent, records.units)
         units = [unit for unit in units if unit.namespace not in closed]
-    inputs = Inputs(
-        plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=reads, records=records
-    )
-    rendering = await render(plan_ctx, inputs, intent, owner, units, records, request.now)
+
+    async def rendered() -> tuple[Inputs, Rendering]:
+        inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
+        inputs = replace(inputs, common=reads, records=records)
+        return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
+
+    inputs, rendering = await (plan_ctx.memory.run(rendered, _rewinding(reads)) if plan_ctx.memory else rendered())
     rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None)
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
     unindexed = owner.predecessor or (owner.final and is_restored(parent))
@@ -130,6 +133,17 @@ async def plan_units(
         readers=inputs.readers,
         narrow=concerns_others(desired, records, request.units),
     )
+
+
+def _rewinding(reads: Reads) -> Callable[[], None]:
+    """A function that drops the reads that were added since this call."""
+    known = set(reads)
+
+    def rewind() -> None:
+        for source in reads.keys() - known:
+            del reads[source]
+
+    return rewind
 
 
 async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity: Identity) -> Owner:

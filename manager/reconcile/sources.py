@@ -13,6 +13,7 @@ from apis.meta import Key, Manifest, Ref, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.common.pacing import gathered
+from manager.common.plan_memory import check_kept, keep
 from manager.common.source_budget import READING, SourceBudget, Step
 from manager.kube.interfaces import Actor, ClusterReader, Resource
 from manager.reconcile.bases import Bases
@@ -97,6 +98,9 @@ class Inputs:
                 self._local.clear()
                 self._seen.clear()
                 self._screened.clear()
+        if not self._shared_step.is_exceeded:
+            keep(self._shared_step.size)
+        check_kept()
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""

@@ -22,6 +22,7 @@ from apis.intent import Engine, Group, Query
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from manager.common.plan_memory import check_kept
 from manager.common.progress import rendering
 from manager.common.turns import TURN, FairSlots
 from manager.render import spare, wire
@@ -301,6 +302,7 @@ class Renderer:
             self._restarted(_cause(reason))
             return await self._one_by_one(items, request, kin, needs)
         del frame
+        check_kept()
         left = items[len(answers) :]
         return [*map(_problem, answers), *(await self._batch(left, request, kin, needs) if left else ())]
 

@@ -11,6 +11,7 @@ from typing import Any
 import orjson
 
 from manager.common import processes
+from manager.common.plan_memory import keep
 from manager.common.turns import TURN
 from manager.render import wire
 
@@ -114,6 +115,7 @@ class Worker:
         size = int.from_bytes(await stdout.readexactly(wire.HEADER), "big")
         if size > 2 * limits.answer + limits.job + limits.largest + wire.MIB:
             raise EOFError  # no valid answer is this large
+        keep(size)
         return orjson.loads(await stdout.readexactly(size))
 
     async def _kill(self) -> None:

@@ -120,3 +120,20 @@ def test_parents_that_wait_for_a_webhook_report_it_and_give_way(stage):
         stage.ready(stage.global_resource("neighbour", group(config_map("x", None, stage.home)), scope="None"))
     finally:
         ended.set()
+
+
+def test_a_tenant_resource_that_renders_too_much_fails_until_it_copies(stage):
+    tenant = stage.tenant()
+    home, *others = (stage.namespace(f"n{at}", tenant) for at in range(4))
+    stage.service_account("default", home, cluster_admin=True)
+    stage.create(config_map("large", {"a": "x" * 300_000}, home))
+    stage.manager(memory_limit=12 * MIB)
+    source = CONFIG_MAPS | {"namespace": home, "name": "large"}
+    target = config_map("copy", {"a": "{{ context.found[0].data.a }}"})
+    parent = stage.tenant_resource("wide", home, group(target, context={"resources": [source | {"index": "found"}]}))
+    assert "more than 1 MiB: copy large objects with namespacedItems" in stage.ready(parent, "False")["message"]
+
+    copying = [stage.tenant_resource(f"p{at}", home, group(namespacedItems=[source | {"as": f"c{at}"}])) for at in range(3)]
+    for each in [*copying, stage.edit(parent, resources=[group(namespacedItems=[source | {"as": "copy"}])])]:
+        stage.ready(each)
+    assert len(stage.read(config_map("copy", None, others[-1]))["data"]["a"]) == 300_000

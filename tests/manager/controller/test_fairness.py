@@ -9,6 +9,8 @@ import pytest
 from apis.intent import Group
 from apis.meta import Ref
 from apis.problems import Invalid
+from manager.app.fair_client import FairClient
+from manager.common.plan_memory import PlanMemory, check_kept, keep
 from manager.common.progress import Progress
 from manager.common.source_budget import SourceBudget
 from manager.common.turns import TURN, FairSlots, Turn
@@ -19,6 +21,8 @@ from manager.render.documents import Job
 from manager.render.pool import Renderer
 from manager.render.wire import WorkerLimits
 from manager.telemetry.usage import TOP, WINDOW, ParentUsage
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
 from policy.memory import MIB
 
 
@@ -168,3 +172,43 @@ def test_the_series_follow_the_recent_consumers():
     assert names()[0] == "50"
     usage.forget(parents[50])
     assert "50" not in names()
+
+
+async def test_a_second_large_plan_of_a_tenant_waits_without_its_memory():
+    memory = PlanMemory(1600)
+    discarded = []
+
+    async def plan(turn, size):
+        async def render():
+            keep(size)
+            check_kept()
+
+        TURN.set(turn)
+        await memory.run(render, lambda: discarded.append(size))
+
+    first = Turn("a")
+    plans = [(first, 200), (Turn("a"), 300), (Turn("a"), 50), (Turn("b"), 400)]
+    tasks = [asyncio.create_task(plan(*each)) for each in plans]
+    await settle()
+    assert ([task.done() for task in tasks], discarded) == ([True, False, True, True], [300])
+    memory.release(first)
+    await asyncio.gather(*tasks)
+
+
+async def test_hanging_requests_of_a_tenant_leave_connections_for_another(monkeypatch):
+    sent = []
+
+    async def hang(_client, _method, path, **_options):
+        sent.append(path)
+        await asyncio.Event().wait()
+
+    async def request(tenant):
+        TURN.set(Turn(tenant))
+        await client.request("GET", tenant)
+
+    monkeypatch.setattr(Client, "request", hang)
+    client = FairClient(Endpoint("127.0.0.1", 1), connections=8)
+    tasks = [asyncio.create_task(request(tenant)) for tenant in "a" * 20 + "b"]
+    await settle()
+    await cancel(*tasks)
+    assert sent == [*"aaaaaab"]
