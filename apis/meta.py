@@ -30,6 +30,8 @@ ORPHAN_PREFIX = f"orphan.{GROUP}/"
 ADDED_PREFIX = f"added-fields.{GROUP}/"
 LINEAGE_PREFIX = f"lineage.{GROUP}/"
 
+FAIL_SAFE_PREFIX = "copyhold-fail-safe-"  # with the UID of a permit, the name of its Job
+
 FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"
 CONFIRM_PRUNE = f"{GROUP}/confirm-prune"

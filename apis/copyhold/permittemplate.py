@@ -190,6 +190,9 @@ class PermitTemplateSpec(Ruled):
     keep_for: Length | None = None
     """How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted at once, or after a day if
     it was denied."""
+    fail_safe: bool | None = None
+    """If true, Kubernetes deletes a permit's targets 30 seconds after its end, even if Copyhold does not run. A Job that starts
+    no Pod owns them. The targets must be namespaced, protected, and created by the permit."""
     approvals: Approvals = Approvals()
     """Who may approve a permit, and under which conditions."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]

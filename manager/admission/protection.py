@@ -12,7 +12,7 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | deletion of a restored target of permits, by a user who may delete `records.copyhold.dev` | yes |
 | any other that makes an unprotected object protected | no |
 | update or deletion by a ServiceAccount that the stored object's annotations list | yes |
-| update of only finalizers, owner references or status | yes |
+| update of only finalizers, owner references or status | yes, unless that would delay the `failSafe` of a permit |
 | deletion of a terminating object (the kubelet's final deletion of a Pod) | yes |
 | update of a subresource that keeps Copyhold's labels and annotations | yes |
 | update that keeps the applied fields, if every parent has `protection: Fields` or has adopted this Namespace | yes |
@@ -33,6 +33,7 @@ from apis.intent import Protection
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
+    FAIL_SAFE_PREFIX,
     GROUP,
     LISTS_PREFIX,
     MANAGED,
@@ -80,7 +81,7 @@ def protection() -> AdmissionPolicy:
             "not-a-system-component": NOT_SYSTEM,
         },
         variables=_VARIABLES,
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _DELAYING),
     )
 
 
@@ -323,5 +324,24 @@ _MARKING = Validation(
     explain=(
         "variables.what + ' is protected by ' + variables.holder + ', whose metadata cannot be changed through the subresource '"
         " + variables.subresource + ': ' + variables.remedy"
+    ),
+)
+
+
+_IS_TIMER = f"(request.kind.kind == 'Job' && oldObject.metadata.name.startsWith('{FAIL_SAFE_PREFIX}'))"
+_HAS_TIMER = f"oldObject.metadata.?ownerReferences.orValue([]).exists(r, r.name.startsWith('{FAIL_SAFE_PREFIX}'))"
+_OWNERS_KEPT = "object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])"
+_NO_NEW_FINALIZER = "object.metadata.?finalizers.orValue([]).all(f, f in oldObject.metadata.?finalizers.orValue([]))"
+_DELAYING = Validation(
+    # The operators of other kinds need their finalizers.
+    expression=(
+        f"variables.ending || !variables.wasHeld || variables.named || object == null || !({_IS_TIMER} || {_HAS_TIMER})"
+        f" || ({_OWNERS_KEPT} && ({_NO_NEW_FINALIZER} || !(request.kind.kind in {[*_WATCHED_KINDS, 'Job']}))"
+        f" && (!{_IS_TIMER} || variables.subresource == ''))"
+    ),
+    message="the change would delay the failSafe of a permit",
+    explain=(
+        "variables.what + ' is part of the failSafe of ' + variables.holder"
+        " + ': keep its owner references, finalizers and status, or end the permit'"
     ),
 )

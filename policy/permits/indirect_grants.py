@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from apis.meta import GROUP, RBAC, Manifest, Ref
+from policy.kube.jobs import JOB
 from policy.permits.grants import ANYBODY, unresolved
 from policy.permits.roles import BINDINGS, ROLES, account
 
@@ -155,7 +156,13 @@ def _why_unresolved(target: Manifest, ref: Ref) -> str:
 
 
 def _is_workload(target: Manifest) -> bool:
-    return Ref.of(target).key[:2] in _PODS
+    kind = Ref.of(target).key[:2]
+    return kind in _PODS and not (kind == JOB and _starts_no_pod(target.get("spec")))
+
+
+def _starts_no_pod(spec: Any) -> bool:
+    """`completions` is immutable unless the Job is Indexed."""
+    return isinstance(spec, dict) and spec.get("completions") == spec.get("parallelism") == 0 and "completionMode" not in spec
 
 
 def _pod_spec(manifest: Manifest) -> Manifest:

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from apis.copyhold.duration import extended_seconds
+from apis.copyhold.permitstatus import ActorType
 from apis.meta import Manifest
 from policy.kube.timestamps import format_time, later, parse_time
 from policy.permits.actors import SYSTEM
@@ -75,10 +76,32 @@ def check_automatic(permit: Manifest, now: datetime) -> None:
     request, created = permit["status"]["request"], _created(permit)
     check_rules(request["approvals"], permit, SYSTEM, now)
     check_start(request["approvals"], request, created, automatic=True)
+    _check_at_start(request["approvals"], permit, now)
     # A request that was blocked for a long time is as outdated as one that starts late.
     delay = max(request["approvals"].get("maxStartDelay") or "0", AUTOMATIC_START_DELAY, key=extended_seconds)
     if now > later(created, extended_seconds(delay)):
         raise Refused(403, f"the request is too old for an automatic approval, which is limited to {delay}: request a new permit")
+
+
+def start_objection(permit: Manifest, present: Manifest, now: datetime) -> str:
+    """Why an automatic approval does not allow an activation at `now`, which an outage may have delayed. Empty if it does."""
+    if all(each["reviewer"]["type"] != ActorType.SYSTEM for each in _approvals(permit)):
+        return ""
+    try:
+        for terms in (permit["status"]["request"], present):
+            _check_at_start(terms.get("approvals") or {}, permit, now)
+    except Refused as refused:
+        return refused.message
+    return ""
+
+
+def _check_at_start(approvals: Manifest, permit: Manifest, now: datetime) -> None:
+    asked = permit["status"]["request"].get("startTime")
+    start = max(now, parse_time(asked)) if asked else now
+    try:
+        check_rules(approvals, permit, SYSTEM, start)
+    except Refused as refused:
+        raise Refused(403, f"at the start, {format_time(start)}, {refused.message}") from None
 
 
 def counting(permit: Manifest, present: Manifest | None, now: datetime) -> list[Manifest]:

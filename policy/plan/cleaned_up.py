@@ -7,7 +7,7 @@ namespace's UID. Unlike the payload digest, it does not change with the policy o
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from apis.meta import Manifest, text_at
+from apis.meta import FAIL_SAFE_PREFIX, Manifest, text_at
 from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.jobs import JOB, Ending
@@ -33,7 +33,8 @@ def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], name
     live = item.live
     if item.key[:2] != JOB or desired is None or record is None:
         return decision
-    if not record.uid or not _expires(desired):
+    is_timer = item.key.name.startswith(FAIL_SAFE_PREFIX)  # a permit needs it until its end
+    if not record.uid or not _expires(desired) or is_timer:
         return decision
 
     being_deleted = live is not None and live.terminating and live.uid == record.uid

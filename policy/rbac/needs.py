@@ -13,6 +13,7 @@ from apis.intent import Creation, Deletion, Family, Group, Policy, Query
 from apis.kind import find
 from apis.meta import RBAC, Manifest, split_api_version, text_at
 from apis.record import Record
+from policy.kube.jobs import JOB
 from policy.plan.failures import some
 from policy.rbac.permissions import BINDINGS, ROLES, WRITE, GroupKind, Permission
 from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
@@ -49,6 +50,7 @@ class Outline:
     shared: bool = False  # tenants can use its ServiceAccount through other objects
     choices: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the possible values of placeholders
     records: tuple[Record, ...] = ()
+    fail_safe: bool = False  # each namespace with a target also gets a Job
 
     @property
     def may_escalate(self) -> bool:
@@ -188,6 +190,8 @@ class _Collector:
         self._use(target.kind, target.namespaces, names, set(WRITE) - unused)
         if target.policy.recreate and "delete" not in unused:  # its dry run is a POST, which has no name
             self._use(target.kind, target.namespaces, [""], ["create"])
+        if self.outline.fail_safe and self.resources[target.kind].namespaced:
+            self._grant(target.namespaces, JOB[0], "jobs", [""], WRITE)
         if target.kind in ROLES:
             self._add_role(target)
         elif (

@@ -36,7 +36,7 @@ def of_permit_template(
     groups = [group.lower(position) for position, group in enumerate(spec.resources)]
     if spec.context is not None:
         groups.append(Group("", context=tuple(one.query(one.index) for one in spec.context.resources)))
-    outline = Outline(tuple(groups), choices=_choices(spec.param_schema or {}))
+    outline = Outline(tuple(groups), choices=_choices(spec.param_schema or {}), fail_safe=bool(spec.fail_safe))
     if isinstance(spec, ResourcePermitTemplateSpec):
         local = spec.impersonation and Identity(home, spec.impersonation.name)
         return replace(outline, namespaces=(home,), home=home, confined=True), local or None

@@ -13,6 +13,7 @@ from tests.oldest.assets import find
 from tests.realserver.server import RealServer
 from tests.support.api import eventually, ref
 from tests.support.etcd_restore import check_restore
+from tests.support.fail_safe import JOB_CONTROLLERS, check_fail_safe
 from tests.support.library import Shop, define, definition
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.policies import refused
@@ -120,3 +121,8 @@ def test_namespaces_can_be_created_after_the_controllers_namespace_is_deleted(py
 def test_a_restore_of_etcd_is_noticed(pytestconfig: pytest.Config, tmp_path: Path, overtaken: bool) -> None:
     with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as own:
         check_restore(own, server, overtaken=overtaken)
+
+
+def test_kubernetes_ends_a_fail_safe_permit(pytestconfig: pytest.Config, tmp_path: Path) -> None:
+    with RealServer(found(pytestconfig, find), controller_manager=JOB_CONTROLLERS) as server, places(server, tmp_path) as own:
+        check_fail_safe(own)

@@ -2,16 +2,18 @@
 
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 
 from apis.copyhold.permitstatus import Phase
-from apis.intent import Gate
+from apis.intent import Gate, Intent
 from apis.kind import Parent
-from apis.meta import Key, Manifest
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.resources import NAMESPACES
 from manager.permits.controller.context import Permits
+from manager.permits.controller.timers import apply_with_timers
 from manager.permits.requester import is_permitted
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, recheck_snapshot
@@ -31,7 +33,7 @@ from policy.permits.extension import ended_early
 from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
 from policy.permits.requester import refusal
 from policy.permits.snapshot import Snapshot
-from policy.permits.terms import objection
+from policy.permits.terms import objection, start_objection
 from policy.permits.transition import Transition
 from policy.plan.order import Plan
 
@@ -77,7 +79,9 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     except Blocked as problem:
         return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
-    return _begin_unless_changed(status, found, objection(parent.object, present), now)
+    if outdated := objection(parent.object, present):
+        outdated = f"the template was changed, and the approval is no longer valid: {outdated}"
+    return _begin_unless_changed(status, found, outdated or start_objection(parent.object, present, now), now)
 
 
 async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) -> Manifest | str:
@@ -108,9 +112,8 @@ def _begin_unless_changed(status: Manifest, found: Prepared, outdated: str, now:
     if more:
         return StepOutcome(*manager_steps.send_back(status, TransitionReason.PREVIEW_CHANGED, more, found.snapshot, now))
     if outdated:
-        message = f"the template was changed, and the approval is no longer valid: {outdated}"
         return StepOutcome(
-            *manager_steps.send_back(status, TransitionReason.APPROVAL_RULES_CHANGED, message, found.snapshot, now)
+            *manager_steps.send_back(status, TransitionReason.APPROVAL_RULES_CHANGED, outdated, found.snapshot, now)
         )
     return StepOutcome(*manager_steps.begin(status, now))
 
@@ -151,19 +154,26 @@ async def _apply(
     try:
         clear = await secrets.read(ctx.cluster, permits.namespace, state.parent.object)
         intent = replace(with_targets(state.parent.intent(), clear), gate=Gate("Active", until))
-        proposal = await plan_targets(ctx, state, intent=intent)
+        hooks = partial(ApplyHooks, write, until=parse_time(until) if until else None, whole=whole)
+        return await apply_with_timers(ctx, state, intent, partial(_apply_targets, ctx, state, hooks))
     except (Invalid, Blocked) as problem:
         return problem, Result()
+
+
+async def _apply_targets(
+    ctx: ReconcileContext, state: ParentState, hooks: partial[ApplyHooks], intent: Intent, only: frozenset[Key] | None
+) -> tuple[Problem | None, Result]:
+    proposal = await plan_targets(ctx, state, only, intent=intent)
     if proposal.problems:
         return proposal.problems[0].problem, Result()
 
     async def again(stale: frozenset[Key]) -> Plan:
         return (await plan_targets(ctx, state, stale, intent=intent)).plan
 
-    state.want(proposal.wanted, proposal.identity)
+    state.want(frozenset(Ref.of(target).key for group in intent.groups for target in group.rendered), proposal.identity)
     ctx.scheduler.watch(proposal)
     plan, result = throttle_repairs(ctx, state, proposal.plan)
-    result.merge(await apply_plan(ctx, state, plan, ApplyHooks(write, again, None, parse_time(until) if until else None, whole)))
+    result.merge(await apply_plan(ctx, state, plan, hooks(again)))
     result.requeue_after(WHOLE, proposal.requeue_after)
     return None, result
 

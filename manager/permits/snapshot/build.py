@@ -32,6 +32,8 @@ from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sources import Source
 from manager.render.documents import Document, Job
 from policy.kube.canonical import whole
+from policy.permits.fail_safe import NO_END, with_timers
+from policy.permits.schedule import time_limit
 from policy.permits.snapshot import Snapshot
 from policy.plan.denials import SEE_RBAC
 from policy.plan.failures import located
@@ -92,6 +94,11 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
         if before is not None:
             targets = before.clear
             wanted = replace(wanted, groups=with_targets(before.permit.intent(), targets).groups)
+        if case.spec.fail_safe:
+            if not time_limit(terms):
+                raise Invalid(Reason.INVALID, NO_END)
+            wanted = with_timers(wanted, parent.uid)
+            targets = [target for group in wanted.groups for target in group.rendered]
         trial = await dry_run(cluster, plan_ctx, parent, wanted, now)
         clear = await secrets.with_key(cluster, home, permit, targets)
     grants, roles = await permissions.resolve(plan_ctx.reader, clear, case.actor(identity))

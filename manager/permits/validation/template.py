@@ -20,6 +20,7 @@ from manager.permits.validation.params import check_schema
 from manager.render.names import Names
 from manager.render.requests import PermitGroup
 from policy.cel import CelError, regex
+from policy.permits import fail_safe
 from policy.permits.approvals import check_conditions
 
 KINDS: dict[str, Kind] = {kind.kind: kind for kind in (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)}
@@ -81,7 +82,14 @@ def selects(template: Manifest) -> Callable[[Manifest], bool]:
 
 
 def _spec_errors(spec: PermitTemplateSpec) -> list[Invalid]:
-    return [*_ambiguous_name_errors(spec), *_duration_errors(spec), *_schema_errors(spec), *_approval_errors(spec)]
+    checks = (_ambiguous_name_errors, _duration_errors, _schema_errors, _approval_errors, _fail_safe_errors)
+    return [problem for check in checks for problem in check(spec)]
+
+
+def _fail_safe_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
+    if spec.fail_safe:
+        groups = [group.lower(position) for position, group in enumerate(spec.resources)]
+        yield from fail_safe.template_errors(groups, has_duration=bool(spec.default_duration or spec.max_duration))
 
 
 def _ambiguous_name_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:

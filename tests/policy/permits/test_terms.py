@@ -7,7 +7,7 @@ from policy.kube.conditions import ready_of
 from policy.permits import lifecycle
 from policy.permits.approvals import check_conditions, recheck
 from policy.permits.errors import Refused
-from policy.permits.terms import check_automatic, check_start, objection
+from policy.permits.terms import check_automatic, check_start, objection, start_objection
 from policy.permits.waiting import while_waiting
 from tests.policy.permits.build import (
     ALICE,
@@ -183,6 +183,9 @@ def test_a_reviewer_cannot_move_the_start_beyond_the_limit() -> None:
     ("approvals", "changes", "hours", "refusal"),
     [
         (rules(autoIf=AT_NIGHT, required=2), {}, 12, ""),
+        (rules(autoIf=AT_NIGHT), {"startTime": "2026-08-31T23:00:00Z"}, 12, ""),
+        (rules(autoIf=AT_NIGHT), {"startTime": "2026-09-01T10:00:00Z"}, 12, "at the start.*autoIf is false"),
+        (rules(auto=True, conditions=[AT_NIGHT]), {"startTime": "2026-09-01T10:00:00Z"}, 12, "at the start"),
         (rules(autoIf=AT_NIGHT), {}, 1, "autoIf is false"),
         (rules(autoIf="request.spec.params.x"), {}, 0, "evaluate autoIf"),
         (rules(autoIf="true", conditions=["'security' in reviewer.groups"]), {}, 0, ""),
@@ -210,3 +213,9 @@ def test_an_invalid_auto_if_names_the_field(text: str, says: str) -> None:
     """No reviewer exists when `autoIf` is evaluated."""
     with pytest.raises(Exception, match=f"autoIf .*{says}"):
         check_conditions((), text)
+
+
+@pytest.mark.parametrize(("hours", "stands"), [(13, True), (23, False)])
+def test_an_automatic_approval_must_hold_at_a_delayed_start(hours: int, stands: bool) -> None:
+    status = ended(lifecycle.auto_approve(created(), snapshot(rules(autoIf=AT_NIGHT)), at(hours=12)))
+    assert (start_objection(permit(status), spec(autoIf=AT_NIGHT), at(hours=hours)) == "") == stands

@@ -201,6 +201,11 @@ spec:
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
+              failSafe:
+                description: If true, Kubernetes deletes a permit's targets 30 seconds after its end, even if Copyhold does
+                  not run. A Job that starts no Pod owns them. The targets must be namespaced, protected, and created by the
+                  permit.
+                type: boolean
               approvals:
                 description: Who may approve a permit, and under which conditions.
                 type: object
