@@ -41,11 +41,12 @@ def plain(raw: Mapping[str, Any], *, combined: bool = False) -> dict[str, Any]:
     """Return the schema with only the keywords of structural schemas.
 
     Form hints are removed. So is `additionalProperties: false`, because unknown parameters are always refused. `uniqueItems` is
-    checked separately, unless the schema is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`.
+    checked separately. Neither is true of a schema that is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`. It keeps
+    both keywords, so that CRD validation refuses them.
     """
     dropped = (FORM, "$schema", "$comment", *(() if combined else ("uniqueItems",)))
     kept = {word: value for word, value in raw.items() if word not in dropped and value is not None}
-    if kept.get("additionalProperties") is False:
+    if not combined and kept.get("additionalProperties") is False:
         del kept["additionalProperties"]
     for word in ("items", "not", "additionalProperties"):
         if isinstance(kept.get(word), Mapping):

@@ -12,6 +12,7 @@ from tests.manager.permits.validation.test_params import of
 TEXT = {"type": "string"}
 LIST = {"type": "array", "items": TEXT}
 PAIR = of(x=TEXT, y=TEXT)
+CLOSED: dict[str, Any] = {"additionalProperties": False}
 MAP = {"type": "object", "additionalProperties": TEXT}
 
 
@@ -45,6 +46,7 @@ PLACES: list[tuple[dict[str, Any], str, dict[str, Any], Any, Any]] = [
     (TEXT | {"anyOf": [{"type": "string", "enum": ["x"]}]}, OUTSIDE, TEXT | {"anyOf": [{"enum": ["x"]}]}, "x", "y"),
     (LIST | {"allOf": [ruled({}, "'x' in self")]}, OUTSIDE, *HAS_X),
     (PAIR | {"additionalProperties": TEXT}, "remove additionalProperties or properties", MAP, {"z": ""}, {"z": 1}),
+    (PAIR | {"allOf": [CLOSED]}, OUTSIDE, PAIR | CLOSED, {"x": ""}, {"z": ""}),
     ({"enum": ["x"]}, "add a type", TEXT | {"enum": ["x"]}, "x", "y"),
     ({"type": "array"}, "add the schema of the items", LIST, ["x"], [1]),
     ({"type": ["string", "null"]}, "write nullable", TEXT | {"nullable": True}, None, 1),
@@ -91,3 +93,11 @@ def test_unique_items_is_enforced(items: Any, different: list[Any], repeated: li
 def test_unique_items_does_not_compare_each_pair() -> None:
     """A requester chooses the length of the list."""
     validate(of(a=LIST | {"uniqueItems": True}), {"a": list(map(str, range(30_000)))})
+
+
+@pytest.mark.parametrize("word", ["allOf", "anyOf", "oneOf", "not"])
+@pytest.mark.parametrize("closed", [CLOSED, CLOSED | {"properties": {"b": {}}}, {"properties": {"b": {"items": CLOSED}}}])
+def test_additional_properties_is_refused_where_it_would_not_be_enforced(word: str, closed: dict[str, Any]) -> None:
+    schema = of(b={"type": "array", "items": PAIR}) | {word: closed if word == "not" else [closed]}
+    with pytest.raises(Invalid, match=rf"spec\.paramSchema\.{word}\S*\.additionalProperties: .*{OUTSIDE}"):
+        check_schema(schema)
