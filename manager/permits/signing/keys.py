@@ -1,7 +1,7 @@
 """Stores and rotates the keys that sign permits, in a Secret and a ConfigMap that are both named `copyhold-permit-keys`.
 
     Secret     `current`: the ID of the signing key; `since`: its creation time; `<id>.key`: its private key (PEM, PKCS8);
-               `<id>.pub`: every public key that was ever used (32 bytes in base64)
+               `<id>.pub`: every public key since the last replacement (32 bytes in base64)
     ConfigMap  for offline verification: `current`; `<id>`: the public key (base64); `<id>.pem`: the same as PEM
 
 The Secret is the source of truth: keys added to the ConfigMap are not trusted, and removed ones are restored. Only if the Secret
@@ -32,6 +32,9 @@ from policy.kube.timestamps import format_time
 NAME = "copyhold-permit-keys"
 LIFETIME = timedelta(days=90)
 """How long a key is used for signing."""
+
+REPLACE = "copyhold.dev/replace-keys"
+"""An annotation of the Secret. With `true`, a new key replaces all earlier ones, whose signatures then no longer verify."""
 
 ATTEMPTS = 5
 """How many write conflicts with other replicas are tolerated before an error is raised."""
@@ -154,10 +157,20 @@ class Keyring:
             keys = Keys.made(self._now(), public_keys(published or {}))
             await self._cluster.create(SECRETS, self._namespace, _secret(keys, self._metadata()))
             return keys
+        if (secret["metadata"].get("annotations") or {}).get(REPLACE) == "true":
+            return await self._replace_all(secret["metadata"])
         keys = _parse_secret(secret, f"{self._namespace}/{NAME}")
         if old(keys):
             keys = Keys.made(self._now(), keys.public)
             await self._cluster.replace(SECRETS, _secret(keys, secret["metadata"]))
+        return keys
+
+    async def _replace_all(self, metadata: Manifest) -> Keys:
+        """The same write removes the annotation, so the keys are replaced only once."""
+        keys = Keys.made(self._now(), {})
+        annotations = {key: value for key, value in metadata["annotations"].items() if key != REPLACE}
+        await self._cluster.replace(SECRETS, _secret(keys, metadata | {"annotations": annotations}))
+        log.warning("permit keys replaced", key=keys.current)
         return keys
 
     async def _publish(self, keys: Keys) -> None:

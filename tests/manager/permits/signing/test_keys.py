@@ -322,3 +322,18 @@ async def test_a_restore_after_a_new_installation_keeps_the_new_key_unless_it_up
         for saved in backup:
             restore(api, saved)
         assert (await world.opened()).public == kept.public
+
+
+@pytest.mark.parametrize("value", ["true", "false"])
+async def test_replacement_removes_all_earlier_keys_once(world: World, api: Api, value: str):
+    one, other = await world.opened(), await world.opened()
+    await one.rotate()
+    earlier = set(one.public)
+    secret = ref("v1", "Secret", NAME, world.namespace)
+    api.merge_patch(secret, {"metadata": {"annotations": {"copyhold.dev/replace-keys": value}}}).expect(200)
+    world.before = other.refresh
+    await one.refresh()
+    assert one.current == other.current or value == "false"
+    api.delete(secret).expect(200)  # the next replica reads the public keys from the ConfigMap
+    for ring in (one, await world.opened()):
+        assert earlier & set(ring.public) == (set() if value == "true" else earlier)
