@@ -105,9 +105,14 @@ def _flatten(value: Any) -> Iterator[Manifest]:
         yield from (each for item in items for each in _flatten(item)) if isinstance(items, list) else (value,)
 
 
+def permits_in(objects: Sequence[Manifest]) -> list[Manifest]:
+    """The permits among objects."""
+    return [one for one in objects if one.get("kind") == KIND.kind and isinstance(one.get("metadata"), dict)]
+
+
 def permit_in(objects: Sequence[Manifest], source: str) -> Manifest:
     """The one permit among objects. Raises Invalid."""
-    found = [one for one in objects if one.get("kind") == KIND.kind and isinstance(one.get("metadata"), dict)]
+    found = permits_in(objects)
     if len(found) != 1:
         raise _wrong_content_error(source, f"{len(found)} ResourcePermits", "pass a file with one permit, from `permit export`")
     return found[0]

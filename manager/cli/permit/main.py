@@ -3,6 +3,7 @@
 import click
 
 from manager.cli.common import Group
+from manager.cli.permit.activity import activity
 from manager.cli.permit.options import EXIT_CODES, Named
 from manager.cli.permit.request import extend, request
 from manager.cli.permit.review import approve, deny, expire, retry
@@ -32,7 +33,7 @@ def permit() -> None:
     """The commands about permits."""
 
 
-for command in (templates, request, extend, list_, show, approve, deny, expire, retry, verify, export):
+for command in (templates, request, extend, list_, show, approve, deny, expire, retry, verify, export, activity):
     permit.add_command(command)
 
 

@@ -1,0 +1,83 @@
+"""`copyhold permit activity`: list the requests that were made under a permit, from the API server's audit log."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import click
+
+from apis.problems import Gone
+from manager.cli.common import FILE, in_loop
+from manager.cli.permit.options import DONE, Access, Named, permit_command
+
+if TYPE_CHECKING:
+    from apis.meta import Manifest
+
+
+@click.command(cls=Named)
+@click.argument("permit", type=FILE, metavar="NAME|FILE")
+@click.option(
+    "--audit-log",
+    "logs",
+    type=FILE,
+    multiple=True,
+    required=True,
+    metavar="FILE",
+    help="The API server's audit log as JSON Lines, plain or gzip, or - for standard input. Can be repeated, in any order.",
+)
+@click.option("--name", default="", metavar="NAME", help="The permit to use, if FILE contains several.")
+@click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
+@permit_command
+def activity(access: Access, permit: str, logs: tuple[str, ...], name: str, output: str) -> int:
+    """List the requests that were made under a permit.
+
+    Writes, reads of Secrets, exec, impersonation and uses after the end come first. The list includes the uses of tokens and
+    bindings that were created under the permit. The audit log needs the level Metadata or higher. A warning says if it does not
+    cover the permit's time, or has unreadable lines.
+
+    FILE is the output of `export`, and needs no cluster. An argument that contains a slash or names an existing file is read as
+    a file.
+
+    \b
+    Examples:
+      copyhold permit activity incident-7 -n shop --audit-log audit.log
+      copyhold permit activity ./archive.jsonl --name incident-7 --audit-log audit.log.gz -o json
+    """
+    from manager.cli.permit.activity_report import print_report
+    from manager.permit_client.activity import access_of, collect
+    from manager.permit_client.audit_log import AuditLog
+    from manager.permit_client.export import STANDARD_INPUT, is_file
+
+    if (permit, *logs).count(STANDARD_INPUT) > 1:
+        raise click.UsageError("standard input can be read only once: replace one - with a file")
+    if name and not is_file(permit):
+        raise click.UsageError(f"--name selects a permit in a file, but {permit} is no file: correct the path, or remove --name")
+    found = _exported(permit, access.namespace, name) if is_file(permit) else in_loop(_fetch(access, permit))
+    granted = access_of(found)
+    log = AuditLog(logs)
+    with collect(granted, log.read()) as collected:
+        print_report(found, granted, log, collected, output)
+    return DONE
+
+
+async def _fetch(access: Access, name: str) -> Manifest:
+    from manager.permit_client import client
+
+    async with access.connect() as connection:
+        return await client.fetch(connection, name)
+
+
+def _exported(path: str, namespace: str, name: str) -> Manifest:
+    """The selected permit of a file. If an archive has several versions of it, this is the one with the longest audit trail."""
+    from manager.permit_client.export import permits_in, read
+    from manager.permit_client.trail import transitions_of
+
+    named = [each for each in permits_in(read(path)) if name in ("", each["metadata"].get("name"))]
+    found = [each for each in named if namespace in ("", each["metadata"].get("namespace"))]
+    if not found:
+        raise Gone(f"{path} contains no such ResourcePermit: pass a file from `permit export`, and check --name and --namespace")
+    count = len({str(each["metadata"].get("uid")) for each in found})
+    if count > 1:
+        remedy = "select one with --name and --namespace, or pass only its line"
+        raise click.UsageError(f"{path} contains {count} matching ResourcePermits: {remedy}")
+    return max(found, key=lambda each: len(transitions_of(each)))
