@@ -48,6 +48,8 @@ nav:
       - guides/recipes.md
       - guides/rollouts.md
       - guides/use-permits.md
+      - guides/permit-activity.md
+      - guides/replace-signing-key.md
       - guides/console.md
       - guides/shared-console.md
       - guides/notifications.md
