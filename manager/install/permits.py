@@ -38,6 +38,7 @@ from policy.ssa.ownership import observe
 from policy.ssa.permit_marks import permit_marks
 
 MESSAGE = "Copyhold was uninstalled"
+NOT_SEARCHED = "a deleted permit may have targets of this kind: fix the cause, or add --keep-permits if no permit has applied it"
 
 CONTROLLER_TIMEOUT = 15.0
 """Seconds to wait for a running controller to revoke the permits."""
@@ -84,14 +85,14 @@ async def end_access(cluster: ApiCluster, namespace: str, now: Callable[[], date
             continue  # the permit was deleted, so the search finds its targets
         except Problem as problem:
             failures.append(UninstallFailure(str(permit), problem))
-    return failures or await _revoke_leftovers(cluster, options, namespace, warn)
+    reported = {failure.what for failure in failures}
+    leftovers = await _revoke_leftovers(cluster, options, namespace)
+    return failures + [failure for failure in leftovers if failure.what not in reported]
 
 
-async def _revoke_leftovers(cluster: ApiCluster, options: ExecuteOptions, namespace: str, warn: Tell) -> list[UninstallFailure]:
+async def _revoke_leftovers(cluster: ApiCluster, options: ExecuteOptions, namespace: str) -> list[UninstallFailure]:
     found = await search(cluster)
-    for what, problem in found.failures:
-        warn(f"{what} failed, so that kind was not checked for the targets of deleted permits: {problem}")
-    failures: list[UninstallFailure] = []
+    failures = [UninstallFailure(what, problem.reworded(f"{problem}; {NOT_SEARCHED}")) for what, problem in found.failures]
     for resource, manifest in found.objects:
         ref, metadata = Ref.of(manifest), manifest["metadata"]
         record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=metadata["uid"])

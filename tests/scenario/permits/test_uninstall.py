@@ -14,8 +14,10 @@ from tests.support.api import eventually, ref
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.embedded import beside
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
+from tests.support.permits import role_binding
 from tests.support.process import place as places
 from tests.support.process import uninstalled
+from tests.support.rbac import bind
 from tests.support.stage import RBAC, config_map, group
 
 
@@ -127,6 +129,47 @@ def test_the_uninstall_stops_at_access_that_it_cannot_revoke(active) -> None:
     eventually(lambda: place.api.delete(probe, dryRun="All").expect(200))
     assert uninstalled(administrator(place), "--keep-parents", "--yes")[0] == 0
     place.api.get(binding).expect(404)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_the_binding_of_a_deleted_permit_is_revoked_or_the_uninstall_fails(active) -> None:
+    """The user may first not revoke the other permit, and then not list RoleBindings."""
+    place, replica, _, stuck = active
+    namespaces = [permit_namespace(place, "1h") for _ in range(2)]
+    permits = [eventually(lambda name=name: request_permit(place, name).expect(201)).body for name in namespaces]
+    eventually(lambda: all(list(phases(place, name).values()) == ["Active"] for name in namespaces))
+    assert replica.terminate() == 0
+    for permit in permits:
+        place.api.delete(permit).expect(200)
+        place.api.merge_patch(permit, {"metadata": {"finalizers": None}}).expect(200)
+
+    reader = limited(place, "reader", [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list", "impersonate"]}])
+    bind(place.api, role_binding("reader", namespaces[0], "cluster-admin", f"system:serviceaccount:{NAMESPACE}:reader"))
+    code, said = uninstalled(reader, "--keep-parents", "--yes")
+    assert (code, said.count("revoking RoleBinding"), granted(place, namespaces[0])) == (1, 2, []), said
+
+    others = {"", *(each["name"] for each in place.api.request("GET", "/apis").body["groups"])} - {RBAC}
+    rules = [
+        {"apiGroups": sorted(others), "resources": ["*"], "verbs": ["*"]},
+        {"apiGroups": [RBAC], "resources": ["*"], "verbs": ["get", "patch", "delete"]},
+    ]
+    code, said = uninstalled(limited(place, "writer", rules), "--keep-parents", "--yes")
+    assert (code, "listing rolebindings" in said, "the uninstall has stopped" in said) == (1, True, True), said
+    place.api.get(stuck).expect(404)
+
+    code, said = uninstalled(administrator(place), "--keep-parents", "--yes")
+    assert (code, granted(place, namespaces[1])) == (0, []), said
+
+
+def limited(place, name: str, rules: list[dict]) -> Path:
+    """The kubeconfig of a new ServiceAccount with these permissions in the whole cluster."""
+    place.api.create(ref("v1", "ServiceAccount", name, NAMESPACE)).expect(201)
+    place.api.create(ref(f"{RBAC}/v1", "ClusterRole", name) | {"rules": rules}).expect(201)
+    binding = role_binding(name, NAMESPACE, name, f"system:serviceaccount:{NAMESPACE}:{name}")
+    bind(place.api, binding | ref(f"{RBAC}/v1", "ClusterRoleBinding", name))
+    access = place.server.access
+    return access.kubeconfig(place.folder / name, token=access.account_token(NAMESPACE, name))
 
 
 @pytest.mark.soak
