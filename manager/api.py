@@ -1,15 +1,15 @@
 """The public Python API. Import it as `copyhold`; every other module is internal."""
 
 from collections.abc import Iterable
+from dataclasses import replace
 
-from apis import intent
 from apis.problems import Stale
 from manager.kube.client import ApiCluster
 from manager.library.arguments import check_condition_type, identity_of
 from manager.library.call import Call, Report
 from manager.library.connection import ConfigSource, endpoint_of
 from manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, InvalidOwner, Unavailable, translated
-from manager.library.groups import Group, Policy, lower
+from manager.library.groups import Group, Policy
 from manager.library.iterators import listed
 from manager.library.objects import KubernetesObject, given_owner
 from manager.library.protection import IMPERSONATES
@@ -75,25 +75,27 @@ class Manager:
 
         `owner` is a custom object with a status subresource. If it is being deleted, the call prunes all targets and removes the
         finalizer. `service_account` is a `namespace/name` to impersonate for the targets. A failed target is reported in the
-        result. Raises InvalidInput, InvalidOwner, Forbidden and Unavailable.
+        result. Raises InvalidInput, InvalidOwner, Forbidden and Unavailable, but first ends the access whose `until` has passed.
         """
         return await _reconcile(self._call(owner, groups, service_account, condition_type))
 
     def _call(self, owner: object, groups: Iterable[Group], service_account: str | None, condition_type: str) -> Call:
         if (cluster := self._cluster) is None:
             raise InvalidInput(CLOSED)
-        wanted = listed(groups, "groups") if isinstance(groups, Iterable) else (None,)
-        if not all(isinstance(group, Group) for group in wanted):
-            raise InvalidInput('groups: pass a list of groups, such as [copyhold.Group("config", targets=[manifest])]')
-        if service_account is not None and isinstance(cluster.client.endpoint.credentials, As):
-            raise InvalidInput(f"service_account: {IMPERSONATES}")
-        check_condition_type(condition_type)
-
-        def lowered(namespace: str, only_orphans: bool) -> tuple[intent.Group, ...]:
-            chosen = (pair for pair in enumerate(wanted) if not only_orphans or pair[1].policy.deletion == "Orphan")
-            return tuple(lower(group, index, namespace) for index, group in chosen)
-
-        return Call(cluster, self._schemas, given_owner(owner), lowered, identity_of(service_account), condition_type)
+        call = Call(cluster, self._schemas, given_owner(owner))
+        with call.deferring_errors():
+            wanted = listed(groups, "groups") if isinstance(groups, Iterable) else (None,)
+            call = replace(call, groups=tuple(group for group in wanted if isinstance(group, Group)))
+            if len(call.groups) != len(wanted):
+                raise InvalidInput('groups: pass a list of groups, such as [copyhold.Group("config", targets=[manifest])]')
+        with call.deferring_errors():
+            if service_account is not None and isinstance(cluster.client.endpoint.credentials, As):
+                raise InvalidInput(f"service_account: {IMPERSONATES}")
+            call = replace(call, identity=identity_of(service_account))
+        with call.deferring_errors():
+            check_condition_type(condition_type)
+            call = replace(call, condition_type=condition_type)
+        return call  # noqa: RET504 - the block can end before its assignment
 
 
 class BlockingManager:
@@ -181,7 +183,7 @@ async def _plan(call: Call) -> list[Change]:
 async def _reconcile(call: Call) -> Result:
     done = Report()
     async with turn(call.given.ref.key):
-        with translated(InvalidInput):
+        with done.noting_unrevoked(), translated(InvalidInput):
             for left in reversed(range(ATTEMPTS)):
                 try:
                     await call.reconcile(done)
@@ -189,4 +191,5 @@ async def _reconcile(call: Call) -> Result:
                 except Stale:
                     if not left:
                         raise
+    done.warnings += done.unrevoked
     return result_of(done)

@@ -1,11 +1,11 @@
 """One call of the library: reads the owner, and runs the controller's planner or reconciler with the caller's groups."""
 
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
-from apis.intent import Group, Identity, Intent, Scope, ScopeKind
+from apis.intent import CALLER, Deletion, Group, Identity, Intent, Scope, ScopeKind
 from apis.kind import Kind, Parent
 from apis.meta import GROUP, Key, Manifest, Model, Ref
 from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
@@ -16,14 +16,17 @@ from manager.inspect.plan_report import PlannedTarget
 from manager.inspect.prediction import Prediction
 from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Resource
+from manager.kube.interfaces import Actor, Resource
 from manager.library import cascade, errors, report
 from manager.library.cluster import DATA_KEPT, OwnerCluster
 from manager.library.expiry import note_ends, prune_ended, without_kept_data
-from manager.library.loading import is_large, is_lost, load
+from manager.library.groups import Group as GivenGroup
+from manager.library.groups import lower, lower_valid
+from manager.library.loading import context_of, is_large, is_lost, load, stored_records
 from manager.library.objects import GivenOwner
-from manager.library.protection import find_protection, is_installed
+from manager.library.protection import find_protection, for_pruning, is_installed
 from manager.library.references import resolvable
+from manager.library.revocation import Revocation
 from manager.library.scheduler import SingleCall
 from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.apply import Save, set_finalizer
@@ -39,11 +42,11 @@ from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput
 from manager.render.coercion import Schemas
 from policy.inventory import INLINE
-from policy.kube.contents import has_data
+from policy.kube.contents import grants_access, has_data
 from policy.kube.timestamps import format_time, parse_time
-from policy.owner_status import ITEMS, ready_in
+from policy.owner_status import ITEMS, READY, ready_in
 from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.expiry import has_ended, seconds_left, stated_keys
+from policy.plan.expiry import has_ended, never_orphaned, revocable, seconds_left, stated_keys, with_ends
 from policy.plan.hints import health_hints
 from policy.plan.order import Plan
 from policy.ssa.ownership import library_prefix
@@ -71,6 +74,17 @@ class Report:
     hints: Sequence[str] = ()  # further warnings, which follow from the records
     requeue_after: float | None = None
     finalized: bool = False
+    unrevoked: Sequence[str] = ()  # the failures of `Revocation`
+
+    @contextmanager
+    def noting_unrevoked(self) -> Iterator[None]:
+        """Add the access that remains to the notes of an exception."""
+        try:
+            yield
+        except Exception as error:
+            for failure in self.unrevoked:
+                error.add_note(failure)
+            raise
 
     def show(self, condition: Manifest) -> None:
         """Report a Ready condition."""
@@ -89,12 +103,26 @@ class Call:
     shared: ApiCluster
     schemas: Schemas
     given: GivenOwner
-    groups: Callable[[str, bool], tuple[Group, ...]]  # for a default namespace: all, or those with Orphan; raises InvalidInput
-    identity: Identity
-    condition_type: str
+    groups: tuple[GivenGroup, ...] = ()
+    identity: Identity = CALLER
+    condition_type: str = READY
+    deferred: list[Exception] = field(default_factory=list)  # the errors of the arguments
+
+    @contextmanager
+    def deferring_errors(self) -> Iterator[None]:
+        """Keep the error of an argument, so that `reconcile` can end the expired access before it raises that error."""
+        try:
+            yield
+        except Exception as error:  # the caller's generator can raise anything
+            self.deferred.append(error)
+
+    def _check_arguments(self) -> None:
+        if self.deferred:
+            raise self.deferred[0]
 
     async def plan(self) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
         """The planned targets, and the problems that keep a target or the owner from being planned."""
+        self._check_arguments()
         cluster, now = OwnerCluster(self.shared, self.given, self.condition_type), _now()
         resource, live = await cluster.open()
         if self._is_deleted(live):
@@ -118,8 +146,55 @@ class Call:
 
     async def reconcile(self, done: Report) -> None:
         """Fill in the report. Raises Stale if another client has changed the inventory, and Unavailable."""
-        cluster, ref = OwnerCluster(self.shared, self.given, self.condition_type), self.given.ref
-        resource, live = await cluster.open()
+        cluster = OwnerCluster(self.shared, self.given, self.condition_type)
+        done.unrevoked = ()
+        try:
+            has_ended_access = await self._attempt(cluster, done)
+        except Exception:
+            await self._end_access(cluster, done)
+            raise
+        if not has_ended_access:
+            await self._end_access(cluster, done)
+
+    async def _end_access(self, cluster: OwnerCluster, done: Report) -> None:
+        """Revoke the ended targets, with those parts of the arguments and of the owner that can be read."""
+        if cluster.opened is None:
+            return
+        resource, live = cluster.opened
+        if self._is_deleted(live):
+            live = None
+        namespace = self.given.ref.namespace if resource.namespaced else ""
+        metadata = {"name": self.given.ref.name, "namespace": namespace, "uid": self.given.uid}
+        parent = Parent(self._kind(resource, (), origins=False), cluster.parent if live else {"metadata": metadata})
+        if not parent.uid:
+            return
+
+        now = _now()
+        current = () if live and self._is_outdated(live) else self.groups
+        groups = [lower_valid(group, index, namespace) for index, group in enumerate(current)]
+        revocation = Revocation(cluster, parent, now)
+        records = await stored_records(cluster, parent)
+        if records is None:
+            records = await revocation.find(groups, Actor(self.identity, parent.uid))
+        if ended := revocable(with_ends(records, groups, now), now):
+            path = object_path(resource, namespace, parent.name)
+            cluster.protection = await for_pruning(self.shared, self.identity, parent.uid, path)
+            assumed = {key.namespace: {"metadata": {"name": key.namespace}} for key in ended if key.namespace}
+            await revocation.revoke(context_of(cluster, self.schemas, parent, assumed), ended)
+        done.writes += revocation.writes
+        done.unrevoked = sorted(revocation.failures)
+        if done.unrevoked and done.requeue_after is None:
+            done.requeue_after = report.poll_delay(0)
+
+    async def _attempt(self, cluster: OwnerCluster, done: Report) -> bool:
+        """Returns False if the reconciler has not run, or waits for the deletion of an ended role or binding."""
+        ref = self.given.ref
+        try:
+            resource, live = await cluster.open()
+        except Exception:
+            self._check_arguments()
+            raise
+        self._check_arguments()
         if self._is_deleted(live):
             done.finish(f"{ref} no longer exists", ready=self.given.deleting)
         elif live is None:
@@ -128,9 +203,10 @@ class Call:
             done.reason, done.requeue_after = str(Reason.STALE), 1.0
             done.message = f"{ref}: {OUTDATED}"
         else:
-            await self._reconcile_current(cluster, resource, done)
+            return await self._reconcile_current(cluster, resource, done)
+        return False
 
-    async def _reconcile_current(self, cluster: OwnerCluster, resource: Resource, done: Report) -> None:
+    async def _reconcile_current(self, cluster: OwnerCluster, resource: Resource, done: Report) -> bool:
         start = _now()
         parent, groups, done.warnings = await self._parent(cluster, resource, cluster.parent, start)
         attempt = report.attempts(parent, start)
@@ -141,13 +217,17 @@ class Call:
         except (Blocked, Invalid) as problem:
             done.show(await _halt(cluster, parent, problem))
             done.records, delay = (), report.poll_delay(attempt)
+            has_ended_access = False
         else:
             if result.finished:
                 done.finish(report.finalized_message(done.warnings), ready=True)
-                return
+                return True
+            terminating = (record for record in done.records if record.reason == Reason.TERMINATING)
+            has_ended_access = not any(grants_access(record.key) and has_ended(record.policy, start) for record in terminating)
             delay = report.requeue_after(result, done.records, report.attempts(parent, _now(), is_ready=done.ready))
         end = seconds_left([*(group.policy for group in groups), *(record.policy for record in done.records)], start, _now())
         done.requeue_after = min((each for each in (delay, end) if each is not None), default=None)
+        return has_ended_access
 
     def _is_deleted(self, live: Manifest | None) -> bool:
         """Whether the caller's owner has a UID, and has since been deleted or replaced."""
@@ -166,11 +246,13 @@ class Call:
         ref, metadata = self.given.ref, manifest["metadata"]
         namespace, deleting = ref.namespace if resource.namespaced else "", "deletionTimestamp" in metadata
         try:
-            given = self.groups(namespace, False)
+            given = tuple(lower(group, index, namespace) for index, group in enumerate(self.groups))
         except errors.InvalidInput:
             if not deleting:
                 raise
-            given = self.groups(namespace, True)  # finalizing needs only the inventory, and the groups with Orphan
+            # Finalizing needs only the inventory, and the groups with Orphan.
+            orphaning = (pair for pair in enumerate(self.groups) if pair[1].policy.deletion == Deletion.ORPHAN.value)
+            given = tuple(lower(group, index, namespace) for index, group in orphaning)
         given = tuple(group for group in given if group.rendered)
         groups, warnings = await resolvable(cluster, tuple(one for one in given if not has_ended(one.policy, now)), metadata)
         found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
@@ -179,16 +261,19 @@ class Call:
             warnings.append(found.warning)
         if not found.protects:
             groups = tuple(replace(group, policy=replace(group.policy, protect=False)) for group in groups)
-        kind = Kind(
+        return Parent(self._kind(resource, groups, origins=found.origins), manifest), given, [] if deleting else warnings
+
+    def _kind(self, resource: Resource, groups: tuple[Group, ...], *, origins: bool) -> Kind:
+        ref = self.given.ref
+        return Kind(
             *(ref.group, ref.version, ref.kind, resource.plural, ref.kind.lower(), resource.namespaced, Model),
             kin="library",  # no kind of the controller has this value, so `creation: Owner` shares no target
             field_manager=library_prefix(ref.group, ref.kind),
             lower=lambda _model, _object: Intent(groups, Scope(ScopeKind.NONE), self.identity),
             prune_budget=False,
             library=True,
-            origins=found.origins,
+            origins=origins,
         )
-        return Parent(kind, manifest), given, [] if deleting else warnings
 
     async def _reconcile(
         self, cluster: OwnerCluster, plan_ctx: PlanContext, state: ParentState, ended: Plan, done: Report, attempt: int
@@ -218,6 +303,7 @@ class Call:
             return {"conditions": [ready]}
 
         async def finalize(_ctx: ReconcileContext, _state: ParentState, save: Save) -> Result:
+            state.put_all(never_orphaned(state.records))
             if orphaned := await cascade.orphaned(cluster, state.parent, state.records, seen=self.given.orphaning):
                 state.put_all(orphaned)
                 await save()  # before the first write, because a later call may find no evidence
@@ -257,7 +343,8 @@ async def _predict(
     try:
         prediction = await Prediction.of(plan_ctx, parent, state.records, now)
         if parent.deleting:
-            proposal = await propose_nothing(plan_ctx, parent, prediction.records, PlanRequest(now))
+            records = {**prediction.records, **never_orphaned(prediction.records)}
+            proposal = await propose_nothing(plan_ctx, parent, records, PlanRequest(now))
         else:
             await check_templates(plan_ctx, parent, parent.intent())
             proposal = await propose(plan_ctx, parent, prediction.records, PlanRequest(now))

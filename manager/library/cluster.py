@@ -33,6 +33,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
         super().__init__(shared.client)
         self.discovery = shared.discovery
         self.protection = Protection(protects=False, origins=False)  # until the call has checked it
+        self.opened: tuple[Resource, Manifest | None] | None = None  # set by `open` if the server responds, even with a refusal
         self._given, self._type = given, condition_type
         self._where: tuple[Resource, str, str] | None = None
         self._owner: Manifest = {}  # as it was last read or written
@@ -61,14 +62,16 @@ class OwnerCluster(ApiCluster, LibraryReader):
         try:
             self._owner = await super().get(*self._where) or {}
         except Forbidden as problem:
+            self.opened = resource, None
             raise self._refusal(problem) from problem
+        self.opened = resource, self._owner or None
         metadata = self._owner.get("metadata") or {}
         if "deletionTimestamp" not in metadata or FINALIZER in metadata.get("finalizers", ()):  # a refused owner can be deleted
             self._check_status(resource)
         stored = metadata.get("generation", 0)
         self._generation = min(self._generation or stored, stored)
         self._knows_deletion = self._given.deleting or (self._generation == stored and "deletionTimestamp" in metadata)
-        return resource, self._owner or None
+        return self.opened
 
     def _check_status(self, resource: Resource) -> None:
         if not resource.has_status:

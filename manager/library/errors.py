@@ -11,7 +11,7 @@ class Error(Exception):
 
 
 class InvalidInput(Error, ValueError):
-    """An argument is wrong. Nothing was written."""
+    """An argument is wrong. The call has written nothing, except to end expired access."""
 
 
 class InvalidOwner(Error):

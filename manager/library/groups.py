@@ -1,6 +1,7 @@
 """`Group` and `Policy`, which describe the objects that a caller wants to apply."""
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal
@@ -85,3 +86,12 @@ def lower(group: Group, index: int, namespace: str) -> intent.Group:
     targets = tuple(manifest_of(each, ("groups", index, "targets", at), namespace) for at, each in enumerate(group.targets))
     policy = replace(ResourcePolicy.model_validate(group.policy._values()).lower(), until=end_of(group.until, group.name))
     return intent.Group(group.name, policy, rendered=targets, place=f"groups[{index}]")
+
+
+def lower_valid(group: Group, index: int, namespace: str) -> intent.Group:
+    """Like `lower`, but without the invalid targets."""
+    targets = []
+    for target in group.targets:
+        with suppress(InvalidInput):  # `lower` raises it
+            targets.append(manifest_of(target, ("groups", index), namespace))
+    return replace(lower(replace(group, targets=()), index, namespace), rendered=tuple(targets))

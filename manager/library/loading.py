@@ -9,7 +9,7 @@ import policy.inventory
 from apis.intent import Group
 from apis.kind import Parent
 from apis.meta import Key, Manifest
-from apis.problems import Forbidden, Invalid
+from apis.problems import Forbidden, Invalid, Problem
 from apis.record import Record
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
@@ -37,19 +37,33 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent, groups: Seque
         namespaces.add(parent.namespace)
     # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
     inventory.any_count = not is_large(stated_keys(intent.groups)) and "records" not in parent.status
-    plan_ctx = PlanContext(
+    plan_ctx = context_of(cluster, schemas, parent, await _namespaces(cluster, namespaces))
+    records = await _recover_records(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
+    return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
+
+
+def context_of(cluster: Cluster, schemas: Schemas, parent: Parent, namespaces: dict[str, Manifest]) -> PlanContext:
+    """The planner's context for a call in which these namespaces exist."""
+    intent = parent.intent()
+    return PlanContext(
         reader=cluster,
         renderer=ConditionsOnly(),
         schemas=schemas,
-        tenancy=Tenancy({}, await _namespaces(cluster, namespaces)),
+        tenancy=Tenancy({}, namespaces),
         accounts=Accounts(allowed=frozenset(filter(None, [intent.identity]))),  # RBAC decides whom the caller may impersonate
         index=TargetIndex(),
         exists=lambda _uid: True,
         created_by=_never,
         optimistic=False,
     )
-    records = await _recover_records(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
-    return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
+
+
+async def stored_records(cluster: Cluster, parent: Parent) -> dict[Key, Record] | None:
+    """The inventory, or None if it is missing or cannot be read."""
+    try:
+        return (await Inventory.load(cluster, parent)).records if ITEMS in parent.status else None
+    except Problem:  # `load` reports it
+        return None
 
 
 def is_large(wanted: set[Key]) -> bool:

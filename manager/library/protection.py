@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from apis.intent import CALLER, Identity
 from apis.meta import PARENT_EXTRA
-from apis.problems import Blocked, Forbidden, Gone, Invalid
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
 from manager.admission.fallback import kind_of
 from manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
 from manager.admission.protection import NAME
@@ -51,6 +51,15 @@ async def find_protection(cluster: ApiCluster, identity: Identity, uid: str, own
         warning = "" if enforced else UNVERIFIED
     locked = LOCKED if not proof and enforced is not False and identity == CALLER else ""
     return Protection(bool(proof) and enforced is not False, bool(proof), proof, warning, locked)
+
+
+async def for_pruning(cluster: ApiCluster, identity: Identity, uid: str, owner_path: str) -> Protection:
+    """Only the proof with which a call can prune protected targets. It does not read the admission policy."""
+    proof = ""
+    if not isinstance(cluster.client.endpoint.credentials, As):
+        with suppress(Problem):  # an unprotected target needs no proof, and the others report their refusal
+            proof = await _proof(cluster, identity, uid, owner_path)
+    return Protection(protects=False, origins=False, proof=proof)
 
 
 async def is_installed(cluster: ApiCluster) -> bool:

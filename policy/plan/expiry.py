@@ -9,7 +9,7 @@ from apis.intent import Deletion, Group, Policy
 from apis.meta import Key
 from apis.problems import Invalid
 from apis.record import Record
-from policy.kube.contents import has_data
+from policy.kube.contents import grants_access, has_data
 from policy.kube.timestamps import parse_time
 from policy.plan.placement import check_document
 
@@ -39,11 +39,27 @@ def stated_keys(groups: Iterable[Group]) -> set[Key]:
 def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datetime) -> dict[Key, Record]:
     """The records, each with the `until` of its group. A group that has not ended takes precedence."""
     result = dict(records)
-    for group in sorted(groups, key=lambda group: not has_ended(group.policy, now)):
+    for group in sorted(groups, key=lambda group: (not has_ended(group.policy, now), group.policy.deletion is Deletion.ORPHAN)):
         for stated in stated_keys([group]):
             if record := records.get(stated) or records.get(stated._replace(namespace="")):
                 result[record.key] = _with_until(record, group.policy, now)
+    result |= never_orphaned(result)
     return {key: _without_confirmation(record, now) for key, record in result.items()}
+
+
+def never_orphaned(records: Mapping[Key, Record]) -> dict[Key, Record]:
+    """The records of the roles and bindings that have an end, with `deletion: Remove`. Nothing would end an orphan."""
+    return {key: _removing(record) for key, record in records.items() if record.policy.until and grants_access(key)}
+
+
+def revocable(records: Mapping[Key, Record], now: datetime) -> dict[Key, Record]:
+    """The ended targets that even a failed call prunes. It cannot check the rules for data."""
+    ended = (record for record in records.values() if has_ended(record.policy, now))
+    return {record.key: record for record in ended if record.policy.deletion is Deletion.REMOVE and not has_data(record)}
+
+
+def _removing(record: Record) -> Record:
+    return replace(record, policy=replace(record.policy, deletion=Deletion.REMOVE))
 
 
 def _without_confirmation(record: Record, now: datetime) -> Record:
@@ -56,6 +72,8 @@ def _without_confirmation(record: Record, now: datetime) -> Record:
 def _with_until(record: Record, policy: Policy, now: datetime) -> Record:
     if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):  # the reconciler does not see this group
         record = record.orphaning()
+    elif has_ended(policy, now) and not has_data(record):
+        record = _removing(record)
     if policy.confirm_deletion and has_ended(policy, now):
         record = replace(record, policy=replace(record.policy, confirm_deletion=True))
     if record.policy.until == policy.until:

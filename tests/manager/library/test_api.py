@@ -136,9 +136,9 @@ async def test_connection_errors_are_exceptions_of_the_library(tmp_path: Path) -
     }
     (tmp_path / "config").write_text(yaml.safe_dump(config))
     async with copyhold.connect(tmp_path / "config", context="a") as manager:
+        manager._cluster._patience = 0
         with pytest.raises(copyhold.InvalidInput, match="groups: pass a list of groups"):
             await manager.reconcile(OWNER, copyhold.Group("a"))
-        manager._cluster._patience = 0
         with pytest.raises(copyhold.Unavailable):
             await manager.reconcile(OWNER, [])
     with pytest.raises(copyhold.InvalidInput, match="the connection is closed"):

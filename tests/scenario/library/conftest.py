@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import closing
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -38,3 +39,11 @@ def installed(server: Access, api: Api, manager_access: Access, policies: object
     define(api, definition())
     with closing(Shop(Stage(api, manager_access), server, tmp_path)) as made:
         yield made
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    """The library's time, in a list of one value."""
+    time = [datetime.now(UTC)]
+    monkeypatch.setattr("manager.library.call._now", lambda: time[0])
+    return time

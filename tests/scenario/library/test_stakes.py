@@ -7,12 +7,10 @@ import pytest
 
 from apis.meta import CONFIRM_PRUNE
 from copyhold import Group
-from tests.scenario.library.test_until import HOUR, clock
+from tests.scenario.library.test_until import HOUR
 from tests.scenario.removal.manifests import REFUSED, binding, claim, exists, namespace, subjects
 from tests.support.library import OPEN, TARGET_RULES
 from tests.support.stage import config_map
-
-__all__ = ["clock"]
 
 ORPHAN = replace(OPEN, deletion="Orphan")
 CONFIRM = replace(OPEN, confirm_deletion=True)

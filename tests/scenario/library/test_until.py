@@ -1,7 +1,7 @@
 """`Group.until`: the targets of a group are pruned from that time on."""
 
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
 
@@ -12,14 +12,6 @@ from tests.support.library import OPEN, TARGET_RULES
 from tests.support.stage import config_map
 
 HOUR = timedelta(hours=1)
-
-
-@pytest.fixture
-def clock(monkeypatch):
-    """The library's time, in a list of one value."""
-    time = [datetime.now(UTC)]
-    monkeypatch.setattr("manager.library.call._now", lambda: time[0])
-    return time
 
 
 @pytest.mark.essential
