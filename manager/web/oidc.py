@@ -1,4 +1,4 @@
-"""The authorization code flow of OpenID Connect, with PKCE. No error quotes a token or a text of the provider."""
+"""The authorization code flow of OpenID Connect, with PKCE. No error quotes a token or another credential."""
 
 import asyncio
 import hashlib
@@ -22,6 +22,7 @@ from manager.kube.auth.issuer import ERRORS, FORM, Issuer, json_of
 from manager.transport.endpoint import Response
 from manager.transport.proxy import basic
 from manager.transport.tls import client_context
+from policy.sign_in import account_prompt, error_description
 
 CONFIGURATION_SECONDS = 60.0
 """How long the provider's configuration is cached. Its keys are read for each sign-in, so a key rotation works at once."""
@@ -104,7 +105,7 @@ class Provider:
             self._issuer.checked(found[name])
         return found
 
-    async def address(self, state: str, attempt: Attempt) -> str:
+    async def address(self, state: str, attempt: Attempt, *, choose_account: bool = False) -> str:
         """The URL at which the browser signs in. Raises Invalid, Unavailable."""
         challenge = urlsafe_b64encode(hashlib.sha256(attempt.verifier.encode()).digest()).decode().rstrip("=")
         query = {
@@ -117,7 +118,10 @@ class Provider:
             "code_challenge": challenge,
             "code_challenge_method": "S256",
         }
-        return str(URL((await self.configuration())["authorization_endpoint"]).update_query(query))
+        configuration = await self.configuration()
+        if choose_account:
+            query["prompt"] = account_prompt(configuration)
+        return str(URL(configuration["authorization_endpoint"]).update_query(query))
 
     async def redeem(self, answer: Mapping[str, str], attempt: Attempt) -> Token:
         """Exchange the code in the query of the callback, and verify the ID token. Raises Forbidden, Invalid, Unavailable."""
@@ -125,7 +129,8 @@ class Provider:
             raise Forbidden("the response comes from another provider than --oidc-issuer")
         if "error" in answer or not answer.get("code"):
             code = f" ({answer['error']})" if answer.get("error") in _ERRORS else ""
-            raise Forbidden(f"the provider refused the sign-in{code}; check that the user may use the client, and --oidc-scope")
+            remedy = "check that the user may use the client, and --oidc-scope"
+            raise _described(Forbidden(f"the provider refused the sign-in{code}; {remedy}"), answer, [answer.get("code", "")])
         configuration = await self.configuration()
         tokens = await self._exchange(configuration["token_endpoint"], answer["code"], attempt.verifier)
         claims = self._verify(str(tokens.get("id_token")), await self._keys(configuration["jwks_uri"]), attempt.nonce)
@@ -143,8 +148,10 @@ class Provider:
         client, secret = self._client.client_id, self._secret()
         form = {"grant_type": "authorization_code", "code": code, "redirect_uri": self._redirect_uri, "code_verifier": verifier}
         ways: list[tuple[dict[str, str], dict[str, str]]] = [({}, {"client_id": client})]
+        credentials = [secret, quote_plus(secret), code, verifier]
         if secret:
             login = basic(quote_plus(client).encode(), quote_plus(secret).encode())
+            credentials.append(login)
             ways = [({"Authorization": login}, {}), ({}, {"client_id": client, "client_secret": secret})]
         for header, fields in ways:
             response = await self._issuer.send(endpoint, FORM | header, urlencode(form | fields).encode())
@@ -152,10 +159,12 @@ class Provider:
             if response.status == 200 and "id_token" in tokens:
                 return tokens
             if tokens.get("error") == "invalid_grant":
-                raise Forbidden("the provider refused the code, which has expired or was used already (invalid_grant)")
+                refusal = Forbidden("the provider refused the code, which has expired or was used already (invalid_grant)")
+                raise _described(refusal, tokens, credentials)
             if response.status not in (400, 401):
                 break
-        raise _failure(response, "the provider sent no ID token", "check --oidc-client-id and --oidc-client-secret-file")
+        failure = _failure(response, "the provider sent no ID token", "check --oidc-client-id and --oidc-client-secret-file")
+        raise _described(failure, tokens, credentials)
 
     async def _keys(self, address: str) -> KeySet:
         response = await self._issuer.send(address)
@@ -206,6 +215,11 @@ def _read(path: Path | None, flag: str) -> str:
 
 def _invalid(message: str) -> Invalid:
     return Invalid(Reason.INVALID, message)
+
+
+def _described(problem: Problem, answer: Mapping[str, object], credentials: list[str]) -> Problem:
+    description = error_description(answer, credentials)
+    return problem.reworded(f'{problem}; the provider reports: "{description}"') if description else problem
 
 
 def _failure(response: Response, problem: str, remedy: str) -> Problem:

@@ -31,6 +31,9 @@ LOADING_SECONDS = 1.5
 Without JavaScript, the placeholder opens the page with the parameter `wait`.
 """
 
+HEADER_BYTES = 64 * 1024
+"""The limit of one header. A browser also sends the cookies that other applications have set for the domain."""
+
 STATIC = {"console.css": "text/css", "console.js": "text/javascript", "icon.svg": "image/svg+xml"}
 
 
@@ -105,7 +108,8 @@ async def _start(
         body = Path(__file__).with_name("static").joinpath(name).read_bytes()
         app.router.add_get(f"{prefix}/static/{name}", partial(_static, body, content_type))
     app.add_routes(web.route(method, prefix + path, handler_of(view)) for method, path, view in ROUTES)
-    runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)  # an access log would contain the token or the code
+    # An access log would contain the token or the code.
+    runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0, max_field_size=HEADER_BYTES)
     await runner.setup()
     stack.push_async_callback(runner.cleanup)
     await web.SockSite(runner, listener).start()

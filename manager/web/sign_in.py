@@ -24,10 +24,14 @@ from policy.sign_in import local_path
 
 SESSION_COOKIE = "__Host-copyhold-session"
 BROWSER_COOKIE = "__Host-copyhold-sign-in"
+CHOICE_COOKIE = "__Host-copyhold-choose-account"
 START, CALLBACK, HEALTH = "/oidc/sign-in", "/oidc/callback", "/healthz"
 
 SIGN_IN_SECONDS = 900
 """How long a user may take at the provider."""
+
+CHOICE_SECONDS = 30 * 86400
+"""How long after a sign-out the next sign-in asks for the account. The provider would otherwise reuse its own session."""
 
 log = structlog.get_logger()
 
@@ -99,8 +103,9 @@ class SignIn:
         if not re.fullmatch("[0-9a-f]{64}", browser):
             browser = secrets.token_hex(32)
         content = json.dumps([local_path(target), _digest(browser), self._now() + SIGN_IN_SECONDS, *attempt])
+        state = self._cipher.encrypt(content.encode()).decode()
         try:
-            response = _see_other(await self.provider.address(self._cipher.encrypt(content.encode()).decode(), attempt))
+            response = _see_other(await self.provider.address(state, attempt, choose_account=CHOICE_COOKIE in request.cookies))
         except Problem as problem:
             return self._failure_page(problem, target)
         return _with_cookie(response, BROWSER_COOKIE, browser, SIGN_IN_SECONDS)
@@ -110,24 +115,31 @@ class SignIn:
             target, browser, deadline, *attempt = json.loads(self._cipher.decrypt(request.query.get("state", "")))
         except (InvalidToken, ValueError):
             return self._failure_page(Forbidden("the console did not start this sign-in, or has restarted since"), "/")
+        if browser != _digest(request.cookies.get(BROWSER_COOKIE, "")) or self._now() > deadline:
+            cause = "the sign-in took too long, was started in another browser, or the browser blocks cookies"
+            return self._failure_page(Forbidden(cause), target)
         try:
-            if browser != _digest(request.cookies.get(BROWSER_COOKIE, "")) or self._now() > deadline:
-                raise Forbidden("the sign-in took too long, was started in another browser, or the browser blocks cookies")
             token = await self.provider.redeem(request.query, Attempt(*attempt))
             session = await self.sessions.open(token)
+        except Forbidden as problem:  # the user may have chosen the wrong account
+            return _with_cookie(self._failure_page(problem, target), CHOICE_COOKIE, "1", SIGN_IN_SECONDS)
         except Problem as problem:
             return self._failure_page(problem, target)
         if previous := self._session(request):
             previous.end()
         log.info("signed in", user=session.user)
-        return _with_cookie(_see_other(target), SESSION_COOKIE, session.key, ceil(token.expires - self._now()))
+        response = _see_other(target)
+        if CHOICE_COOKIE in request.cookies:
+            response = _with_cookie(response, CHOICE_COOKIE, "", 0)
+        return _with_cookie(response, SESSION_COOKIE, session.key, ceil(token.expires - self._now()))
 
     async def _sign_out(self, request: web.Request) -> web.Response:
         if session := self._session(request):
             session.end()
             log.info("signed out", user=session.user)
         text = "You may still be signed in at your identity provider. On a shared device, sign out there too."
-        return _with_cookie(self._page(200, "You have signed out", text, "/"), SESSION_COOKIE, "", 0)
+        response = _with_cookie(self._page(200, "You have signed out", text, "/"), SESSION_COOKIE, "", 0)
+        return _with_cookie(response, CHOICE_COOKIE, "1", CHOICE_SECONDS)
 
     def _failure_page(self, problem: Problem, target: str) -> web.Response:
         log.warning("a sign-in failed", problem=problem)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.sign_in import displaced, local_path
+from policy.sign_in import account_prompt, displaced, error_description, local_path
 
 
 @pytest.mark.parametrize(
@@ -60,3 +60,24 @@ def test_any_other_return_address_leads_to_the_start_page(target: str) -> None:
 def test_a_new_session_displaces_its_users_own_first(users: str, limit: int, ended: list[int]) -> None:
     """Otherwise one user could end the sessions of all others."""
     assert displaced(users, "a", limit) == ended
+
+
+@pytest.mark.parametrize(
+    ("configuration", "prompt"),
+    [
+        ({}, "login"),
+        ({"prompt_values_supported": ["none", "login"]}, "login"),
+        ({"prompt_values_supported": ["login", "select_account"]}, "select_account"),
+        ({"issuer": "https://accounts.google.com"}, "select_account"),
+    ],
+)
+def test_the_prompt_is_one_that_the_provider_supports(configuration: dict, prompt: str) -> None:
+    assert account_prompt(configuration) == prompt
+
+
+@pytest.mark.parametrize(
+    ("text", "shown"),
+    [("expired\r\n\x1bsecret", "expired secret"), ("x" * 401, "x" * 400), ([], ""), ("got 23456789...", ""), ("got abc", "")],
+)
+def test_a_description_is_one_short_line_without_credentials(text: object, shown: str) -> None:
+    assert error_description({"error_description": text}, ["", "0123456789", "abc"]) == shown

@@ -119,12 +119,36 @@ def test_a_callback_works_once_in_time_and_only_in_its_browser(shared) -> None:
     assert "took too long" in refused(shared, browser, str(second))
 
 
-def test_only_a_known_error_of_the_provider_is_shown(shared) -> None:
-    """Any site can write the query of a callback."""
+def test_the_providers_description_is_shown_as_text_only_to_the_browser_of_the_sign_in(shared) -> None:
+    """Any site can write the query of a callback, but does not know this browser's state."""
     browser = shared.browser()
-    callback = URL(shared.callback(browser, "alice")).update_query(error_description=MARKUP)
-    assert "(access_denied)" in refused(shared, browser, str(callback.update_query(error="access_denied")))
+    callback = URL(shared.callback(browser, "alice"))
+    denied = str(callback.update_query(error="access_denied", error_description=MARKUP))
+    assert re.search(r"\(access_denied\).*the provider reports: .*onerror", refused(shared, browser, denied))
+    assert "<script>" not in browser.get(denied).text
+    assert "onerror" not in refused(shared, shared.browser(), denied)
     assert "onerror" not in refused(shared, browser, str(callback.update_query(error=MARKUP)))
+
+
+def test_the_user_can_choose_an_account_after_a_sign_out_or_a_refusal(shared) -> None:
+    def prompt() -> str | None:
+        return URL(browser.get(PAGE).headers["Location"]).query.get("prompt")
+
+    browser = shared.signed_in("alice")
+    browser.post("/sign-out")
+    assert prompt() == "login"
+    browser.get(shared.callback(browser, "bob"))
+    shared.clock.ahead = LIFETIME + 1
+    assert prompt() is None
+    browser.get(str(URL(shared.callback(browser, "bob")).update_query(error="access_denied")))
+    assert prompt() == "login"
+
+
+def test_the_cookies_of_other_applications_do_not_matter(shared) -> None:
+    browser = shared.signed_in("alice")
+    others = "".join(f"other{number}={'x' * 4000}; " for number in range(15))
+    browser.headers["Cookie"] = f'{others}json={{"a": [1, 2]}}; {SESSION_COOKIE}={browser.cookies[SESSION_COOKIE]}'
+    assert "alice" in browser.get(PAGE).text
 
 
 @pytest.mark.parametrize("target", ["//evil.example", "https://evil.example", "/\\evil.example"])

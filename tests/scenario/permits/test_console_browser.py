@@ -108,6 +108,9 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     bob.get_by_role("button", name="Approve").press("Enter")
 
     expect(alice.locator(".clock")).to_have_text(re.compile(r"Ends\s+in 2\dm \d+s"))
+    expect(alice.locator("#duration")).to_contain_text("30m from 2")
+    bob.locator("#account summary").click()
+    expect(bob.locator("#account").get_by_text("system:authenticated")).to_be_in_viewport(ratio=1)
     review = permits.stage.read(permit)["status"]["review"]
     assert (review["reviewer"]["name"], review["digest"]) == (permits.bob, permit["status"]["request"]["digest"])
     eventually(lambda: permits.as_(requester).list("v1", "Pod", permits.home).expect(200))
