@@ -270,3 +270,7 @@ def test_least_recently_used_session_is_evicted(embedded) -> None:
         assert has_session(alice)
         carol = shared.signed_in("carol")
         assert [has_session(each) for each in (alice, bob, carol)] == [True, False, True]
+
+
+def test_a_page_lists_the_groups_that_the_api_server_sees(shared) -> None:
+    assert "<li>system:authenticated</li>" in shared.signed_in("alice").get(PAGE).text
