@@ -16,6 +16,7 @@ from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, Stand, concurr
 from manager.kube.interfaces import Resource
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
+from tests.support.embedded import EmbeddedServer
 
 HOME, OTHER = "neighbour-home", "neighbour-other"
 SAMPLES = 9
@@ -29,7 +30,7 @@ async def measure(names: Iterable[str], say: Say) -> None:
     say("| Load | Copy, s: idle, median, longest | Permit, s: idle, median, longest | Goal met | Peak memory, MB |")
     say("| --- | --- | --- | --- | --- |")
     for name in names:
-        async with _running() as (stand, process), AsyncExitStack() as stack:
+        async with _running(RealServer(find())) as (stand, process), AsyncExitStack() as stack:
             idle = [median(times) for times in await _latencies(stand, "idle", pause=0.1)]
             await concurrently(stand.apply, await LOADS[name](stand, stack))
             loaded = list(zip(idle, await _latencies(stand, "loaded", pause=1.5), strict=True))
@@ -41,9 +42,12 @@ async def measure(names: Iterable[str], say: Say) -> None:
 
 
 async def measure_churn(count: int, say: Say) -> None:
-    """Print the controller's memory after each quarter of `count` namespaces. Each has a parent and a permit."""
-    async with _running() as (stand, process):
-        await stand.apply(tenant(1))
+    """Print the controller's memory after each quarter of `count` namespaces. Each has a parent and a permit.
+
+    The embedded cluster deletes a namespace with a fraction of the real control plane's CPU time.
+    """
+    async with _running(EmbeddedServer()) as (stand, process):
+        await concurrently(stand.apply, map(tenant, range(1, LIVING + 1)))
         for quarter in range(4):
             end = count * (quarter + 1) // 4
             await concurrently(partial(_short_life, stand), range(count * quarter // 4, end))
@@ -52,9 +56,9 @@ async def measure_churn(count: int, say: Say) -> None:
 
 
 @asynccontextmanager
-async def _running() -> AsyncIterator[tuple[Stand, Process]]:
+async def _running(server: RealServer | EmbeddedServer) -> AsyncIterator[tuple[Stand, Process]]:
     """A controller, two tenants, and an automatic permit template. The neighbour copies its labelled ConfigMaps."""
-    with RealServer(find()) as server:
+    with server:
         stand = Stand(server.access)
         try:
             await stand.prepare(len(SPACES))
@@ -102,7 +106,7 @@ async def _permit(stand: Stand, name: str, namespace: str = HOME, pause: float =
 
 async def _short_life(stand: Stand, number: int) -> None:
     name = f"preview-{number}"
-    await stand.apply(_namespace(name, 1))
+    await stand.apply(_namespace(name, 1 + number % LIVING))
     await _create_account(stand, name, "RoleBinding")
     group = {"namespaceNames": {"include": [name]}, "targets": [manifest_of("v1", "ConfigMap", "settings")]}
     await stand.apply(tenant_resource("settings", group, name))
