@@ -37,26 +37,39 @@ def wrong(raw: Any, path: str, depth: int = 0) -> Iterator[str]:
         yield f"{child(path, PRESERVE)}: contradicts additionalProperties: remove one of them"
 
 
-def plain(raw: Mapping[str, Any], *, combined: bool = False) -> dict[str, Any]:
+def plain(raw: Mapping[str, Any], *, combined: bool = False, outer: Mapping[str, Any] | None = None) -> dict[str, Any]:
     """Return the schema with only the keywords of structural schemas.
 
     Form hints are removed. So is `additionalProperties: false`, because unknown parameters are always refused. `uniqueItems` is
-    checked separately. Neither is true of a schema that is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`. It keeps
-    both keywords, so that CRD validation refuses them.
+    checked separately. Neither is true of a schema that is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`.
+    `outer` then describes the same value outside these keywords.
     """
     dropped = (FORM, "$schema", "$comment", *(() if combined else ("uniqueItems",)))
     kept = {word: value for word, value in raw.items() if word not in dropped and value is not None}
-    if not combined and kept.get("additionalProperties") is False:
-        del kept["additionalProperties"]
-    for word in ("items", "not", "additionalProperties"):
+    outer = (outer or {}) if combined else raw
+    for word in ("items", "additionalProperties"):
         if isinstance(kept.get(word), Mapping):
-            kept[word] = plain(kept[word], combined=combined or word == "not")
+            kept[word] = plain(kept[word], combined=combined, outer=outer.get(word) if word == "items" else None)
+    if isinstance(kept.get("not"), Mapping):
+        kept["not"] = plain(kept["not"], combined=True, outer=outer)
     for word in ("allOf", "anyOf", "oneOf"):
         if word in kept:
-            kept[word] = [plain(each, combined=True) for each in kept[word]]
+            kept[word] = [plain(each, combined=True, outer=outer) for each in kept[word]]
     if "properties" in kept:
-        kept["properties"] = {name: plain(each, combined=combined) for name, each in kept["properties"].items()}
-    return kept
+        known = outer.get("properties") or {}
+        kept["properties"] = {
+            name: plain(each, combined=combined, outer=known.get(name)) for name, each in kept["properties"].items()
+        }
+    return _closed(kept, outer) if kept.get("additionalProperties") is False else kept
+
+
+def _closed(schema: dict[str, Any], outer: Mapping[str, Any]) -> dict[str, Any]:
+    """Replace `additionalProperties: false` by a ban of each other property. In a map it stays, and CRD validation refuses it."""
+    if outer.get("additionalProperties") or outer.get(PRESERVE):
+        return schema
+    kept = {word: value for word, value in schema.items() if word != "additionalProperties"}
+    bans = [{"not": {"required": [name]}} for name in outer.get("properties") or () if name not in schema.get("properties", ())]
+    return kept | {"allOf": [*kept.get("allOf", ()), *bans]} if bans else kept
 
 
 def remedy(cause: Cause) -> str:

@@ -46,7 +46,7 @@ PLACES: list[tuple[dict[str, Any], str, dict[str, Any], Any, Any]] = [
     (TEXT | {"anyOf": [{"type": "string", "enum": ["x"]}]}, OUTSIDE, TEXT | {"anyOf": [{"enum": ["x"]}]}, "x", "y"),
     (LIST | {"allOf": [ruled({}, "'x' in self")]}, OUTSIDE, *HAS_X),
     (PAIR | {"additionalProperties": TEXT}, "remove additionalProperties or properties", MAP, {"z": ""}, {"z": 1}),
-    (PAIR | {"allOf": [CLOSED]}, OUTSIDE, PAIR | CLOSED, {"x": ""}, {"z": ""}),
+    (MAP | {"allOf": [CLOSED]}, OUTSIDE, PAIR | CLOSED, {"x": ""}, {"z": ""}),
     ({"enum": ["x"]}, "add a type", TEXT | {"enum": ["x"]}, "x", "y"),
     ({"type": "array"}, "add the schema of the items", LIST, ["x"], [1]),
     ({"type": ["string", "null"]}, "write nullable", TEXT | {"nullable": True}, None, 1),
@@ -96,8 +96,10 @@ def test_unique_items_does_not_compare_each_pair() -> None:
 
 
 @pytest.mark.parametrize("word", ["allOf", "anyOf", "oneOf", "not"])
-@pytest.mark.parametrize("closed", [CLOSED, CLOSED | {"properties": {"b": {}}}, {"properties": {"b": {"items": CLOSED}}}])
-def test_additional_properties_is_refused_where_it_would_not_be_enforced(word: str, closed: dict[str, Any]) -> None:
-    schema = of(b={"type": "array", "items": PAIR}) | {word: closed if word == "not" else [closed]}
-    with pytest.raises(Invalid, match=rf"spec\.paramSchema\.{word}\S*\.additionalProperties: .*{OUTSIDE}"):
-        check_schema(schema)
+def test_additional_properties_is_enforced_in_a_combined_schema(word: str) -> None:
+    only_x = {"properties": {"b": {"items": CLOSED | {"properties": {"x": {}}}}}}
+    schema = of(b={"type": "array", "items": PAIR}) | {word: only_x if word == "not" else [only_x]}
+    good, bad = "yx" if word == "not" else "xy"
+    validate(schema, {"b": [{good: ""}]})
+    with pytest.raises(Invalid):
+        validate(schema, {"b": [{bad: ""}]})
