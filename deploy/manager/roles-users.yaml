@@ -123,3 +123,48 @@ rules:
 - apiGroups: [copyhold.dev]
   resources: ["*"]
   verbs: [get, list, watch]
+---
+# For permit templates: the built-in role edit without ServiceAccount tokens, impersonation and Copyhold's own kinds. It has no
+# Secrets, because RBAC cannot tell a token Secret from another one. A Pod can still use the namespace's Secrets and
+# ServiceAccounts: see docs/security.md. The role aggregates nothing, so installing an operator does not widen a permit.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: copyhold-incident
+rules:
+- apiGroups: [""]
+  resources: [configmaps, persistentvolumeclaims, pods, replicationcontrollers, replicationcontrollers/scale, services]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [""]
+  resources: [pods/attach, pods/exec, pods/portforward, pods/proxy, services/proxy]
+  verbs: [get, create]
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [endpoints, events, limitranges, namespaces, pods/log, pods/status, resourcequotas, serviceaccounts]
+  verbs: [get, list, watch]
+- apiGroups: [apps]
+  resources: [daemonsets, deployments, deployments/scale, replicasets, replicasets/scale, statefulsets, statefulsets/scale]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [apps]
+  resources: [controllerrevisions]
+  verbs: [get, list, watch]
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [batch]
+  resources: [cronjobs, jobs]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [get, list, watch]
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses, networkpolicies]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]

@@ -23,6 +23,10 @@ steps:
     can: &restart
     - {as: alice, verb: patch, resource: deployments.apps, namespace: payments}
     - {as: alice, verb: delete, resource: pods, namespace: payments}
+    cannot:
+    - {as: alice, verb: create, resource: secrets, namespace: payments}
+    - {as: alice, verb: impersonate, resource: serviceaccounts, namespace: payments}
+    - {as: alice, verb: create, resource: tenantresources.copyhold.dev, namespace: payments}
     objects:
       apiVersion: copyhold.dev/v1alpha1
       kind: ResourcePermit
@@ -39,9 +43,9 @@ steps:
 - title: an edit of the granted objects is refused
   edit:
     apiVersion: rbac.authorization.k8s.io/v1
-    kind: Role
+    kind: RoleBinding
     metadata: {name: outage-7, namespace: payments}
-    rules: [{apiGroups: ["*"], resources: ["*"], verbs: ["*"]}]
+    subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: dave}]
   refused: is protected by ResourcePermit
 
 - title: alice ends her permit early, with only the requester role
@@ -52,7 +56,6 @@ steps:
     phases: {namespace: payments, name: outage-7, phase: Expired, reason: ExpiredByUser}
     cannot: *restart
     absent:
-    - {apiVersion: rbac.authorization.k8s.io/v1, kind: Role, namespace: payments, name: outage-7}
     - {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, namespace: payments, name: outage-7}
 
 - title: the deletion of the permit is refused

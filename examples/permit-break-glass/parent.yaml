@@ -22,24 +22,13 @@ spec:
   - name: access
     targets:
     - apiVersion: rbac.authorization.k8s.io/v1
-      kind: Role
-      metadata:
-        name: "{{ request.name }}"
-      rules:
-      - apiGroups: [apps]
-        resources: [deployments]
-        verbs: [get, list, watch, patch]
-      - apiGroups: [""]
-        resources: [pods]
-        verbs: [get, list, watch, delete]
-    - apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
       metadata:
         name: "{{ request.name }}"
       roleRef:
         apiGroup: rbac.authorization.k8s.io
-        kind: Role
-        name: "{{ request.name }}"
+        kind: ClusterRole
+        name: copyhold-incident
       subjects:
       - apiGroup: rbac.authorization.k8s.io
         kind: User

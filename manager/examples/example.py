@@ -56,7 +56,7 @@ class Setup:
     @property
     def roles(self) -> tuple[Manifest, ...]:
         """Copyhold's ClusterRoles that the folder binds. A cluster on which Copyhold is installed has them already."""
-        return bound_roles(self.cluster)
+        return bound_roles((*self.cluster, *self.parents))
 
     @property
     def objects(self) -> tuple[Manifest, ...]:

@@ -1,6 +1,6 @@
 """Provides Copyhold's ClusterRoles for users to the examples that bind them. `make chart` copies the file from `deploy`."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import yaml
@@ -12,12 +12,23 @@ SHIPPED = Path(__file__).with_name("roles-users.yaml")
 
 def bound_roles(objects: Sequence[Manifest]) -> tuple[Manifest, ...]:
     """The shipped ClusterRoles that these objects bind. They have no aggregation labels, so `edit` and `admin` do not change."""
-    references = [each.get("roleRef") for each in objects]
+    references = list(_role_refs(list(objects)))
     return tuple(
         role | {"metadata": {"name": role["metadata"]["name"]}}
         for role in yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader)
         if any(_refers_to(reference, role) for reference in references)
     )
+
+
+def _role_refs(value: object) -> Iterator[object]:
+    """Each `roleRef` at any depth, because a binding may be the target of a parent or a permit template."""
+    if isinstance(value, dict):
+        if "roleRef" in value:
+            yield value["roleRef"]
+        yield from _role_refs(list(value.values()))
+    elif isinstance(value, list):
+        for each in value:
+            yield from _role_refs(each)
 
 
 def _refers_to(reference: object, role: Manifest) -> bool:

@@ -34,7 +34,7 @@ metadata:
   name: permit-runner
   namespace: payments-runners
 ---
-# Kubernetes lets the runner grant only the permissions that it has itself.
+# The verb bind lets the runner grant this one role.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -42,14 +42,12 @@ metadata:
   namespace: payments
 rules:
 - apiGroups: [rbac.authorization.k8s.io]
-  resources: [roles, rolebindings]
+  resources: [rolebindings]
   verbs: [get, create, patch, delete]
-- apiGroups: [apps]
-  resources: [deployments]
-  verbs: [get, list, watch, patch]
-- apiGroups: [""]
-  resources: [pods]
-  verbs: [get, list, watch, delete]
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [clusterroles]
+  resourceNames: [copyhold-incident]
+  verbs: [bind]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

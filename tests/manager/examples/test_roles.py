@@ -15,5 +15,8 @@ def test_the_copy_of_the_roles_is_not_stale() -> None:
 
 def test_an_example_brings_the_roles_that_it_binds_without_aggregation() -> None:
     read = example(ROOT / "examples" / "permit-break-glass")
-    assert [role["metadata"] for role in read.setup.roles] == [{"name": "copyhold-permit-requester"}]
+    assert [role["metadata"] for role in read.setup.roles] == [
+        {"name": "copyhold-permit-requester"},
+        {"name": "copyhold-incident"},
+    ]
     assert "ClusterRole" not in {ref.kind for ref in read.makes()}
