@@ -11,24 +11,41 @@ from policy.permits.actors import same
 from policy.permits.extension import ended_early
 from policy.permits.grants import ALL, ANYBODY, overlaps
 from policy.permits.parameters import strings_in_params
-from policy.permits.schedule import ENDED, GIVING
+from policy.permits.schedule import ENDED, GIVING, UNDECIDED
 from policy.plan.failures import some
 
 
 def overlap_warnings(permit: Manifest, others: Iterable[Manifest], now: datetime) -> list[str]:
-    """One warning for each permit of the namespace that grants the same access, or is approved to grant it.
+    """One warning for each permit of the namespace that grants the same access, is approved to, or is the same request.
 
     `permit` is the new version, and needs no name or status. Until it is rendered, only permits with its template and its
     parameters are found. `others` may contain an earlier version of it.
     """
     permits = {text_at(each, "metadata", "name"): each for each in (*others, permit)}
-    return [
+    granting = [
         _warning(other, shared)
         for _, other in sorted(permits.items())
         if other is not permit
         and _will_grant(other, permits, _start(permit, now), now)
         and (shared := _describe_shared_access(permit, other))
     ]
+    return granting + [_waiting_warning(other) for _, other in sorted(permits.items()) if _repeats(permit, other)]
+
+
+def _repeats(permit: Manifest, other: Manifest) -> bool:
+    """Whether the same user has made the same request twice, and both are undecided."""
+    undecided = all(text_at(each, "status", "phase") in ("", Phase.CREATED, *UNDECIDED) for each in (permit, other))
+    if other is permit or not undecided or other["metadata"].get("deletionTimestamp"):
+        return False
+    mine, theirs = permit["spec"], other["spec"]
+    equal = all((mine.get(field) or None) == (theirs.get(field) or None) for field in ("template", "params", "startTime"))
+    return equal and same(mine.get("requester") or {}, theirs.get("requester") or {})
+
+
+def _waiting_warning(other: Manifest) -> str:
+    namespace, name = other["metadata"]["namespace"], other["metadata"]["name"]
+    remedy = f"withdraw it with `copyhold permit expire {name} -n {namespace}`"
+    return f"ResourcePermit {namespace}/{name} is the same request by the same user, and still waits for a decision: {remedy}"
 
 
 def _start(permit: Manifest, now: datetime) -> datetime:

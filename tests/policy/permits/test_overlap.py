@@ -116,3 +116,9 @@ def test_a_permit_that_is_over_or_deleted_does_not_count() -> None:
     deleted["metadata"]["deletionTimestamp"] = END
     assert not overlap_warnings(one("a", None), [deleted], NOW)
     assert not overlap_warnings(one("a", Phase.EXPIRED), [one("b", Phase.ACTIVE)], NOW.replace(hour=11))
+
+
+@pytest.mark.parametrize("other", [{}, {"requester": SUE}, {"template": OTHER}, {"params": {"a": 1}}, {"startTime": END}])
+def test_a_user_who_asks_twice_hears_of_the_waiting_request(other: Manifest) -> None:
+    warnings = overlap_warnings(one("a", None), [one("b", Phase.REQUESTED, **other)], NOW)
+    assert ["solar-prod/b is the same request" in each for each in warnings] == ([] if other else [True])
