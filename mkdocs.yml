@@ -38,6 +38,7 @@ nav:
       - concepts/health.md
       - concepts/copies.md
       - concepts/permits.md
+      - concepts/remaining-access.md
       - security.md
   - Guides:
       - guides/install.md

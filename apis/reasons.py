@@ -88,6 +88,8 @@ class Reason(StrEnum):
     DENIED = "Denied"
     ACTIVATING = "Activating"
     ACTIVATED = "Activated"
+    GRANTS_WIDENED = "GrantsWidened"
+    ACCESS_MAY_REMAIN = "AccessMayRemain"
     RETRYING = "Retrying"
     EXPIRED = "Expired"
 

@@ -223,6 +223,30 @@ class PermitFailure(_Wide):
     """A human-readable description of the failure."""
 
 
+class RemainingObject(_Wide):
+    """An object that can grant access, and was written during the permit. Copyhold does not know by which user."""
+
+    kind: str
+    """The kind of the object."""
+    namespace: str | None = None
+    """The namespace of the object."""
+    name: str
+    """The name of the object."""
+    change: str
+    """`Created` or `Changed`."""
+
+
+class Remains(_Wide):
+    """The result of the search for access that outlives the permit."""
+
+    count: int
+    """The number of objects that were found."""
+    objects: tuple[RemainingObject, ...] = ()
+    """The first 50 objects. Copyhold deletes none of them."""
+    unchecked: tuple[str, ...] = ()
+    """The first 50 lists that failed, each with its cause. If there are any, the search is incomplete."""
+
+
 class Active(_Wide):
     """The period during which access is granted."""
 
@@ -230,6 +254,10 @@ class Active(_Wide):
     """The time at which access starts."""
     until: Time | None = None
     """The time at which access ends. If absent, access lasts until a user ends the permit."""
+    added_grants: tuple[Grant, ...] = ()
+    """The permissions that the permit has gained while it was Active, because a role was changed. They were not approved."""
+    remains: Remains | None = None
+    """The objects that may continue the access, as found after the revocation. Absent if Copyhold has not searched."""
 
 
 class Transition(_Wide):
@@ -266,6 +294,7 @@ class Transition(_Wide):
 class PermitStatus(ResourceStatus):
     """The phase of the permit, the access that it grants, and its audit trail."""
 
+    # Earlier releases refuse unknown fields at this level, so add new ones to a nested model.
     phase: Phase | None = None
     """The current phase. To request a transition, write this field through the `status` subresource."""
     request: Requested | None = None

@@ -10,6 +10,7 @@ from manager.examples.script import ConditionIs, Expect, ObjectRef, Owners, Perm
 from manager.kube.dynamic import DynamicClient
 from manager.permits.status import phase_of, status_of
 from policy.kube.conditions import ready_of
+from policy.permits.trail import end_entry
 
 
 class ExampleChecker:
@@ -122,7 +123,7 @@ class ExampleChecker:
             ready = ready_of(status_of(live))
             said = f" ({ready['reason']}: {ready['message']})" if ready else ""
             return f"{wanted.ref} is {phase}{said}; expected {wanted.phase}"
-        if wanted.reason in (None, last.get("reason")):
+        if wanted.reason in (None, last.get("reason"), end_entry(status_of(live)).get("reason")):
             return ""
         return f"{wanted.ref} is {phase} by {last.get('reason')}; expected by {wanted.reason}"
 

@@ -29,6 +29,8 @@ OLD_DENIAL = (
     "request was denied under release 0.1.0, so it is kept until you end it with `copyhold permit expire`",
 )
 
+CLOSING = ("False", Reason.PROGRESSING, "managed resources were pruned; looking for access that remains")
+
 PRUNED = ("True", Phase.EXPIRED, "managed resources were pruned")
 """The Ready condition of an expired permit whose targets are all deleted."""
 

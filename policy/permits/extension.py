@@ -7,6 +7,7 @@ from apis.meta import Manifest
 from policy.kube.timestamps import parse_time
 from policy.permits.actors import requester_of, same
 from policy.permits.errors import Refused
+from policy.permits.trail import end_entry
 
 OVERLAP = timedelta(minutes=5)
 """How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""
@@ -40,6 +41,5 @@ def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> 
     """Whether the extended permit was ended before its time. The follow-up must then not bring the access back."""
     status = (extended or {}).get("status") or {}
     running = status.get("phase") == Phase.ACTIVE and (status.get("active") or {}).get("until") == request["startTime"]
-    last = (status.get("transitions") or [{}])[-1]
-    cut_short = status.get("phase") == Phase.EXPIRED and last.get("timestamp", "") < request["startTime"]
+    cut_short = status.get("phase") == Phase.EXPIRED and end_entry(status).get("timestamp", "") < request["startTime"]
     return cut_short or (not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE)

@@ -1,12 +1,13 @@
 """The formats that a receiver can choose, and the request body of a notification in each."""
 
 import json
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
 from apis.meta import Manifest
-from policy.permits.chat import chat_lines, chat_link, is_unreviewed
+from policy.permits.chat import calls_group, calls_requester, chat_lines, chat_link
 from policy.permits.chat_text import Line, Link
 from policy.permits.google_chat import google_chat_message
 from policy.permits.notification import Notification
@@ -14,6 +15,9 @@ from policy.permits.slack import slack_message
 from policy.permits.teams import TAG, teams_message
 
 TYPE_PREFIX = "permit."
+
+_ADDRESS = re.compile(r"(?:.*[:#])?([\w.+'-]{1,64}@[\w.-]{1,255})", re.ASCII)
+"""A user name that is an email address, after an optional prefix such as `oidc:`."""
 
 
 class Format(StrEnum):
@@ -32,6 +36,7 @@ class Chat:
     message: Callable[[Sequence[Line], Sequence[str], Link | None], Manifest]
     mention: str
     examples: str
+    by_address: bool = False  # whether an email address is a mention
 
 
 CHATS = {
@@ -45,6 +50,7 @@ CHATS = {
         teams_message,
         rf"{TAG}[\w.-]+:[\w+/=-]+|[\w.+'-]+@[\w.-]+|[0-9a-fA-F-]{{36}}",
         f"`{TAG}NAME:TAG_ID` or `user@example.com`",
+        by_address=True,
     ),
 }
 
@@ -54,5 +60,12 @@ def body_of(message: Notification, form: Format, mentions: Sequence[str]) -> byt
     if form is Format.JSON:
         event = {"type": TYPE_PREFIX + message.event, "timestamp": message.timestamp, "data": message.data}
         return json.dumps(event, separators=(",", ":")).encode()
-    chat = CHATS[form].message(chat_lines(message), mentions if is_unreviewed(message) else (), chat_link(message))
+    chat = CHATS[form].message(chat_lines(message), _mentions(message, CHATS[form], mentions), chat_link(message))
     return json.dumps(chat, separators=(",", ":"), ensure_ascii=False).encode()
+
+
+def _mentions(message: Notification, chat: Chat, group: Sequence[str]) -> Sequence[str]:
+    if calls_group(message):
+        return group
+    address = _ADDRESS.fullmatch(message.data["requester"])
+    return [address[1]] if address and chat.by_address and calls_requester(message) else []

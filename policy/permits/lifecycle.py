@@ -25,6 +25,8 @@
 | Failed | Retrying | user | | RetryPermittedBy<Type> |
 | Retrying | Requested, Approved | controller | the dry run succeeds; immediately after a failed activation | RetrySucceeded |
 | any but Expired | Expired | user | | ExpiredBy<Type> |
+| Active | Active | controller | a role gains permissions (`policy.permits.widening`) | GrantsWidened |
+| Expired | Expired | controller | access may remain (`policy.permits.outcome`) | one of `reasons.OUTCOMES` |
 
 A user requests a transition by writing `status.phase`, and `apply_request` computes the new status from the stored one. The
 controller's transitions are in `policy.permits.manager_steps`. Only `policy.permits.trail` appends to `transitions`.

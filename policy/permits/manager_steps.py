@@ -12,7 +12,7 @@ from policy.permits.actors import SYSTEM, requester_of
 from policy.permits.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
 from policy.permits.reasons import TransitionReason
 from policy.permits.review import with_quorum
-from policy.permits.schedule import kept_until, phase_of, rules_of, time_limit
+from policy.permits.schedule import active_of, kept_until, phase_of, rules_of, time_limit
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
 
@@ -130,7 +130,11 @@ def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, a
 def retain(status: Manifest, now: datetime) -> Manifest:
     """The status of an ended permit whose targets are deleted. This is not a transition."""
     if phase_of(status) is not Phase.DENIED:
-        return with_ready(status, now, *PRUNED)
+        value, reason, message = PRUNED
+        remains = active_of(status).get("remains") or {}
+        if remains.get("count") or remains.get("unchecked"):
+            message += ", but access may remain: see status.active.remains"
+        return with_ready(status, now, value, reason, message)
     kept = kept_until(status)
     return status if kept is None else status | {"keepUntil": format_time(kept)}
 

@@ -4,10 +4,11 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from apis.meta import Manifest
+from policy.permits.reasons import TransitionReason
 
 
 class Event(StrEnum):
-    """The type of a notification. For a transition, it is the new phase."""
+    """The type of a notification. For a transition, it is the new phase, or `widened`."""
 
     CREATED = "created"
     REQUESTED = "requested"
@@ -17,6 +18,7 @@ class Event(StrEnum):
     FAILED = "failed"
     RETRYING = "retrying"
     EXPIRED = "expired"
+    WIDENED = "widened"
     REMINDER = "reminder"
     EXPIRING = "expiring"
     BLOCKED = "blocked"
@@ -30,19 +32,22 @@ REMINDERS = frozenset({Event.REMINDER, Event.EXPIRING, Event.BLOCKED})
 class Notification:
     """A notification, whose `id` is the same in every attempt.
 
-    `data` is a summary. It lacks the newer fields if an earlier release stored it.
+    `data` is a summary. It lacks the newer fields if an earlier release stored it. `outdated` marks a request whose
+    review was over before the message could be sent.
     """
 
     event: Event
     id: str
     timestamp: str
     data: Manifest
+    outdated: bool = False
 
     @classmethod
     def of(cls, summary: Manifest) -> "Notification":
         """The notification about the transition of a summary."""
         transition = summary["transition"]
-        return cls(Event(transition["type"].lower()), transition["hash"], transition["timestamp"], summary)
+        event = Event.WIDENED if transition["reason"] == TransitionReason.GRANTS_WIDENED else Event(transition["type"].lower())
+        return cls(event, transition["hash"], transition["timestamp"], summary)
 
     def in_cluster(self, name: str) -> "Notification":
         """The same notification with the name of the cluster."""

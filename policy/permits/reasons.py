@@ -35,6 +35,22 @@ class TransitionReason(StrEnum):
     PREVIEW_CHANGED = "PreviewChanged"  # the dry run shows changes that were not approved
     GRANTS_CHANGED = "GrantsChanged"  # the permissions differ from the approved ones
     APPROVAL_RULES_CHANGED = "ApprovalRulesChanged"  # the approvals do not satisfy the current template
+    GRANTS_WIDENED = "GrantsWidened"  # a role has gained permissions while the permit is Active
+    REVOCATION_INCOMPLETE = "RevocationIncomplete"  # targets still exist after the end
+    REVOCATION_COMPLETED = "RevocationCompleted"  # those targets are revoked now
+    ACCESS_MAY_REMAIN = "AccessMayRemain"  # objects from the time of the permit can grant access
+    SEARCH_INCOMPLETE = "SearchIncomplete"  # no such object was found, but a list has failed
+
+
+OUTCOMES = frozenset(
+    {
+        TransitionReason.REVOCATION_INCOMPLETE,
+        TransitionReason.REVOCATION_COMPLETED,
+        TransitionReason.ACCESS_MAY_REMAIN,
+        TransitionReason.SEARCH_INCOMPLETE,
+    }
+)
+"""The reasons of the entries that follow the end (`policy.permits.outcome`)."""
 
 
 def created_by(actor: Mapping[str, Any]) -> str:

@@ -45,9 +45,17 @@ class Reminder:
 
 
 def anchor_of(permit: Manifest) -> Manifest | None:
-    """The transition that began the permit's current wait. An approval that does not complete the quorum is skipped."""
+    """The transition that began the permit's current wait. Entries that do not affect the wait are skipped."""
     transitions = reversed((permit.get("status") or {}).get("transitions") or ())
-    return next((each for each in transitions if each["reason"] != TransitionReason.APPROVAL_RECORDED), None)
+    skipped = (TransitionReason.APPROVAL_RECORDED, TransitionReason.GRANTS_WIDENED)
+    return next((each for each in transitions if each["reason"] not in skipped), None)
+
+
+def is_review_over(permit: Manifest | None, index: int) -> bool:
+    """Whether the review that began with this transition needs no reviewer any more. None is a deleted permit."""
+    if permit is None or permit["metadata"].get("deletionTimestamp"):
+        return True
+    return bool((anchor_of(permit) or {}).get("index", 0) > index)
 
 
 def due_reminder(permit: Manifest, others: Iterable[Manifest], subscription: Subscription, now: datetime) -> Reminder | None:

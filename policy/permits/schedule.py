@@ -193,6 +193,16 @@ def rules_of(status: Manifest) -> Manifest:
     return (status.get("request") or {}).get("approvals") or {}
 
 
+def active_of(status: Manifest) -> Manifest:
+    """The period of the access, with the findings about it. Empty before the activation, and after a failed one."""
+    return status.get("active") or {}
+
+
+def with_active(status: Manifest, fields: Manifest) -> Manifest:
+    """Return the status with these fields in `active`."""
+    return status | {"active": status["active"] | fields}
+
+
 def _act_or_expire(end: datetime | None, now: datetime, reason: TransitionReason, action: Action) -> Due:
     """Return `action` before `end`, and EXPIRE from then on."""
     return Due(Action.EXPIRE, None, reason) if end is not None and now >= end else Due(action, end)

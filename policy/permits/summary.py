@@ -1,12 +1,14 @@
 """Summarizes one transition of a permit for Events, the log and notifications: the requester, access, duration and reason."""
 
 from collections.abc import Callable, Iterable, Sequence
+from itertools import accumulate
 
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
-from policy.permits.reasons import TransitionReason, approved_by
-from policy.permits.schedule import time_limit
+from policy.permits.reasons import OUTCOMES, TransitionReason, approved_by
+from policy.permits.schedule import active_of, time_limit
+from policy.permits.trail import end_entry
 
 MAX_PARAMS = 16 << 10
 """Bytes of parameters beyond which a summary omits them."""
@@ -27,7 +29,7 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
     params = spec.get("params") or {}
     return {
         "permit": {key: permit["metadata"][key] for key in ("namespace", "name", "uid")},
-        "transition": {key: value for key, value in transition.items() if key != "eventTime"},
+        "transition": _signed(transition),
         "previousPhase": trail[-2]["type"] if len(trail) > 1 else None,
         "template": spec.get("template") or {},
         "requester": (spec.get("requester") or {}).get("name"),
@@ -42,7 +44,7 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
         "kinds": _kinds(request) if current else None,
         "start": start or request.get("startTime"),
         "end": end,
-    }
+    } | _findings(status, transition)
 
 
 def length_of(summary: Manifest) -> str:
@@ -61,6 +63,29 @@ def shorten(text: str, limit: int, escape: Callable[[str], str]) -> str:
     while size > limit - len(_ELLIPSIS):
         size -= len(pieces.pop().encode())
     return "".join(pieces) + _ELLIPSIS
+
+
+def joined(texts: Sequence[str], limit: int, total: int = 0) -> str:
+    """The first texts that fit in about `limit` bytes, and the number of the others. `total` includes texts that are omitted."""
+    short = [shorten(text, min(limit, 400), str) for text in texts]
+    count = sum(size <= limit + 2 for size in accumulate(len(text.encode()) + 2 for text in short))
+    more = max(total, len(texts)) - count
+    return ", ".join(short[:count]) + (f" and {more} more" if more else "")
+
+
+def _signed(transition: Manifest) -> Manifest:
+    return {key: value for key, value in transition.items() if key != "eventTime"}
+
+
+def _findings(status: Manifest, transition: Manifest) -> Manifest:
+    """The fields about access beyond the approved grants or the end."""
+    if transition["reason"] == TransitionReason.GRANTS_WIDENED:
+        return {"addedGrants": active_of(status).get("addedGrants")}
+    if transition["type"] != Phase.EXPIRED:
+        return {}
+    later = (status.get("transitions") or ())[transition["index"] :]
+    outcome = next((_signed(each) for each in later if each["reason"] in OUTCOMES), None)
+    return {"ending": _signed(end_entry(status) or transition), "outcome": outcome, "remains": active_of(status).get("remains")}
 
 
 def _role(role: Manifest) -> Manifest:

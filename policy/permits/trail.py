@@ -17,6 +17,7 @@ from enum import StrEnum
 from hashlib import sha256
 from typing import Any
 
+from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
 from policy.kube.timestamps import format_time
@@ -97,6 +98,11 @@ def head(status: Manifest) -> str:
     """The hash of the last transition; empty before the first."""
     transitions = status.get("transitions") or []
     return str(transitions[-1].get("hash") or "") if transitions else ""
+
+
+def end_entry(status: Manifest) -> Manifest:
+    """The transition that made the permit Expired, which need not be the last. Empty if there is none."""
+    return next((each for each in status.get("transitions") or () if each.get("type") == Phase.EXPIRED), {})
 
 
 def hash_of(uid: str, transition: Manifest) -> str:

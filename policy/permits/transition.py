@@ -19,7 +19,7 @@ class Transition:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """The result of a user's request: the new status, and the transition that is not yet appended to it.
+    """The result of a user's request or of a check: the new status, and the transition that is not yet appended to it.
 
     Without a transition, nothing changes. `warning` is returned to the user, and may be empty.
     """

@@ -15,7 +15,8 @@ from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
-from policy.permits.schedule import time_limit
+from policy.permits.remains import titles
+from policy.permits.schedule import active_of, time_limit
 
 
 class StyledLine(NamedTuple):
@@ -50,6 +51,8 @@ def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     yield StyledLine(f"ResourcePermit {place_of(permit)}", "bold")
     yield from facts(permit, now)
     yield from _failure(status_of(permit))
+    yield from _remains(status_of(permit))
+    yield from _added_grants(status_of(permit))
     yield from _manifests(status_of(permit))
     yield from _preview(status_of(permit))
     yield from _grants(status_of(permit))
@@ -120,6 +123,26 @@ def _failure(status: Manifest) -> Iterator[StyledLine]:
         yield StyledLine("failure", "bold")
         yield StyledLine(f"  {failure.get('stage', '')}: {failure.get('reason', '')}: {failure.get('message', '')}", "bold red")
         yield StyledLine(f"  after a successful retry, the phase is {failure.get('retryPhase', '')}")
+
+
+def _remains(status: Manifest) -> Iterator[StyledLine]:
+    remains = active_of(status).get("remains")
+    if not remains:
+        return
+    names = titles(remains.get("objects") or ())
+    yield StyledLine("objects that can grant access, written by any user during the permit", "bold")
+    yield from (StyledLine(f"  {name}", "bold red") for name in names)
+    if not names:
+        yield StyledLine("  none found", "dim")
+    if more := remains["count"] - len(names):
+        yield StyledLine(f"  and {more} more", "bold red")
+    yield from (StyledLine(f"  not checked: {each}", "yellow") for each in remains.get("unchecked") or ())
+
+
+def _added_grants(status: Manifest) -> Iterator[StyledLine]:
+    if grants := active_of(status).get("addedGrants"):
+        yield StyledLine("grants that were not approved, from a role that changed", "bold")
+        yield from (StyledLine(f"  {grant_lines.line(grant)}", "bold red") for grant in grants)
 
 
 def _manifests(status: Manifest) -> Iterator[StyledLine]:

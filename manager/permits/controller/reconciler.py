@@ -19,8 +19,10 @@ from apis.problems import Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
 from manager.permits.controller.activate import StepOutcome, activate, examine, keep, offered_spec
+from manager.permits.controller.bound_roles import CHECK_RETRY_DELAY, check_roles
 from manager.permits.controller.context import Permits
 from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
+from manager.permits.controller.remains import search
 from manager.permits.controller.revoke import describe_remaining, revoke
 from manager.permits.notifications.notifier import CURSOR
 from manager.permits.signing import verify
@@ -31,13 +33,16 @@ from manager.reconcile.apply import finish, retry_delay, set_finalizer
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.inventory import without_inventory
 from manager.reconcile.state import WHOLE, ParentState
+from manager.transport.client import URGENT
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import annotation, manager_steps
-from policy.permits.conditions import OLD_DENIAL, PRUNED, with_ready
+from policy.permits.conditions import CLOSING, OLD_DENIAL, with_ready
+from policy.permits.outcome import is_open, last_entry, overdue_entry
 from policy.permits.reasons import TransitionReason
+from policy.permits.remains import needs_search
 from policy.permits.restore import is_copy
-from policy.permits.schedule import Action, Due, due, ending, is_old_denial, phase_of
-from policy.permits.trail import append, head
+from policy.permits.schedule import Action, Due, due, ending, is_old_denial, phase_of, with_active
+from policy.permits.trail import append, end_entry, head
 from policy.permits.transition import Change, Transition
 from policy.permits.waiting import while_waiting
 from policy.tenancy import terminating
@@ -47,6 +52,9 @@ MAX_STEPS = 12
 
 PREPARE_RETRY_DELAY = 30.0
 """Seconds until a permit that cannot be prepared is reconciled again, unless an event triggers that earlier."""
+
+HANDOVER_DELAY = 0.1
+"""Seconds until a revoked permit is queued again, for a worker that is not reserved for revocations."""
 
 SILENT_ATTEMPTS = 3
 """The number of failed attempts before the status reports why the permit is blocked."""
@@ -149,6 +157,10 @@ class _Reconcile:
         if asked is not None:
             await self._write(asked.status, asked.step, at=now)
             return True
+        if phase_of(self.status) is Phase.EXPIRED:
+            self.state.set_sources(())
+        if found.action in (Action.RETAIN, Action.DELETE) and is_open(self.status):
+            return await self._close()
         try:
             return await _ACTIONS[found.action](self, found, now)
         except Unavailable as problem:
@@ -236,10 +248,15 @@ class _Reconcile:
         return self._schedule_next(outcome, found)
 
     async def _repair(self, found: Due, _: datetime) -> bool:
-        """Repair drift, and evaluate the conditions of skipped targets again."""
+        """Repair drift, evaluate the conditions of skipped targets again, and record the growth of roles."""
         outcome, result = await keep(self.ctx, self.state, self.permits, self._save_inventory)
         self.result.merge(result)
         await self._write(outcome.status, outcome.step)
+        change = await check_roles(self.ctx, self.state, self.status)
+        if change is None:
+            self.result.requeue_after(WHOLE, CHECK_RETRY_DELAY)
+        elif change.status != self.status:
+            await self._write(change.status, change.step)
         return self._schedule_next(outcome, found)
 
     def _schedule_next(self, outcome: StepOutcome, found: Due) -> bool:
@@ -260,9 +277,25 @@ class _Reconcile:
         if not self.state.records:
             return await self._wait(found, now)
         gone = await self._revoke()
-        await self._write(self._with_revocation_result(self.status))
+        overdue = overdue_entry(self.status, describe_remaining(self.state.records), now) if self._has_targets() else None
+        await self._write(self._with_revocation_result(self.status), await self._if_verified(overdue))
         self._measure_removal(gone)
         return not self.state.records
+
+    async def _close(self) -> bool:
+        """Record what remains after the revocation. The search must not take a worker or a connection from other revocations."""
+        if URGENT.get():
+            self.result.requeue_after(WHOLE, HANDOVER_DELAY)
+            return False
+        status = self.status
+        if needs_search(status):
+            status = with_active(status, {"remains": await search(self.ctx.cluster, self.permit)})
+        await self._write(manager_steps.retain(status, self.ctx.clock.now()), await self._if_verified(last_entry(status)))
+        return True
+
+    async def _if_verified(self, step: Transition | None) -> Transition | None:
+        """An ended permit is not verified before a step, and a new signature must not make a forged status valid."""
+        return None if step is None or await self._verify() else step
 
     async def _revoke(self) -> datetime | None:
         """Revoke the targets. Returns the current time if this call removed the last one, otherwise None."""
@@ -282,7 +315,9 @@ class _Reconcile:
         if self._has_targets():
             message = f"the permit has ended, but these targets still exist: {describe_remaining(self.state.records)}"
             return with_ready(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
-        return with_ready(status, now, *PRUNED) if phase_of(status) is Phase.EXPIRED else status
+        if is_open(status):
+            return with_ready(status, now, *CLOSING)
+        return manager_steps.retain(status, now) if phase_of(status) is Phase.EXPIRED else status
 
     async def _retain(self, found: Due, now: datetime) -> bool:
         await self._write(
@@ -369,9 +404,9 @@ class _Reconcile:
             )
 
     def _measure_removal(self, gone: datetime | None) -> None:
-        if gone is None or phase_of(self.status) is not Phase.EXPIRED:
+        if gone is None or not (entry := end_entry(self.status)):
             return
-        ended = parse_time(self.status["transitions"][-1]["timestamp"])
+        ended = parse_time(entry["timestamp"])
         until = (self.status.get("active") or {}).get("until")
         end = min(ended, parse_time(until)) if until else ended
         self.permits.observer.removed(max((gone - end).total_seconds(), 0.0))

@@ -24,6 +24,8 @@ from manager.permits.notifications.sender import Sender
 from manager.permits.signing import keys
 from manager.telemetry.notifications import NotificationMetrics
 from policy.permits.delivery import DeliveryResult, backoff
+from policy.permits.notification import Notification
+from policy.permits.outcome import announceable
 from policy.permits.reminders import continued_by
 from policy.permits.schedule import ENDED
 from policy.permits.summary import summarize
@@ -82,7 +84,8 @@ class Notifier:
     def submit(self, permit: Manifest) -> None:
         """Queue the new transitions of a permit that the API server has stored. Does not wait and does not raise."""
         uid = permit["metadata"]["uid"]
-        if CURSOR in (permit.get("status") or {}):
+        status = permit.get("status") or {}
+        if CURSOR in status and status[CURSOR] < announceable(status):
             self._waiting[uid] = permit
             self._since.setdefault(uid, self._now())
             self._wake.set()
@@ -144,7 +147,7 @@ class Notifier:
             self._copied[uid] = dict.fromkeys(self.senders, len(transitions))
             return
         copied = self._copied.setdefault(uid, dict.fromkeys(self.senders, 0))
-        for transition in transitions[max(status[CURSOR], min(copied.values())) :]:
+        for transition in transitions[max(status[CURSOR], min(copied.values())) : announceable(status)]:
             summary = summarize(permit, transition)
             if transition["type"] == Phase.EXPIRED:
                 summary["followUp"] = continued_by(permit, self.permits.related(permit), self._now())
@@ -152,11 +155,14 @@ class Notifier:
                 summary["export"] = bundle(permit, await self._public_keys())
             for name, sender in self.senders.items():
                 if copied[name] <= transition["index"]:
-                    if not await sender.outbox.add(summary):
+                    if not await sender.selects(Notification.of(summary)):
+                        self._metrics.count(name, DeliveryResult.SKIPPED)
+                    elif await sender.outbox.add(summary):
+                        sender.wake.set()
+                    else:
                         log.error("notification dropped: it exceeds 1 MiB", permit=Ref.of(permit), transition=transition["index"])
                         self._metrics.count(name, DeliveryResult.DROPPED)
                     copied[name] = transition["index"] + 1
-                    sender.wake.set()
 
     async def _public_keys(self) -> Manifest:
         await self._keyring.refresh()  # restores the ConfigMap if it was edited or deleted

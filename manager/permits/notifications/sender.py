@@ -5,12 +5,15 @@ import contextlib
 import time
 from collections import Counter
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import datetime
 from urllib.parse import quote
 
 import structlog
 
-from apis.problems import Invalid, Problem, Unavailable
+from apis.copyhold.resourcepermit import KIND
+from apis.meta import Manifest
+from apis.problems import Blocked, Gone, Invalid, Problem, Unavailable
 from manager.kube.resources import NAMESPACES, SECRETS
 from manager.permits.notifications.known_permits import KnownPermits
 from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
@@ -20,7 +23,9 @@ from manager.telemetry.notifications import NotificationMetrics
 from manager.transport.webhook import post
 from policy.kube.timestamps import EARLIEST, later
 from policy.permits.delivery import MAX_BACKOFF, DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
-from policy.permits.notification import Notification
+from policy.permits.notification import Event, Notification
+from policy.permits.reminders import is_review_over
+from policy.permits.subscription import Subscription
 
 log = structlog.get_logger("copyhold")
 
@@ -57,6 +62,19 @@ class Sender:
         self._not_before = EARLIEST
         self._logged_warnings: set[str] = set()  # warnings about the Secret, so that each is logged once
         self._delivered: set[str] = set()  # UIDs of entries, so that a failed delete does not repeat a message
+        self._subscription: Subscription | None = None
+        self._subscription_expires = EARLIEST
+
+    async def selects(self, message: Notification) -> bool:
+        """Whether to store a message. Without a usable Secret, all are stored, and the selection applies when they are sent."""
+        if self._now() >= self._subscription_expires:
+            try:
+                secret = await self.outbox.cluster.get(SECRETS, self.outbox.namespace, self._name)
+                self._subscription = parse_receiver(secret, self._name).subscription
+            except Problem:  # the replica that sends reports it
+                self._subscription = None
+            self._subscription_expires = later(self._now(), POLL_PERIOD)
+        return self._subscription is None or self._subscription.wants(message)
 
     async def run(self, leads: Callable[[], bool]) -> None:
         """Send while `leads` is true, until cancelled. `wake` ends an idle wait, but not a back-off."""
@@ -184,7 +202,23 @@ class Sender:
         if entry.reminder:
             return await self._reminders.read(entry, receiver.subscription)
         summary = await self.outbox.read(entry)
-        return None if summary is None else Notification.of(summary)
+        if summary is None:
+            return None
+        message = Notification.of(summary)
+        if receiver.subscription.chat and message.event is Event.REQUESTED:
+            return replace(message, outdated=is_review_over(await self._permit(summary["permit"]), entry.index))
+        return message
+
+    async def _permit(self, named: Manifest) -> Manifest | None:
+        """The permit of a message, or None if it is deleted. A new permit of another shard may not be cached yet."""
+        if cached := self._permits.get(named["uid"]):
+            return cached
+        cluster = self.outbox.cluster
+        try:
+            live = await cluster.get(await cluster.resource(KIND.api_version, KIND.kind), named["namespace"], named["name"])
+        except (Blocked, Gone):  # the CRD is deleted, which must not block the outbox
+            return None
+        return live if live and live["metadata"]["uid"] == named["uid"] else None
 
     async def _post(self, receiver: Receiver, entry: Entry, body: bytes, headers: dict[str, str]) -> int:
         """Return the status of a final response. Raises Unavailable if the message must be sent again."""

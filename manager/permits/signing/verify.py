@@ -10,8 +10,8 @@
 | approvals | there are enough, and each matches a transition (reviewer, time, digest) since the last review began |
 
 If there is a finding, the controller revokes what the permit granted. `copyhold permit verify` prints the findings.
-`processedItems`, the Ready condition and `keepUntil` are not signed. A truncated audit trail can be detected only by comparing it
-with the transition hashes in Events and logs.
+`processedItems`, `addedGrants`, `remains`, the Ready condition and `keepUntil` are not signed. A truncated audit trail can be
+detected only by comparing it with the transition hashes in Events and logs.
 """
 
 from collections.abc import Iterator, Mapping

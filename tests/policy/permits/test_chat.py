@@ -117,9 +117,9 @@ def test_a_request_has_the_cluster_the_roles_the_grants_and_the_command() -> Non
         "*Review needed*: permit `solar/inc-1042` in cluster `prod`",
         "`alice` requested the local template `pods` for 30m",
         "Roles: `Role solar/reader`",
+        "Reason: `INC-7`",
         "Grant: `User/alice` may `get` `pods` in `solar`",
         "Objects: `RoleBinding`",
-        "Reason: `INC-7`",
         f"To review and approve: `copyhold permit approve inc-1042 -n solar --digest {life.status['request']['digest']}`",
     ]
 

@@ -1075,6 +1075,99 @@ spec:
                     description: The time at which access ends. If absent, access lasts until a user ends the permit.
                     type: string
                     format: date-time
+                  addedGrants:
+                    description: The permissions that the permit has gained while it was Active, because a role was changed.
+                      They were not approved.
+                    type: array
+                    items:
+                      description: Permissions that the snapshot grants to a subject.
+                      type: object
+                      required:
+                      - subject
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        subject:
+                          description: The subject, such as `User/alice`, `Group/sre` or `ServiceAccount/ns/name`. `*` if
+                            it cannot be determined.
+                          type: string
+                        namespace:
+                          description: The namespace in which the permissions apply. If absent, they apply cluster-wide.
+                          type: string
+                        verbs:
+                          description: The verbs of the rule.
+                          type: array
+                          items:
+                            type: string
+                        apiGroups:
+                          description: The API groups of the rule.
+                          type: array
+                          items:
+                            type: string
+                        resources:
+                          description: The resources of the rule.
+                          type: array
+                          items:
+                            type: string
+                        resourceNames:
+                          description: The object names that the rule is limited to.
+                          type: array
+                          items:
+                            type: string
+                        nonResourceURLs:
+                          description: The non-resource URLs of the rule.
+                          type: array
+                          items:
+                            type: string
+                        via:
+                          description: The object that grants the permissions.
+                          type: string
+                        unresolved:
+                          description: Why the permissions could not be determined. An unresolved grant counts as granting
+                            all permissions.
+                          type: string
+                  remains:
+                    description: The objects that may continue the access, as found after the revocation. Absent if Copyhold
+                      has not searched.
+                    type: object
+                    required:
+                    - count
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      count:
+                        description: The number of objects that were found.
+                        type: integer
+                        format: int64
+                      objects:
+                        description: The first 50 objects. Copyhold deletes none of them.
+                        type: array
+                        items:
+                          description: An object that can grant access, and was written during the permit. Copyhold does not
+                            know by which user.
+                          type: object
+                          required:
+                          - kind
+                          - name
+                          - change
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            kind:
+                              description: The kind of the object.
+                              type: string
+                            namespace:
+                              description: The namespace of the object.
+                              type: string
+                            name:
+                              description: The name of the object.
+                              type: string
+                            change:
+                              description: '`Created` or `Changed`.'
+                              type: string
+                      unchecked:
+                        description: The first 50 lists that failed, each with its cause. If there are any, the search is
+                          incomplete.
+                        type: array
+                        items:
+                          type: string
               keepUntil:
                 description: The time until which the ended permit is kept for auditing.
                 type: string

@@ -157,7 +157,9 @@ async def test_a_message_that_always_fails_blocks_only_its_own_permit(setup: Set
 
 async def test_messages_wait_for_a_missing_secret(setup: Setup) -> None:
     setup.api.delete(ref("v1", "Secret", "hook", setup.namespace)).expect(200)
-    await setup.store(setup.life().requested())
+    life = setup.life().requested()
+    setup.cache(life)
+    await setup.store(life)
     with capture_logs() as lines:
         await setup.deliver()
     assert f"Secret {setup.namespace}/hook does not exist" in str(lines)
@@ -193,12 +195,38 @@ async def test_a_message_links_to_the_permit_if_there_is_a_console(setup: Setup,
 async def test_a_chat_gets_three_messages_for_a_permit(setup: Setup, form: str) -> None:
     setup.configure(format=form)
     hashes = await setup.store(setup.life().active().ask("Expired", BOB))
+    assert len(await setup.notifier.senders["hook"].outbox.entries()) == 3
     await setup.deliver()
     assert setup.receiver.ids() == [hashes[index] for index in (1, 3, 6)]
     assert (setup.metric("notifications_total", result="skipped"), await setup.notifier.senders["hook"].outbox.entries()) == (
         4,
         [],
     )
+
+
+@pytest.mark.parametrize("then", ["Approved", "Expired", "deleted"])
+async def test_a_delayed_request_calls_the_group_only_if_the_review_is_open(setup: Setup, then: str) -> None:
+    """One approval does not complete the quorum."""
+    setup.configure(format="slack", mention="<!here>")
+    life = setup.life().requested()
+    await setup.store(life)
+    if then != "deleted":
+        setup.cache(life.ask(then, BOB))
+    await setup.deliver()
+    [text] = [request.json["text"] for request in setup.receiver.accepted]
+    assert {part in text for part in ("<!here>", "Review needed", "permit approve")} == {then == "Approved"}
+
+
+@pytest.mark.parametrize(
+    ("user", "mentioned"), [("a@example.com", True), ("oidc:a@example.com", True), ("a", False), ("</at>a@example.com", False)]
+)
+async def test_teams_mentions_the_requester_in_the_decision(setup: Setup, user: str, mentioned: bool) -> None:
+    setup.configure(format="teams")
+    await setup.store(setup.life(requester=BOB | {"name": user, "seal": {}}).requested().ask("Denied", BOB))
+    await setup.deliver()
+    cards = [request.json["attachments"][0]["content"] for request in setup.receiver.accepted]
+    ids = [[each["mentioned"]["id"] for each in card["msteams"]["entities"]] for card in cards]
+    assert ids == [[], ["a@example.com"] if mentioned else []]
 
 
 async def test_messages_wait_while_a_key_is_misspelt(setup: Setup) -> None:

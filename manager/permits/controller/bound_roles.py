@@ -1,0 +1,61 @@
+"""Watches the roles behind the grants of an Active permit, and resolves the grants again if one has changed."""
+
+import asyncio
+
+import structlog
+
+from apis.meta import RBAC, Manifest, Ref
+from apis.problems import Problem
+from manager.kube.interfaces import ClusterReader
+from manager.permits.snapshot.grants import RBAC_RESOURCES, resolve
+from manager.reconcile.context import ReconcileContext
+from manager.reconcile.sources import Source
+from manager.reconcile.ssa import actor_for
+from manager.reconcile.state import ParentState
+from policy.permits.roles import ROLES, Role, RoleKey, role_status
+from policy.permits.schedule import ending, seconds_left
+from policy.permits.transition import Change
+from policy.permits.widening import widen
+from policy.plan.decide import Owner
+
+log = structlog.get_logger("copyhold")
+
+CHECK_SECONDS = 3.0
+"""The time limit of a check, because a user may end the permit meanwhile. A check never lasts beyond the regular end."""
+
+CHECK_RETRY_DELAY = 10.0
+
+
+async def check_roles(ctx: ReconcileContext, state: ParentState, status: Manifest) -> Change | None:
+    """The status with the permissions that the permit has gained. None if the check must be repeated."""
+    digests = {
+        RoleKey(role["kind"], role.get("namespace", ""), role["name"]): role.get("rulesDigest")
+        for role in status.get("roles") or ()
+        if role["kind"] in ROLES
+    }
+    state.set_sources(Source(RBAC_RESOURCES[key.kind], key.namespace, key.name, "") for key in digests)
+    permit, now = state.parent, ctx.clock.now()
+    if not state.records or ending(permit.object, now):
+        return Change(status)
+    try:
+        async with asyncio.timeout(min(CHECK_SECONDS, seconds_left(permit.object, now) or CHECK_SECONDS)):
+            changed = [str(key) for key, digest in digests.items() if await _has_changed(ctx.cluster, key, digest)]
+            if not changed:
+                return Change(status)
+            runner = Owner(permit.manager, permit.uid, next(iter(state.records.values())).account, temporary=True)
+            targets = [_with_live_rules(target) for group in status["request"]["resources"] for target in group["targets"]]
+            current, _ = await resolve(ctx.cluster, targets, actor_for(runner))
+            return await asyncio.to_thread(widen, status, current, changed)
+    except (TimeoutError, Problem) as problem:
+        log.warning("the roles of a permit were not checked", permit=str(permit), message=str(problem) or "no response in time")
+        return None
+
+
+async def _has_changed(reader: ClusterReader, key: RoleKey, digest: str | None) -> bool:
+    live = await reader.get(RBAC_RESOURCES[key.kind], key.namespace, key.name)
+    return live is not None and role_status(key, {key: Role.of(live)})["rulesDigest"] != digest
+
+
+def _with_live_rules(target: Manifest) -> Manifest:
+    """An omitted field keeps its live value, so an edit of the permit's own role counts unless it was repaired."""
+    return target | {"rules": None} if Ref.of(target).group == RBAC else target
