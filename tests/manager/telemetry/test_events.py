@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from structlog.testing import capture_logs
 
 from apis.meta import Manifest, Ref
 from apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
@@ -260,6 +261,14 @@ async def test_failed_write_is_retried_a_limited_number_of_times(
     stage.server.problems = list(problems)
     await stage.tell()
     assert (len(stage.server.created), stage.paused, stage.count("failed")) == (created, paused, failed)
+
+
+@pytest.mark.parametrize(("problem", "logged"), [(Gone("namespace", what="namespace"), []), (Forbidden("no"), ["event_lost"])])
+async def test_the_event_of_a_deleted_namespace_is_not_logged_as_lost(stage: Stage, problem: Problem, logged: list[str]):
+    stage.server.problems = [problem]
+    with capture_logs() as lines:
+        await stage.tell()
+    assert [line["event"] for line in lines] == logged
 
 
 async def test_repetition_of_a_lost_event_is_a_new_event(stage: Stage):
