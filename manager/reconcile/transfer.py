@@ -1,6 +1,5 @@
 """Lets a parent inherit the previous writer's fields before its apply, if a dry run accepts the result."""
 
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 import orjson
@@ -82,10 +81,11 @@ class PlannedTransfer:
         result, and the server then checks the rest and adds its defaults.
         """
         writing = replace(await prepare(self.cluster, self.owner, self.decision), previous=self.previous)
+        unexplained = None
         try:
             merged = (await send_apply(self.cluster, self.owner, writing, dry_run=True)).object
         except Rejected as problem:
-            await self._check_alone(problem)
+            unexplained = None if await self._check_alone(problem) else problem
             merged = self.after
 
         merged = merged | {"metadata": merged["metadata"] | {"managedFields": entries_of(self.after)}}
@@ -95,6 +95,8 @@ class PlannedTransfer:
         try:
             return await self._check_result(result)
         except Rejected as problem:
+            if unexplained is not None and unexplained.fields & problem.fields:
+                raise unexplained from None
             if problem.immutable or lacks_required(problem, writing.body, result):
                 raise
             return result
@@ -111,19 +113,21 @@ class PlannedTransfer:
             sensitive=desired is not None and desired.write_options.secret,
         )
 
-    async def _check_alone(self, problem: Rejected) -> None:
-        """Raise unless only the old fields cause a rejection, such as a second handler in a probe."""
+    async def _check_alone(self, problem: Rejected) -> bool:
+        """Raise unless only the old fields cause a rejection, such as a second handler in a probe. False if that is unknown."""
         desired = self.decision.item.desired
         if problem.immutable or desired is None or not self.decision.created:
             raise problem
         owner = self.owner
         body = payload(desired, owner.parent, owner.account, created=True, title=owner.title)
         try:
-            with suppress(Blocked):  # a quota counts the object twice, and the ServiceAccount need not have the verb create
-                await self.cluster.check_create(resource_for(self.decision), body, actor=actor_for(owner), sensitive=True)
+            await self.cluster.check_create(resource_for(self.decision), body, actor=actor_for(owner), sensitive=True)
+        except Blocked:  # a quota counts the object twice, and the verb create may be limited to names
+            return False
         except Rejected as alone:
             if alone.fields & problem.fields:  # otherwise it only collides with the live object, as a node port does
                 raise problem from None
+        return True
 
 
 async def _unowned(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Fields:
