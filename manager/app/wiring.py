@@ -12,6 +12,7 @@ from manager.app.periodic import keeping_keys, sweeping
 from manager.controller.cache import Cache
 from manager.controller.cache_sync import catch_up
 from manager.controller.controller import Controller, Extensions, Options
+from manager.controller.generated_roles import GeneratedRoleLoop
 from manager.controller.status_loop import StatusLoop
 from manager.controller.tenant_status import TenantStatusLoop
 from manager.controller.triggers import Listeners
@@ -64,8 +65,9 @@ class WiredController(Controller):
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [
             lambda: sweeping(cluster, self.index, cache, elector, permits, swept)
         ]
-        listeners = Listeners()
-        status_loops: list[StatusLoop[Any]] = []
+        self._roles = GeneratedRoleLoop(*common)
+        listeners = Listeners(parent_changed=self._roles.parent_changed)
+        status_loops: list[StatusLoop[Any]] = [self._roles]
         if options.keeps and options.tenants is TenantSource.COPYHOLD:
             tenants = TenantStatusLoop(*common)
             status_loops.append(tenants)
@@ -108,3 +110,8 @@ class WiredController(Controller):
         standby = PermitStandby(permits.keyring) if permits is not None and shared else None
         extensions = Extensions(reconcilers, tasks, source, listeners, pruners, standby)
         super().__init__(cluster, renderer, schemas, options, extensions, cache, elector, observer, now, keep_policies)
+
+    async def start(self) -> None:
+        """Like `Controller.start`. It also watches the generated roles."""
+        await super().start()
+        self.informers.generated_roles(self._roles.take)

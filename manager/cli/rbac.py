@@ -24,9 +24,17 @@ _NO_INVENTORY = (
 
 @click.command()
 @source_options
+@click.option(
+    "--scope",
+    type=click.Choice(["auto", "cluster", "namespace"]),
+    default="auto",
+    show_default=True,
+    help="How to grant permissions in the namespaces that a cluster-scoped parent names. A ClusterRole covers a namespace "
+    "that is created later, and a Role grants less. auto uses a ClusterRole if that covers only named objects and no RBAC.",
+)
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @failing_plainly
-def rbac(names: tuple[str, ...], **given: Any) -> int:
+def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
     """Print the ServiceAccounts, roles and bindings that parents need.
 
     A parent is a resource that manages other objects, such as a GlobalTenantResource. The command covers the parents and permit
@@ -53,7 +61,7 @@ def rbac(names: tuple[str, ...], **given: Any) -> int:
     sources = PlanSources(**given)
     if not (names or sources.paths):
         raise click.UsageError("name a parent, as in `copyhold rbac gtr/baseline`, or a file, as in `copyhold rbac -f FILE`")
-    output = in_loop(_build(sources, names))
+    output = in_loop(_build(sources, names, scope))
     for warning in dict.fromkeys(output.warnings):
         say(f"copyhold: warning: {warning}")
     if sources.offline and output.without_status:
@@ -62,7 +70,7 @@ def rbac(names: tuple[str, ...], **given: Any) -> int:
     return 0
 
 
-async def _build(sources: PlanSources, names: tuple[str, ...]) -> RbacOutput:
+async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> RbacOutput:
     from apis.meta import Ref
     from manager.dryrun.files import name_of
     from manager.dryrun.folder import Folder, openapi
@@ -78,6 +86,7 @@ async def _build(sources: PlanSources, names: tuple[str, ...]) -> RbacOutput:
     from manager.render.helm.charts import Charts
     from manager.render.pool import Renderer
     from manager.render.wire import WorkerLimits
+    from policy.rbac.needs import RoleScope
 
     check_served(found := read(sources.paths))
     in_files = [item.manifest for item in found if builder.takes(item.manifest)]
@@ -110,4 +119,4 @@ async def _build(sources: PlanSources, names: tuple[str, ...]) -> RbacOutput:
             capabilities=capabilities,
         )
         wanted = [await builder.named(reader, name) for name in names] or in_files
-        return await builder.rbac(planner, [Ref.of(manifest) for manifest in wanted])
+        return await builder.rbac(planner, [Ref.of(manifest) for manifest in wanted], RoleScope(scope))

@@ -27,6 +27,7 @@ class Cache:
     library: dict[Key, Manifest] = field(default_factory=dict)  # Template Operator's Templates
     strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
+    roles: dict[Key, Manifest] = field(default_factory=dict, kw_only=True)  # the output of `copyhold rbac`, as metadata
     tenant_source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
     tenants_unknown: str = field(default="", kw_only=True)  # see `Tenancy.unknown`
     _intents: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
@@ -124,6 +125,10 @@ class Cache:
     def template(self, ref: Ref) -> Manifest | None:
         """The cached Template, or None."""
         return self.library.get(ref.key)
+
+    def find(self, key: Key) -> Parent | None:
+        """The parent with this name."""
+        return next(self._parents_referring_to(key), None)
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""

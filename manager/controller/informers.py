@@ -40,12 +40,13 @@ from manager.controller.triggers import Triggers
 from manager.controller.wait_watches import WaitWatches
 from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, SERVICE_ACCOUNTS
+from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, RBAC_RESOURCES, SERVICE_ACCOUNTS
 from manager.kube.watch import WatchState, follow
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
 from policy.kube.history import in_etcd
+from policy.rbac import generated
 from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
@@ -396,6 +397,11 @@ class Informers:
     def accounts(self, changed: Callable[[Event], None], listed: Callable[[], None]) -> None:
         """Watch all ServiceAccounts, unless that watch runs already. Readiness of the controller does not depend on it."""
         self._follow(SERVICE_ACCOUNTS, SERVICE_ACCOUNTS, changed, metadata=True, seen=listed)
+
+    def generated_roles(self, changed: Callable[[str, Event], None]) -> None:
+        """Watch the roles and bindings that `copyhold rbac` has printed. `changed` also receives the kind."""
+        for kind, resource in RBAC_RESOURCES.items():
+            self._follow(("generated", kind), resource, partial(changed, kind), metadata=True, labels=generated.SELECTOR)
 
     # Unmanaged objects.
 

@@ -38,6 +38,7 @@ class Listeners(TypedDict, total=False):
     spaces_changed: Callable[[], None]
     library_changed: Callable[[Key], None]
     target_changed: Callable[[Resource, Key, Event], None]
+    parent_changed: Callable[[Key | None], None]
 
 
 @dataclass(slots=True)
@@ -56,6 +57,7 @@ class Triggers:
     young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
     target_changed: Callable[[Resource, Key, Event], None] = lambda _resource, _key, _event: None
+    parent_changed: Callable[[Key | None], None] = lambda _key: None  # a parent was created or deleted; None for any
     _by_place: Index[str] = field(default_factory=Index)  # parents by the namespaces and Tenants in their state
     _by_source: Index[Source] = field(default_factory=Index)
     _readers: dict[Source, Index[str]] = field(default_factory=dict)  # for each source: its parents by unit
@@ -71,9 +73,12 @@ class Triggers:
             self.template_changed(uid)
         for key in self.cache.library:
             self.library_changed(key)
+        self.parent_changed(None)
 
     def parent(self, before: Parent | None, after: Parent) -> None:
         """Handle a created or changed parent."""
+        if before is None:
+            self.parent_changed(after.ref.key)
         if visible_change(before, after):
             self.queue.add(after.uid)
             self._queue_awaiting(after)
@@ -101,6 +106,7 @@ class Triggers:
     def parent_gone(self, parent: Parent) -> None:
         """Handle a deleted parent: queue it, its dependents and its Template."""
         self.queue.add(parent.uid)
+        self.parent_changed(parent.ref.key)
         self._queue_dependents(parent)
         self._queue_awaiting(parent)
         self._queue_heirs(parent)

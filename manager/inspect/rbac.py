@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from functools import reduce
 
 from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit, resourcepermittemplate
-from apis.intent import Family, Identity
+from apis.intent import Family, Group, Identity, Query
 from apis.kind import EVERY, Parent, find, kinds
 from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Blocked, Invalid, Problem
@@ -21,12 +21,11 @@ from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.account import Accounts, account, resolve_account, with_recorded
 from policy.plan.failures import some
-from policy.rbac.needs import Outline, ResourceName, needs, read_kinds, written_kinds
+from policy.rbac.generated import LABELS, role_name
+from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
 from policy.rbac.outlines import of_parent, of_permit_template
 from policy.rbac.permissions import BINDINGS, ROLES, GroupKind, rbac_object, roles_and_bindings, watch_role
-
-LABELS = {"app.kubernetes.io/managed-by": "copyhold-rbac"}
-"""The labels of every printed object."""
+from policy.rbac.placeholders import UNKNOWN, is_fixed
 
 _TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
 _SHIPPED = {
@@ -69,10 +68,10 @@ async def named(reader: ClusterReader, text: str) -> Manifest:
     return found[0]
 
 
-async def rbac(planner: Planner, refs: Sequence[Ref]) -> RbacOutput:
+async def rbac(planner: Planner, refs: Sequence[Ref], scope: RoleScope = RoleScope.AUTO) -> RbacOutput:
     """The RBAC objects for these parents and permit templates. A permit is replaced by its template. Raises a Problem."""
     cache = await gather(planner.reader, planner.tenants)
-    builder = _Builder(planner, cache, Inventories(planner.reader, cache))
+    builder = _Builder(planner, cache, Inventories(planner.reader, cache), scope)
     subjects = {each.ref.key: each for ref in refs if (each := await builder.subject(ref))}
     if not subjects:
         raise Invalid(Reason.INVALID, builder.output.warnings[0])
@@ -102,6 +101,7 @@ class _Builder:
     planner: Planner
     cache: Cache
     inventories: Inventories
+    scope: RoleScope
     output: RbacOutput = field(default_factory=RbacOutput)
 
     def _warn(self, subject: Parent, *messages: str) -> None:
@@ -124,10 +124,38 @@ class _Builder:
         """Print the objects for one parent or permit template."""
         records = await self._records(subject)
         outline, explicit = self._outline(subject, instance, records)
-        await self._add_roles(subject, _role_name(subject), outline, await self._add_account(subject, explicit, records))
+        groups = [await self._with_copied_bindings(subject, group) for group in outline.groups]
+        outline = replace(outline, groups=tuple(groups), scope=self.scope)
+        await self._add_roles(subject, role_name(subject), outline, await self._add_account(subject, explicit, records))
         if subject.namespace and instance is None:
             self._warn(subject, "a tenant can use these permissions: check that it may have them before you apply the output")
         return outline
+
+    async def _with_copied_bindings(self, subject: Parent, group: Group) -> Group:
+        """The group with each copied RoleBinding as a source and a target, because only the source shows the role."""
+        for query in [query for query in group.copies if source_kind(query) in BINDINGS]:
+            source = replace(query, namespace=query.namespace or subject.namespace)
+            bindings = await self._read(source)
+            if not bindings:
+                self._warn(subject, "the source of a copied RoleBinding is unknown: add it with -f, or use --context")
+                continue
+            metadata = {"name": query.copy_name or query.name or UNKNOWN}
+            group = replace(
+                group,
+                copies=tuple(other for other in group.copies if other is not query),
+                context=(*group.context, replace(source, namespace=source.namespace or UNKNOWN)),
+                targets=(*group.targets, *(binding | {"metadata": metadata} for binding in bindings)),
+            )
+        return group
+
+    async def _read(self, query: Query) -> list[Manifest]:
+        """The objects that a query finds now, or none if it has a template."""
+        selector = str(query.selector or "")
+        if not is_fixed(query.namespace + query.name) or "{" in selector:
+            return []
+        reader = self.planner.reader
+        listing = await reader.list(await reader.resource(query.api_version, query.kind), query.namespace, labels=selector)
+        return [item for item in listing.items if query.name in ("", item["metadata"]["name"])]
 
     async def add_instances(self, subject: Parent, instances: Sequence[tuple[Parent, InstanceOutline]]) -> None:
         """Print the objects for the instances that a GlobalTenantResource creates, once for each API group."""
@@ -142,7 +170,7 @@ class _Builder:
             groups = tuple(group for _, outline in found for group in outline.groups)
             identity = await self._add_account(found[0][0], None, records)
             await self._add_roles(
-                subject, f"{_role_name(subject)}:{family}", Outline(groups, shared=True, records=records), identity
+                subject, f"{role_name(subject)}:{family}", Outline(groups, shared=True, records=records), identity
             )
 
     async def _add_roles(self, subject: Parent, name: str, outline: Outline, identity: Identity) -> None:
@@ -246,9 +274,3 @@ class _Builder:
 
 def _is_printed(manifest: Manifest) -> bool:
     return LABELS.items() <= (manifest["metadata"].get("labels") or {}).items()
-
-
-def _role_name(subject: Parent) -> str:
-    """A unique role name, because object names contain no colon. Three API groups have the kind TemplateInstance."""
-    kind = subject.kind.singular if subject.kind.family is Family.NATIVE else str(subject.kind).lower()
-    return ":".join(filter(None, ("copyhold", kind, subject.namespace, subject.name)))

@@ -9,7 +9,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.meta import Manifest
 from manager.kube.interfaces import Cluster
 from manager.kube.permissions import REVIEWS
-from manager.permits.snapshot.grants import RBAC_RESOURCES
+from manager.kube.resources import RBAC_RESOURCES
 from policy.permits.requester import bindings_of, may_request
 from policy.permits.roles import Binding
 

@@ -16,6 +16,7 @@ from manager.render.names import Names
 from manager.render.taint import taint
 from manager.render.template_warnings import Warnings
 from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
+from policy.kube.lists import is_list
 
 FOREIGN = frozenset({"params", "request", "context", "namespace"})
 KNOWN = unknown_names.VARIABLES
@@ -218,7 +219,7 @@ def expand(
     kind, version = manifest.get("kind"), manifest.get("apiVersion")
     if not (isinstance(kind, str) and kind and isinstance(version, str) and version):
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}{source}: apiVersion and kind must be strings that are not empty")
-    if not _is_list(manifest):
+    if not is_list(manifest):
         yield manifest, source, scalars
         return
     if depth > 2:
@@ -227,15 +228,6 @@ def expand(
         whole = {"apiVersion": version, "kind": kind.removesuffix("List"), **item} if _inherits_type(kind, item) else item
         inner = [path[2:] for path in scalars if path[:2] == ("items", index)]
         yield from expand(whole, f"{source}{', ' if ' ' in source else '.'}items[{index}]", inner, prefix, depth + 1)
-
-
-def _is_list(manifest: Tree) -> bool:
-    """Null `items` are an empty list, as for kubectl. A named object of a custom kind, such as an AllowList, is not a list."""
-    if not manifest["kind"].endswith("List") or not isinstance(manifest.get("items", ""), list | None):
-        return False
-    metadata, group = manifest.get("metadata"), manifest["apiVersion"].rpartition("/")[0]
-    built_in = "." not in group or group.endswith(".k8s.io")
-    return built_in or not (isinstance(metadata, dict) and metadata.get("name"))
 
 
 def _inherits_type(kind: str, item: Any) -> bool:

@@ -6,6 +6,7 @@ A target is created by a server-side apply, whose path has the name. `resourceNa
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from enum import StrEnum
 from itertools import product
 from typing import Any, NamedTuple
 
@@ -14,6 +15,7 @@ from apis.kind import find
 from apis.meta import RBAC, Manifest, split_api_version, text_at
 from apis.record import Record
 from policy.kube.jobs import JOB
+from policy.kube.lists import is_list
 from policy.plan.failures import some
 from policy.rbac.permissions import BINDINGS, ROLES, WRITE, GroupKind, Permission
 from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
@@ -26,6 +28,14 @@ _OWN_NAMESPACE = (placeholder("namespace.metadata.name"), placeholder("request.n
 _NAMESPACE = ("", "Namespace")
 _GRANTING = frozenset({"bind", "escalate", "impersonate"})
 _BY_HAND = "grant that with a role of your own"
+
+
+class RoleScope(StrEnum):
+    """Whether the namespaces that a cluster-scoped parent names get Roles, which exist only as long as their namespace."""
+
+    AUTO = "auto"
+    CLUSTER = "cluster"
+    NAMESPACE = "namespace"
 
 
 class ResourceName(NamedTuple):
@@ -50,6 +60,7 @@ class Outline:
     shared: bool = False  # tenants can use its ServiceAccount through other objects
     choices: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the possible values of placeholders
     records: tuple[Record, ...] = ()
+    scope: RoleScope = RoleScope.NAMESPACE
     fail_safe: bool = False  # each namespace with a target also gets a Job
 
     @property
@@ -72,7 +83,8 @@ def targets_of(group: Group) -> Iterator[Manifest]:
     waiting = list(group.targets)
     for target in waiting:
         kind, items = text_at(target, "kind"), target.get("items")
-        if not kind.endswith("List") or "items" not in target:
+        outline = target | {"apiVersion": text_at(target, "apiVersion"), "kind": kind, "items": None}
+        if "items" not in target or not is_list(outline):
             yield target
             continue
         implied = {} if kind == "List" else {"apiVersion": target.get("apiVersion"), "kind": kind.removesuffix("List")}
@@ -282,10 +294,30 @@ class _Collector:
         permissions = self.found.permissions if self.outline.may_escalate else self._for_tenants()
         if not self.outline.home:
             permissions = self._without_new_namespaces(permissions)
+        if self.outline.may_escalate and self.outline.scope is not RoleScope.NAMESPACE:
+            permissions = self._lasting(permissions)
+        self._warn_of_secrets(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         used = self.found.resources & {(each.group, each.resource) for each in permissions}
         return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)))
+
+    def _lasting(self, permissions: set[Permission]) -> set[Permission]:
+        """Make the permissions cluster-wide that the targets' namespaces would lack if they were created later, or again."""
+        if self.outline.scope is RoleScope.CLUSTER:
+            return {each._replace(namespace="") for each in permissions}
+        named = {name for target in self.targets for name in target.namespaces} - {""}
+        local = {each for each in permissions if each.namespace in named and each.broader().isdisjoint(permissions)}
+        if risky := {each.namespace for each in local if not each.name or each.group == RBAC}:
+            remedy = "apply the output again after that namespace is created, or use --scope cluster"
+            self._warn("", f"the Role in namespace {some(sorted(risky))} exists only as long as its namespace: {remedy}")
+        return {each._replace(namespace="") if each in local and each.namespace not in risky else each for each in permissions}
+
+    def _warn_of_secrets(self, permissions: set[Permission]) -> None:
+        places = {each.namespace for each in permissions if (each.group, each.resource, each.name) == ("", "secrets", "")}
+        if places:
+            where = "the whole cluster" if "" in places else f"namespace {some(sorted(places))}"
+            self._warn("", f"the output grants access to every Secret in {where}: to avoid that, write the names literally")
 
     def _for_tenants(self) -> set[Permission]:
         """Drop the permissions that a tenant must not get: cluster-wide ones, those that grant more, and other namespaces."""

@@ -28,6 +28,7 @@ class Cluster:
 
     def __init__(self, stage):
         self.stage, self.api = stage, stage.api
+        stage.use_generated_roles()
         self.tenant = stage.tenant(of=stage.mark)
         self.spaces = {HOME: stage.home} | {word: stage.namespace(word, self.tenant) for word in NAMESPACES[1:]}
         self.parents = {}  # by UID, also the deleted ones
@@ -65,7 +66,9 @@ class Cluster:
                 halt = world.halts[parent]
                 self._annotate(self.object(halt.space, halt.name), "up", "true" if kind == "up" else None)
             case (kind, parent, *_) if kind != "ready":
-                reply = self.api.apply(self.parent(parent) | {"spec": self._spec(world, parent)}).expect(200, 201)
+                spec = self._spec(world, parent)
+                self.stage.grant_for(spec["resources"])
+                reply = self.api.apply(self.parent(parent) | {"spec": spec}).expect(200, 201)
                 if reply.status == 201:
                     self.parents[reply.body["metadata"]["uid"]] = parent
                     self.stage.made.append(reply.body)

@@ -33,6 +33,7 @@ def _orphan(it):
 
 def _unmatched(it):
     opaque = {"template": "apiVersion: v1\nkind: Config{{ 'Map' }}\nmetadata: {name: old}"}
+    it.stage.grant_for([group(OLD)])
     yield (parent := it.parent("a", opaque, group(OTHER))), OLD
     it.stage.edit(parent, resources=[opaque | {"context": MISSING, "policy": ORPHAN}, group(OTHER)])
     it.stage.api.delete(parent)

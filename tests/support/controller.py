@@ -93,7 +93,7 @@ class OwnParentsElector(NoElection):
         parent = state.parents.get(uid)
         if parent is not None:
             return self._marked(parent.object)
-        others = (*state.tenants.values(), *state.templates.values(), *state.library.values())
+        others = (*state.tenants.values(), *state.templates.values(), *state.library.values(), *state.roles.values())
         return any(each["metadata"]["uid"] == uid and self._marked(each) for each in others)
 
     def _marked(self, manifest: Manifest) -> bool:

@@ -25,10 +25,11 @@ def claim(storage_class, size="1Gi", **policy):
 
 
 class Edits:
-    """A running controller without the delay of deletions. The methods look at the namespace `space`."""
+    """A running controller without the delay of deletions, and with generated roles. The methods look at `space`."""
 
     def __init__(self, stage, wrap=lambda cluster: cluster):
         self.stage, self.tenant = stage, stage.tenant(of=stage.mark)
+        stage.use_generated_roles()
         self.space = stage.namespace("space", self.tenant)
         self.manager = stage.stopped_manager(patience=0)
         self.manager.wrap = wrap

@@ -1,6 +1,6 @@
 """A stage has the Tenants, namespaces, ServiceAccounts and controller of one test, on a server that all tests share."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -11,10 +11,12 @@ from apis.intent import Identity
 from apis.kind import EVERY, parents
 from manager.controller.controller import Options
 from manager.render.helm.charts import Charts
+from policy.rbac import generated
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.controller import RunningController, options
 from tests.support.crds import established
+from tests.support.least_roles import least_rules
 from tests.support.names import fresh
 from tests.support.rbac import in_force
 
@@ -42,6 +44,7 @@ class Stage:
     managers: list[RunningController] = field(default_factory=list)
     stack: ExitStack = field(default_factory=ExitStack)
     unseen: list[Manifest] = field(default_factory=list)  # new Namespaces and Tenants that a controller may not have cached
+    _granted: list[Manifest] | None = None  # after `use_generated_roles`
 
     def __post_init__(self) -> None:
         self.home = self.namespace("home")
@@ -119,10 +122,22 @@ class Stage:
         if self.access.programs is not None:  # the embedded authorizer reads the store, so it never lags
             in_force(self.api, stored)
 
+    def use_generated_roles(self) -> None:
+        """From now on, `account` has only the rules that `copyhold rbac` prints for the specs so far, in all namespaces."""
+        self.account = self.service_account("least")
+        self._granted = []
+
+    def grant_for(self, groups: Sequence[Manifest]) -> None:
+        """Add the generated rules for these groups, if the stage uses such rules."""
+        if self._granted is not None and (new := [rule for rule in least_rules(groups) if rule not in self._granted]):
+            self._granted += new
+            self.grant(self.account, new)
+
     # Parents.
 
     def global_resource(self, word: str, *groups: Manifest, **spec: Any) -> Manifest:
         """Create a GlobalTenantResource, by default with the stage's ServiceAccount, and return it as stored."""
+        self.grant_for(groups)
         account = {"name": self.account.name, "namespace": self.account.namespace}
         body = {"serviceAccount": account, "resources": list(groups), **spec}
         return self.create(ref(VERSION, "GlobalTenantResource", self.name(word)) | {"spec": _given(body)})
@@ -134,6 +149,7 @@ class Stage:
 
     def edit(self, parent: Manifest, **spec: Any) -> Manifest:
         """Merge-patch the spec of a parent, and return it as stored."""
+        self.grant_for(spec.get("resources") or ())
         self.catch_up()
         body: Manifest = self.api.merge_patch(parent, {"spec": spec}).expect(200).body
         return body
@@ -242,6 +258,9 @@ class Stage:
         self.stack.close()
         for each in held:
             self._let_go(each)
+        for each in self.made:
+            if generated.LABELS.items() <= (each["metadata"].get("labels") or {}).items():
+                self._let_go(each)
         # Namespaces come first, because protected objects can be deleted in a terminating namespace.
         for manifest in sorted(self.made, key=lambda each: each["kind"] != "Namespace"):
             self.api.delete(manifest).expect(200, 202, 404)

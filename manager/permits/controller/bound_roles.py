@@ -7,7 +7,8 @@ import structlog
 from apis.meta import RBAC, Manifest, Ref
 from apis.problems import Problem
 from manager.kube.interfaces import ClusterReader
-from manager.permits.snapshot.grants import RBAC_RESOURCES, resolve
+from manager.kube.resources import RBAC_RESOURCES
+from manager.permits.snapshot.grants import resolve
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.sources import Source
 from manager.reconcile.ssa import actor_for

@@ -12,18 +12,15 @@ from typing import Final
 
 from apis.meta import RBAC, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
-from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.kube.interfaces import Actor, ClusterReader
+from manager.kube.resources import RBAC_RESOURCES
 from policy.permits.bindings import RbacObjects, resolve_bindings, rows
 from policy.permits.grants import ANYBODY, sort_grants, unresolved
 from policy.permits.indirect_grants import display_name, indirect_grants, needs_live, otherwise
-from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey, laid_over, role_status
+from policy.permits.roles import ROLES, Binding, Role, RoleKey, laid_over, role_status
 
 MOST_ROLES: Final = 100
 """The maximum number of roles that are read for one permit. The permissions of further roles count as unresolved."""
-
-RBAC_RESOURCES: Final = {
-    kind: Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS)
-}
 
 
 async def resolve(

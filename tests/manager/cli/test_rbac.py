@@ -74,17 +74,23 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
     "copy by selector": (
         {"namespacedItems": [SECRET | {"namespace": "platform"}], "namespaceNames": {"include": ["a"]}},
         {f"a secrets[] {WRITE}", "platform secrets[] list"},
-        "",
+        "the Role in namespace a exists only as long as its namespace",
     ),
     "context in each namespace": (
         {"targets": [MAP], "context": {"resources": [SECRET | {"index": "s", "name": "{{ tenant.metadata.name }}"}]}},
         {f"all configmaps[a] {WRITE}", "all secrets[] get"},
-        "",
+        "every Secret in the whole cluster",
     ),
     "a pattern among the names": (
         {"targets": [MAP], "namespaceNames": {"include": ["a", "b?"]}},
         {f"all configmaps[a] {WRITE}"},
         "",
+    ),
+    "a named namespace": ({"targets": [MAP], "namespaceNames": {"include": ["a"]}}, {f"all configmaps[a] {WRITE}"}, ""),
+    "a custom kind with items": (
+        {"targets": [ref("example.com/v1", "AllowList", "a") | {"items": ["x"]}]},
+        {f"all allowlists[a] {WRITE}", "watch allowlists[] get,list,watch"},
+        "assuming",
     ),
     "orphan": ({"targets": [MAP], "policy": {"deletion": "Orphan"}}, {"all configmaps[a] get,create,patch"}, ""),
     "own namespace": ({"targets": [ref("v1", "Namespace", "{{ namespace.metadata.name }}")]}, {"all namespaces[] get,patch"}, ""),
@@ -187,7 +193,7 @@ def test_template_that_does_not_render_causes_no_internal_error(pieces: list[str
 def test_a_namespace_that_the_parent_creates_gets_no_role() -> None:
     """kubectl could not apply a Role to a namespace that does not exist yet."""
     targets = [ref("v1", "Namespace", "new"), ref("v1", "ConfigMap", "a", "new"), ref("v1", "ConfigMap", "b", "old")]
-    found = printed_rbac(given=[gtr({"targets": targets}, scope="None")])
+    found = printed_rbac("--scope=namespace", given=[gtr({"targets": targets}, scope="None")])
     assert found.grants == {f"all namespaces[new] {WRITE}", f"all configmaps[a] {WRITE}", f"old configmaps[b] {WRITE}"}
     assert "it creates namespace new" in found.warnings
 
@@ -254,7 +260,7 @@ def test_parents_share_only_the_service_account() -> None:
 def test_a_role_of_an_earlier_output_that_is_obsolete_is_reported() -> None:
     """An apply does not delete the obsolete role."""
     earlier = printed_rbac(given=[gtr({"targets": [MAP]})]).objects
-    found = printed_rbac(given=[gtr({"targets": [MAP], "namespaceNames": {"include": ["a"]}}), *earlier])
+    found = printed_rbac("--scope=namespace", given=[gtr({"targets": [MAP], "namespaceNames": {"include": ["a"]}}), *earlier])
     assert "`kubectl delete clusterrolebinding copyhold:globaltenantresource:app`" in found.warnings
 
 

@@ -1,0 +1,111 @@
+"""Keeps the output of `copyhold rbac` until its parent has pruned its targets, if both are deleted together."""
+
+from collections.abc import Callable
+from datetime import datetime
+
+import structlog
+
+from apis.kind import Parent, find
+from apis.meta import RBAC, Key, Manifest
+from apis.problems import Forbidden, Gone
+from manager.controller.cache import Cache
+from manager.controller.status_loop import StatusLoop
+from manager.election.elector import Elector
+from manager.kube.interfaces import Cluster, Event, Resource
+from manager.kube.resources import RBAC_RESOURCES
+from policy.kube.timestamps import parse_time
+from policy.rbac.generated import FINALIZER, is_needed, parent_of_role
+from policy.tenancy import terminating
+
+log = structlog.get_logger("copyhold")
+
+RECHECK_DELAY = 2.0
+FORBIDDEN_DELAY = 300.0
+
+_KEPT = ("uid", "name", "namespace", "resourceVersion", "finalizers", "deletionTimestamp")
+
+
+async def set_finalizer(cluster: Cluster, resource: Resource, metadata: Manifest, *, present: bool) -> None:
+    """Add or remove the finalizer. RBAC needs neither `bind` nor `escalate` for that. Raises Stale."""
+    before = metadata.get("finalizers") or []
+    if (FINALIZER in before) != present:
+        after = [*before, FINALIZER] if present else [name for name in before if name != FINALIZER]
+        patch = {"metadata": {"resourceVersion": metadata["resourceVersion"], "finalizers": after}}
+        await cluster.merge_patch(resource, metadata.get("namespace", ""), metadata["name"], patch)
+
+
+class GeneratedRoleLoop(StatusLoop[Key]):
+    """Reconciles the finalizer of each generated role and binding."""
+
+    noun = "role"
+    failure = "finalizer of a generated role not written"
+    workers = 4
+
+    def __init__(self, cluster: Cluster, cache: Cache, elector: Elector, now: Callable[[], datetime]) -> None:
+        super().__init__(cluster, cache, elector, now)
+        self._by_parent: dict[Key, set[Key]] = {}
+        self._noticed: dict[Key, tuple[str, datetime]] = {}  # the deleted ones, with their UIDs
+
+    def take(self, kind: str, event: Event) -> None:
+        """Handle a watch event of a role or a binding."""
+        metadata = event.object["metadata"]
+        key = Key(RBAC, kind, metadata.get("namespace", ""), metadata["name"])
+        if (parent := parent_of_role(key.name)) is None:
+            return
+        roles = self._by_parent.setdefault(parent, set())
+        if event.type == "DELETED":
+            self._cache.roles.pop(key, None)
+            self._noticed.pop(key, None)
+            roles.discard(key)
+        else:
+            self._cache.roles[key] = {"metadata": {name: metadata[name] for name in _KEPT if name in metadata}}
+            roles.add(key)
+        if not roles:
+            del self._by_parent[parent]
+        self.changed(key)
+
+    def parent_changed(self, parent: Key | None) -> None:
+        """Queue the roles of a created or deleted parent, or all roles."""
+        for key in self._cache.roles if parent is None else self._by_parent.get(parent, ()):
+            self.changed(key)
+
+    def _get(self, key: Key) -> Manifest | None:
+        return self._cache.roles.get(key)
+
+    async def _settle(self, key: Key, manifest: Manifest) -> None:
+        metadata = manifest["metadata"]
+        owner = parent_of_role(key.name)
+        assert owner is not None  # noqa: S101 - `take` caches no other role
+        has_finalizer = FINALIZER in (metadata.get("finalizers") or ())
+        if terminating(manifest) and not has_finalizer:
+            return
+
+        wanted = self._wants(key, metadata, self._cache.find(owner))
+        if has_finalizer and not wanted:  # the cache may lag, or lack the parent's API group
+            wanted = self._wants(key, metadata, await self._read(owner))
+        if wanted and terminating(manifest):
+            self.later(key, RECHECK_DELAY)
+        try:
+            await set_finalizer(self._cluster, RBAC_RESOURCES[key.kind], metadata, present=wanted)
+        except Forbidden as problem:
+            log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
+            self.later(key, FORBIDDEN_DELAY)
+
+    def _wants(self, key: Key, metadata: Manifest, parent: Parent | None) -> bool:
+        if "deletionTimestamp" not in metadata:
+            return parent is not None
+        if terminating(self._cache.namespaces.get(key.namespace)):  # the targets there are deleted anyway
+            return False
+        if self._noticed.get(key, ("",))[0] != metadata["uid"]:
+            self._noticed[key] = metadata["uid"], self._now()
+        return is_needed(parent, parse_time(metadata["deletionTimestamp"]), self._noticed[key][1], self._now())
+
+    async def _read(self, owner: Key) -> Parent | None:
+        kind = find(owner.group, owner.kind)
+        assert kind is not None  # noqa: S101 - the key is made from a kind
+        resource = Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
+        try:
+            found = await self._cluster.get(resource, owner.namespace, owner.name, metadata=True)
+        except Gone:  # its CRD is deleted
+            return None
+        return None if found is None else Parent(kind, found)

@@ -1,0 +1,90 @@
+"""The output of `copyhold rbac` after the first day: a removal together with its parent, and namespaces that return."""
+
+import pytest
+
+from policy.rbac.generated import FINALIZER, LABELS
+from tests.support.api import eventually, ref
+from tests.support.edits import BINDING
+from tests.support.embedded import beside
+from tests.support.printed_rbac import apply_printed, printed_rbac
+from tests.support.process import place as places
+from tests.support.process import uninstalled
+from tests.support.stage import VERSION, config_map
+
+pytestmark = pytest.mark.essential
+
+
+def folder(stage, space, *words, sources=(), **fields):
+    """Apply the output for a parent with one group, and the parent. Returns the parent and the output."""
+    account = {"name": "generated", "namespace": stage.home}
+    spec = {
+        "serviceAccount": account,
+        "scope": "AllNamespaces",
+        "resources": [{"namespaceNames": {"include": [space]}, **fields}],
+    }
+    parent = ref(VERSION, "GlobalTenantResource", stage.name("app")) | {"spec": spec}
+    printed = apply_printed(stage, printed_rbac(*words, given=[parent, *sources])).objects
+    stage.ready(parent := stage.create(parent))
+    eventually(lambda: all(FINALIZER in stage.read(each)["metadata"].get("finalizers", ()) for each in printed[:-1]))
+    return parent, printed
+
+
+@pytest.mark.parametrize(("scope", "order"), [("cluster", 1), ("namespace", -1)], ids=["roles first", "parent first"])
+def test_a_removed_folder_leaves_nothing(stage, scope, order):
+    space = stage.namespace("team")
+    stage.manager()
+    targets = [BINDING, *(config_map(f"c{at}") for at in range(10))]
+    parent, printed = folder(stage, space, f"--scope={scope}", targets=targets)
+    for each in [*printed, parent][::order]:
+        stage.api.delete(each).expect(200, 202)
+    for each in (parent, *printed, *(each | {"metadata": each["metadata"] | {"namespace": space}} for each in targets)):
+        stage.gone(each)
+
+
+def test_a_binding_that_is_deleted_alone_is_revoked(stage):
+    space = stage.namespace("team")
+    manager = stage.manager()
+    _, (_, binding, _) = folder(stage, space, targets=[config_map("a")])
+    stage.api.delete(binding).expect(200, 202)
+    manager.clock.forward(seconds=31)
+    stage.gone(binding)
+    stage.read(config_map("a", None, space))
+
+
+def test_the_roles_of_a_deleted_parent_lose_their_finalizer(stage):
+    stage.manager()
+    parent, printed = folder(stage, stage.namespace("team"), targets=[config_map("a")])
+    stage.delete(parent)
+    eventually(lambda: not any(stage.read(each)["metadata"].get("finalizers") for each in printed))
+
+
+def test_a_named_namespace_may_be_created_later(stage):
+    stage.manager()
+    folder(stage, stage.name("late"), targets=[config_map("a")])
+    stage.there(config_map("a", None, stage.namespace("late")))
+
+
+def test_a_copied_binding_gets_bind_and_a_fixed_name_can_be_recreated(stage):
+    space = stage.namespace("team")
+    source = BINDING | {"metadata": {"name": "team", "namespace": stage.home}}
+    stage.create(source)
+    stage.manager()
+    items = [{"apiVersion": BINDING["apiVersion"], "kind": "RoleBinding", **source["metadata"]}]
+    fixed = config_map("fixed", {"v": "1"}) | {"immutable": True}
+    parent, _ = folder(stage, space, sources=[source], namespacedItems=items, targets=[fixed], policy={"recreate": True})
+    stage.ready(stage.edit(parent, resources=[parent["spec"]["resources"][0] | {"targets": [fixed | {"data": {"v": "2"}}]}]))
+    assert stage.read(config_map("fixed", None, space))["data"] == {"v": "2"}
+    assert stage.read(source | {"metadata": {"name": "team", "namespace": space}})["roleRef"] == BINDING["roleRef"]
+
+
+@pytest.mark.e2e
+def test_an_uninstall_releases_a_deleted_role(server, tmp_path):
+    with beside(server) as own, places(own, tmp_path) as place:
+        metadata = {"name": "copyhold:globaltenantresource:app", "labels": LABELS, "finalizers": [FINALIZER]}
+        role = (
+            place.api.create({"apiVersion": BINDING["apiVersion"], "kind": "ClusterRole", "metadata": metadata}).expect(201).body
+        )
+        place.api.delete(role).expect(200, 202)
+        code, output = uninstalled(place.kubeconfig(token=own.access.token), "--keep", "--yes")
+        assert code == 0, output
+        place.api.get(role).expect(404)
