@@ -188,7 +188,8 @@ class Inputs:
             items = await self.read(source, unit.key if follows else "", watched, newest=newest, local=local)
         if (source, place) not in self._screened:
             reads_own = not copied and reads_own_output(group, query)
-            self._screened[source, place] = screen(items, self._query_id(group, query, watched, place), reads_own=reads_own)
+            named = watched if copied else replace(watched, selector="")  # a context has its index, which outlasts an edit
+            self._screened[source, place] = screen(items, self._query_id(group, query, named, place), reads_own=reads_own)
         screened = self._screened[source, place]
         items = screened.items
         self.bases.note(unit, ref, namespace, items)

@@ -1,14 +1,15 @@
 """Keeps a query from reading the objects that descend from its own output."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, reduce
 
 from apis.intent import Group, Query
 from apis.meta import LINEAGE_PREFIX, MANAGED, Key, Manifest, Ref
+from policy.plan.decision import Item
 from policy.plan.groups import content_digest
 from policy.plan.hints import Finding
-from policy.ssa.lineage import NO_LINEAGE, Lineage, object_id, parse_lineage, queries_among
+from policy.ssa.lineage import NO_LINEAGE, Lineage, fingerprint, format_lineage, object_id, parse_lineage, queries_among
 from policy.ssa.ownership import summarize
 
 
@@ -29,8 +30,12 @@ class Screened:
     @cached_property
     def copies(self) -> list[tuple[Manifest, Lineage]]:
         """Each item, with the lineage of its copies."""
-        pairs = zip(self.items, self.ancestors, strict=True)
-        return [(item, Lineage(frozenset({self.query, object_id(Ref.of(item).key)}), ancestors)) for item, ancestors in pairs]
+        copies = []
+        for item, ancestors in zip(self.items, self.ancestors, strict=True):
+            direct = frozenset({self.query, object_id(Ref.of(item).key)})
+            siblings = frozenset(fingerprint(format_lineage(each)) for each in _lineages(item) if each.is_copy)
+            copies.append((item, Lineage(direct, ancestors, siblings)))
+        return copies
 
 
 def screen(items: list[Manifest], query: str, *, reads_own: bool) -> Screened:
@@ -39,7 +44,7 @@ def screen(items: list[Manifest], query: str, *, reads_own: bool) -> Screened:
     ancestors: list[frozenset[str]] = []
     looped = []
     for item in items:
-        lineage = lineage_of(item)
+        lineage = reduce(Lineage.joined, _lineages(item), NO_LINEAGE)
         is_own = query in lineage.direct
         if not is_own and query in lineage.inherited:
             looped.append(Ref.of(item).key)
@@ -54,15 +59,13 @@ def reads_own_output(group: Group, query: Query) -> bool:
     return bool(query.name) or group.policy.condition is not None
 
 
-def lineage_of(manifest: Manifest) -> Lineage:
-    """The lineage that the creators of an object have applied. An adopted object exists without its parent's sources."""
+def _lineages(manifest: Manifest) -> Iterator[Lineage]:
+    """Those that the creators of an object have applied. An adopted object exists without its parent's sources."""
     metadata = manifest["metadata"]
-    lineage = NO_LINEAGE
     if MANAGED in (metadata.get("labels") or ()) and "managedFields" in metadata:
         for hold in summarize(manifest).holdings:
             if hold.lineage and hold.mark == "created":
-                lineage = lineage.joined(parse_lineage(metadata["annotations"][f"{LINEAGE_PREFIX}{hold.parent}"]))
-    return lineage
+                yield parse_lineage(metadata["annotations"][f"{LINEAGE_PREFIX}{hold.parent}"])
 
 
 def is_ancestor(source: Manifest, lineage: Lineage, namespace: str, name: str) -> bool:
@@ -79,8 +82,10 @@ def distinction(groups: Sequence[Group], group: Group, query: Query) -> str:
     A position would not do: after a reordering, a group would take its sources for its output, and prune their copies.
     """
     others = (each for other in groups if other is not group for each in (*other.context, *other.copies))
-    has_twin = any((each.kind, each.index, each.selector) == (query.kind, query.index, query.selector) for each in others)
-    return content_digest(group) if has_twin else ""
+    has_twin = any((each.kind, each.index) == (query.kind, query.index) for each in others)
+    if not has_twin:
+        return ""
+    return content_digest(group) if group.name.startswith("resources[") or not group.name else group.name
 
 
 def independent_targets(group: Group) -> frozenset[str]:
@@ -93,3 +98,15 @@ def cycle_finding(place: str, source: Key) -> Finding:
     """The finding of a source that was left out."""
     remedy = "to use it, remove the query that leads back to this one"
     return Finding(place, f"left out {source}, because it descends from what this query would write: {remedy}", always=True)
+
+
+def is_detour(item: Item, manager: str) -> bool:
+    """Whether another parent already copies the same original to this target. Two detours would feed each other."""
+    if item.desired is None or item.live is None or item.offered_by or item.live.held_by(manager) is not None:
+        return False
+    return any(hold.lineage in item.desired.lineage.siblings for hold in item.held)
+
+
+def detour_finding(place: str, target: Key) -> Finding:
+    """The finding of a copy that is left to another parent."""
+    return Finding(place, f"left out {target}, because another parent copies its original there", always=True)

@@ -115,6 +115,7 @@ def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, 
 
 def _merge_renderings(several: Sequence[Desired]) -> Desired:
     """Merge all renderings of one target. The digest does not depend on their order, so reordering sources changes nothing."""
+    several = _without_detours(several)
     both = several[0]
     for other in several[1:]:
         manifest, clash = _merge_manifests(both, other)
@@ -139,6 +140,16 @@ def _merge_renderings(several: Sequence[Desired]) -> Desired:
         both = replace(both, unit=SHARED, tenant=tenant)
     digests = sorted({rendering.digest for rendering in several})
     return both if len(digests) == 1 else replace(both, digest=digest_of(digests))
+
+
+def _without_detours(several: Sequence[Desired]) -> Sequence[Desired]:
+    """Drop the copies of copies whose original is copied there directly, under the same policy."""
+    copies = [rendering for rendering in several if rendering.lineage.is_copy]
+
+    def is_detour(one: Desired) -> bool:
+        return any(one.policy == other.policy and one.lineage.is_detour_of(other.lineage) for other in copies)
+
+    return [rendering for rendering in several if not is_detour(rendering)] or several
 
 
 def _ignored_by_all(first: Desired, second: Desired) -> tuple[str, ...]:

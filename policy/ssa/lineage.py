@@ -19,15 +19,25 @@ class Lineage(NamedTuple):
 
     direct: frozenset[str] = frozenset()
     inherited: frozenset[str] = frozenset()
+    siblings: frozenset[str] = frozenset()  # for the copy of a copy: the fingerprints of its source; they are not stored
 
     @property
     def ancestors(self) -> frozenset[str]:
         """Both sets together."""
         return self.direct | self.inherited
 
+    @property
+    def is_copy(self) -> bool:
+        """Whether the target has a single source object."""
+        return any(ancestor.startswith(_OBJECT) for ancestor in self.direct)
+
+    def is_detour_of(self, other: "Lineage") -> bool:
+        """Whether this copy gets the same original as the other one, through further copies."""
+        return self.is_copy and other.is_copy and other.direct <= self.inherited
+
     def joined(self, other: "Lineage") -> "Lineage":
         """The lineage of a target that descends from both."""
-        return Lineage(self.direct | other.direct, self.inherited | other.inherited)
+        return Lineage(self.direct | other.direct, self.inherited | other.inherited, self.siblings & other.siblings)
 
 
 NO_LINEAGE = Lineage()

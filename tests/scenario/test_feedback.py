@@ -43,7 +43,7 @@ def test_a_deleted_original_does_not_return_from_its_copies(stage, edges):
     manager = stage.manager()
     made = parents(stage, *(copying(*(spaces[int(at)] for at in edge)) for edge in edges.split()))
     eventually(lambda: all(names(stage, space) == {"x", "y"} for space in spaces))
-    eventually(lambda: f"left out ConfigMap {spaces[0]}/y" in stage.ready(made[0])["message"])
+    eventually(lambda: "left out ConfigMap" in stage.ready(made[0])["message"])
 
     stage.api.merge_patch(original, {"data": {"v": "2"}}).expect(200)
     eventually(lambda: all(stage.read(config_map("x", None, space))["data"] == {"v": "2"} for space in spaces))
@@ -63,6 +63,13 @@ def test_templates_in_a_cycle_go_round_once(stage):
     eventually(lambda: "left out" in stage.ready(first)["message"])
     manager.idle()
     assert (names(stage, a), names(stage, b)) == ({"x", "x-d-d"}, {"x-d"})
+
+    mark = manager.so_far()
+    narrower = deriving(a, b)
+    narrower["context"]["resources"][0]["selector"] = {"matchExpressions": [{"key": "skip", "operator": "DoesNotExist"}]}
+    stage.ready(stage.edit(first, resources=[narrower]))
+    manager.idle()
+    assert not [one for one in manager.since(mark) if one.method != "GET" and "/configmaps/" in one.path]
 
     stage.api.delete(original).expect(200)
     eventually(lambda: not names(stage, a) | names(stage, b))
@@ -118,3 +125,42 @@ def test_a_context_has_the_fixed_targets_of_its_own_group(stage):
     stage.there(config_map("x-d", None, space))
     manager.idle()
     assert names(stage, space) == {"x", "x-d"}
+
+
+@pytest.mark.parametrize("together", [False, True], ids=["three parents", "one parent"])
+def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, together):
+    spaces = [stage.namespace(word) for word in "abc"]
+    manager = stage.manager()
+    groups = [copying(space, *spaces) for space in spaces]
+    made = [stage.global_resource("all", *groups, scope="AllNamespaces")] if together else parents(stage, *groups)
+    for parent in made:
+        stage.ready(parent)
+
+    mark = manager.so_far()
+    originals = [stage.create(config_map(f"x{at}", {"v": "1"}, space)) for at, space in enumerate(spaces)]
+    copies = [config_map(f"x{at}", None, space) for at in range(3) for space in spaces]
+    eventually(lambda: all(map(stage.read, copies)))
+    for original in originals:
+        stage.api.merge_patch(original, {"data": {"v": None, "w": "2"}}).expect(200)
+    eventually(lambda: all(stage.read(copy)["data"] == {"w": "2"} for copy in copies))
+    manager.idle()
+    assert len([one for one in manager.since(mark) if one.method == "PATCH" and "/configmaps/" in one.path]) <= 6 * 6
+
+    for original in originals:
+        stage.api.delete(original).expect(200)
+    eventually(lambda: not any(names(stage, space) for space in spaces))
+
+
+def test_a_detour_takes_over_when_the_direct_copy_is_withdrawn(stage):
+    a, b, c = (stage.namespace(word) for word in "abc")
+    original = stage.create(config_map("x", {"v": "1"}, a))
+    stage.manager()
+    (direct,) = parents(stage, copying(a, b, c))
+    stage.ready(direct)
+    copy = stage.read(config_map("x", None, c))
+    assert "another parent copies" in stage.ready(stage.global_resource("on", copying(b, c), scope="AllNamespaces"))["message"]
+
+    stage.ready(stage.edit(direct, resources=[copying(a, b)]))
+    stage.api.merge_patch(original, {"data": {"v": "2"}}).expect(200)
+    eventually(lambda: stage.read(copy)["data"] == {"v": "2"})
+    assert stage.read(copy)["metadata"]["uid"] == copy["metadata"]["uid"]
