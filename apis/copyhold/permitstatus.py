@@ -254,6 +254,8 @@ class Active(_Wide):
     """The time at which access starts."""
     until: Time | None = None
     """The time at which access ends. If absent, access lasts until a user ends the permit."""
+    first_from: Time | None = None
+    """For a follow-up, the time at which the first of the extended permits started."""
     added_grants: tuple[Grant, ...] = ()
     """The permissions that the permit has gained while it was Active, because a role was changed. They were not approved."""
     remains: Remains | None = None

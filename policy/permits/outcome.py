@@ -39,6 +39,15 @@ def overdue_entry(status: Manifest, targets: str, now: datetime) -> Transition |
     return _entry(TransitionReason.REVOCATION_INCOMPLETE, f"these targets still exist: {shorten(targets, 1500, str)}")
 
 
+def with_findings(overdue: Transition, remains: Manifest) -> Transition:
+    """The entry of a stuck revocation, with the objects that a first search has found. A holder can keep a volume for ever."""
+    if not remains.get("objects"):
+        return overdue
+    names = joined(titles(remains["objects"]), 600, remains["count"])
+    message = f"{shorten(overdue.message, 900, str)}; also check these objects, which were written during the permit: {names}"
+    return _entry(TransitionReason.REVOCATION_INCOMPLETE, message)
+
+
 def last_entry(status: Manifest) -> Transition | None:
     """The entry after the revocation and the search. None if there is nothing to add to the end."""
     remains = active_of(status).get("remains") or {}

@@ -9,12 +9,12 @@ from typing import NamedTuple
 
 from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import GROUP, RBAC, Key, Manifest
-from policy.kube.timestamps import parse_time
+from policy.kube.timestamps import format_time, parse_time
 from policy.permits.access import namespaces_of
 from policy.permits.grants import overlaps
 from policy.permits.reasons import TransitionReason
 from policy.permits.risks import Risk, risks_of
-from policy.permits.schedule import active_of
+from policy.permits.schedule import active_of, with_active
 from policy.ssa.permit_marks import permit_marks
 
 MAX_LISTED = 50
@@ -94,8 +94,16 @@ def titles(objects: Iterable[Manifest]) -> list[str]:
     return [f"{Key('', each['kind'], each.get('namespace', ''), each['name'])} ({each['change'].lower()})" for each in objects]
 
 
+def continuing(status: Manifest, extended: Manifest | None) -> Manifest:
+    """The status of a follow-up that has just begun. Its search also covers the time of the extended permit."""
+    start = _start((extended or {}).get("status") or {})
+    return with_active(status, {"firstFrom": format_time(start)}) if start and active_of(status) else status
+
+
 def _start(status: Manifest) -> datetime | None:
-    """The first activation counts, even if it has failed."""
+    """The first activation counts, even if it has failed, or was that of an extended permit."""
+    if first := active_of(status).get("firstFrom"):
+        return parse_time(first)
     begun = (each for each in status.get("transitions") or () if each["reason"] == TransitionReason.ACTIVATION_BEGUN)
     return next((parse_time(each["timestamp"]) for each in begun), None)
 

@@ -338,7 +338,8 @@ def _prune(item: Item, live: Live, owner: Owner) -> Decision:
 
 def _stays_for_another(item: Item, owner: Owner) -> bool:
     """Whether another parent keeps the object. Temporary access stays only for a permit that continues it."""
-    if owner.temporary and not item.successor:
+    is_volume = item.key[:2] in (("", "PersistentVolumeClaim"), ("", "PersistentVolume"))  # it grants nothing
+    if owner.temporary and not item.successor and not is_volume:
         return False
     origin = restored_origin(item, owner)
     predecessor = "" if origin is None else origin.parent

@@ -31,6 +31,7 @@ from policy.permits.conditions import READY_BY_PHASE, with_ready
 from policy.permits.errors import Refused
 from policy.permits.extension import ended_early
 from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
+from policy.permits.remains import continuing
 from policy.permits.requester import refusal
 from policy.permits.snapshot import Snapshot
 from policy.permits.terms import objection, start_objection
@@ -59,9 +60,11 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     Otherwise the permit returns to review, fails or expires.
     """
     parent = state.parent
+    extended = None
     if extends := status["request"].get("extends"):
         resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
-        if ended_early(status["request"], await ctx.cluster.get(resource, parent.namespace, extends), ctx.clock.now()):
+        extended = await ctx.cluster.get(resource, parent.namespace, extends)
+        if ended_early(status["request"], extended, ctx.clock.now()):
             return StepOutcome(*manager_steps.expire(status, TransitionReason.EXTENDED_PERMIT_ENDED, now))
     present = await offered_spec(ctx, parent, permits)
     if isinstance(present, str):
@@ -81,7 +84,8 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if outdated := objection(parent.object, present):
         outdated = f"the template was changed, and the approval is no longer valid: {outdated}"
-    return _begin_unless_changed(status, found, outdated or start_objection(parent.object, present, now), now)
+    outcome = _begin_unless_changed(status, found, outdated or start_objection(parent.object, present, now), now)
+    return replace(outcome, status=continuing(outcome.status, extended))
 
 
 async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) -> Manifest | str:

@@ -37,7 +37,7 @@ from manager.transport.client import URGENT
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import annotation, manager_steps
 from policy.permits.conditions import CLOSING, OLD_DENIAL, with_ready
-from policy.permits.outcome import is_open, last_entry, overdue_entry
+from policy.permits.outcome import is_open, last_entry, overdue_entry, with_findings
 from policy.permits.reasons import TransitionReason
 from policy.permits.remains import needs_search
 from policy.permits.restore import is_copy
@@ -278,9 +278,22 @@ class _Reconcile:
             return await self._wait(found, now)
         gone = await self._revoke()
         overdue = overdue_entry(self.status, describe_remaining(self.state.records), now) if self._has_targets() else None
+        if overdue is not None:
+            overdue = await self._with_first_search(overdue)
         await self._write(self._with_revocation_result(self.status), await self._if_verified(overdue))
         self._measure_removal(gone)
         return not self.state.records
+
+    async def _with_first_search(self, overdue: Transition) -> Transition:
+        """Search already, unless that could delay the retry of a deletion."""
+        only_waits = all(record.gone or record.reason == Reason.TERMINATING for record in self.state.records.values())
+        if not only_waits or not needs_search(self.status):
+            return overdue
+        token = URGENT.set(False)
+        try:
+            return with_findings(overdue, await search(self.ctx.cluster, self.permit))
+        finally:
+            URGENT.reset(token)
 
     async def _close(self) -> bool:
         """Record what remains after the revocation. The search must not take a worker or a connection from other revocations."""

@@ -16,6 +16,7 @@ from manager.permits.signing import verify
 from tests.scenario.permits.actions import expire, given, pass_time, public_keys, said
 from tests.scenario.permits.test_notifications import add_receiver, archive, controller, hang, headlines
 from tests.support.api import Manifest, eventually, ref
+from tests.support.edits import claim
 from tests.support.faults import Call, Fault, Faulty, fail
 from tests.support.permits import LOCAL, Permits, config_map, role_binding
 from tests.support.rbac import allowed, in_force
@@ -180,3 +181,38 @@ def test_the_incident_role_is_a_part_of_edit_without_lasting_access(permits: Per
         {"verb": "create", "group": "copyhold.dev", "resource": "tenantresources"},
     ):
         assert not allowed(permits.stage.api, user, namespace=permits.home, **request), request
+
+
+def test_a_stuck_target_does_not_hide_what_remains(permits: Permits, chat: Receiver) -> None:
+    manager = controller(permits, "chat").start()
+    permit, binding = grant(permits, "admin", keepFor="1h")
+    permits.stage.api.merge_patch(binding, {"metadata": {"finalizers": ["example.com/stay"]}}).expect(200)
+    permits.stage.create(role_binding("extra", permits.home, "admin", permits.alice))
+    permits.patch(permit, phase="Expired").expect(200)
+    manager.clock.forward(seconds=11)
+    eventually(lambda: any("/extra (created)" in each.json["text"] for each in chat.accepted))
+    permits.stage.api.merge_patch(binding, {"metadata": {"finalizers": None}}).expect(200)
+
+
+def test_a_follow_up_is_searched_from_the_start_of_the_first_permit(permits: Permits) -> None:
+    manager = controller(permits).start()
+    group = {"targets": [role_binding("granted", permits.home, "admin", permits.alice)]}
+    template = permits.template("admin", group, defaultDuration="4m", keepFor="1h", approvals={"auto": True})
+    first = permits.asked(template, "Active")
+    permits.stage.create(role_binding("extra", permits.home, "admin", permits.alice))
+    manager.clock.forward(seconds=60)
+    ended = expire(permits, permits.asked(template, "Active", extends=first["metadata"]["name"]))
+    assert "extra" in [each["name"] for each in ended["status"]["active"]["remains"]["objects"]]
+
+
+def test_the_end_leaves_a_claim_to_a_parent_that_shares_it(permits: Permits) -> None:
+    stage = permits.stage
+    controller(permits).start()
+    volume = claim("standard")["targets"][0] | {"metadata": {"name": "data", "namespace": permits.home}}
+    permit = given(permits, permits.template("volume", {"targets": [volume]}, keepFor="1h"))
+    uid = stage.read(volume)["metadata"]["uid"]
+    keeping = {"targets": [volume], "policy": {"creation": "Merge", "deletion": "Orphan"}}
+    stage.ready(stage.global_resource("keep", keeping, scope="None"))
+    expire(permits, permit)
+    after = stage.read(volume)["metadata"]
+    assert (after["uid"], after.get("deletionTimestamp")) == (uid, None)

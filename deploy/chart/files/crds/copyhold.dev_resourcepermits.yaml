@@ -1075,6 +1075,10 @@ spec:
                     description: The time at which access ends. If absent, access lasts until a user ends the permit.
                     type: string
                     format: date-time
+                  firstFrom:
+                    description: For a follow-up, the time at which the first of the extended permits started.
+                    type: string
+                    format: date-time
                   addedGrants:
                     description: The permissions that the permit has gained while it was Active, because a role was changed.
                       They were not approved.
