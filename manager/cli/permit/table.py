@@ -3,10 +3,8 @@
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
-from rich.cells import cell_len
-
 from apis.meta import Manifest
-from manager.cli.common import plain
+from manager.cli.columns import aligned
 from manager.permits.status import count_approvals, digest_of, phase_of, time_left, who
 
 COLUMNS = ("NAME", "PHASE", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
@@ -16,11 +14,7 @@ _MAX_REASON_LENGTH = 60
 def table(permits: Iterable[Manifest], now: datetime, *, namespaces: bool) -> Iterator[str]:
     """Format the permits as a table with a header. With `namespaces`, the first column is the namespace."""
     rows = [("NAMESPACE", *COLUMNS)] + [_row(permit, now) for permit in permits]
-    cells = [[plain(cell) for cell in (row if namespaces else row[1:])] for row in rows]
-    widths = [max(map(cell_len, column)) for column in zip(*cells, strict=True)]
-    for row in cells:
-        padded = (cell + " " * (width - cell_len(cell)) for cell, width in zip(row, widths, strict=True))
-        yield "   ".join(padded).rstrip()
+    return aligned(row if namespaces else row[1:] for row in rows)
 
 
 def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
