@@ -290,6 +290,7 @@ class Rollout:
     timeout: float
     max_failures: int
     stages: tuple[Stage, ...] = ()
+    revert: Pace = Pace.WAVES
 
 
 @dataclass(frozen=True, slots=True)

@@ -64,6 +64,7 @@ class Record:
     original: bool = False  # only with `creation: TakeOver`: the object did not exist, so it was not taken over
     note: str = ""  # what a takeover has left with other clients
     people: str = ""  # digests of the users and groups that the parent has applied to a binding (`policy.plan.subjects`)
+    baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
 
     @property
     def key(self) -> Key:

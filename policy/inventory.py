@@ -106,6 +106,7 @@ def _item(record: Record, limit: int) -> Manifest:
         note=record.note,
         people=record.people,
         payload=record.payload,
+        baseline=record.baseline,
         fields=record.fields,
         seen=str(record.seen),
     )
@@ -158,6 +159,7 @@ def _record_of(item: Manifest) -> Record:
         created=status.get("created", False),
         pending=status.get("pending", False),
         payload=text("payload", ""),
+        baseline=text("baseline", ""),
         fields=text("fields", ""),
         seen=parse_seen(text("seen", "")),
         last_apply=intern(status.get("lastApply", "")),
@@ -356,6 +358,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
         "notes": [(at, record.note) for at, record in enumerate(ordered) if record.note],
         "people": [(at, record.people) for at, record in enumerate(ordered) if record.people],
+        "baselines": [(at, record.baseline) for at, record in enumerate(ordered) if record.baseline],
         "groups": group_ids if any(group_ids) else [],
         "bases": bases if any(bases) else [],
     }
@@ -389,6 +392,8 @@ def decode(shard: Shard) -> dict[Key, Record]:
             records[at] = replace(records[at], note=intern(note))
         for at, people in body.get("people", ()):
             records[at] = replace(records[at], people=intern(people))
+        for at, baseline in body.get("baselines", ()):
+            records[at] = replace(records[at], baseline=baseline)
         for at, until in body.get("ends", ()):
             records[at] = _with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:

@@ -9,7 +9,7 @@ from pydantic import BeforeValidator, Field, Strict, WithJsonSchema
 from apis.copyhold.duration import GoDuration, seconds
 from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.policy import UNSTORED_DEFAULT
-from apis.intent import Rollout, Stage
+from apis.intent import Pace, Rollout, Stage
 from apis.rule import Rule, Ruled
 
 _PERCENTAGE = r"^([1-9][0-9]?|100)%$"
@@ -45,7 +45,8 @@ class RolloutStage(Ruled):
     batch_size: _StageSize | None = None
     """The size of each wave: a number, or a percentage of the namespaces of this stage. Defaults to `spec.rollout.batchSize`."""
     promotion: Annotated[Promotion, UNSTORED_DEFAULT] = Promotion.AUTOMATIC
-    """`Automatic`: the stage starts when the earlier ones have passed. `Manual`: it also waits for `copyhold rollout promote`."""
+    """`Automatic`: the stage starts when the earlier ones have passed. `Manual`: it also waits for `copyhold rollout promote`.
+    So do the namespaces after it, even if the stage is empty."""
 
     def lower(self) -> Stage:
         """Convert to the planner's Stage."""
@@ -92,11 +93,14 @@ class RolloutSpec(Ruled):
     """A namespace that has received the change has failed if it stays unhealthy for this long."""
     max_failures: Annotated[int, Strict(), Field(ge=0)] = 0
     """How many namespaces may fail. One more halts the rollout."""
+    revert: Annotated[Pace, UNSTORED_DEFAULT] = Pace.WAVES
+    """`Waves`: a revert is rolled out like any other change. `Immediate`: a namespace skips waves and promotions if all its
+    waiting targets return to their manifests of the last completed rollout. A pause still applies."""
 
     def lower(self) -> Rollout:
         """Convert to the planner's Rollout."""
         times, stages = (seconds(self.interval), seconds(self.timeout)), tuple(stage.lower() for stage in self.stages)
-        return Rollout(to_selector(self.canary), self.batch_size, *times, self.max_failures, stages)
+        return Rollout(to_selector(self.canary), self.batch_size, *times, self.max_failures, stages, self.revert)
 
 
 class UnhealthyUnits(Ruled):
@@ -125,6 +129,29 @@ class HaltStatus(Ruled):
     """Digests of the groups that render the failed change."""
 
 
+class RolloutHistoryEntry(Ruled):
+    """One change that was rolled out."""
+
+    change: str | None = None
+    """The ID of the change."""
+    generation: int | None = None
+    """The generation of the parent when the change arrived."""
+    cause: str | None = None
+    """Whether the spec was edited, and which sources have changed."""
+    started_at: _Time | None = None
+    """When the change arrived."""
+    ended_at: _Time | None = None
+    """When the rollout was completed, or the next change arrived."""
+    result: str | None = None
+    """The last `phase`, or `Replaced` if the next change arrived while this one was progressing."""
+    updated: int | None = None
+    """The number of namespaces that received the change successfully, or that did not need it."""
+    failed: int | None = None
+    """The number of namespaces that had failed."""
+    total: int | None = None
+    """The number of all namespaces."""
+
+
 class RolloutStatus(Ruled):
     """The progress of the latest rollout."""
 
@@ -145,7 +172,7 @@ class RolloutStatus(Ruled):
     stage: str | None = None
     """The stage of the current wave: its name, or `canary`. Absent for the namespaces that no stage selects."""
     next_stage: str | None = None
-    """The stage of the next wave."""
+    """The stage of the next wave, or the earlier stage whose promotion that wave needs."""
     waiting_for: str | None = None
     """What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer than the apply), `Promotion`, or
     `Resume` after a pause."""
@@ -173,6 +200,10 @@ class RolloutStatus(Ruled):
     """The waiting namespaces that are the first wave of their stage, such as those that failed before a fix."""
     overdue: tuple[str, ...] = ()
     """The namespaces that were still waiting when a newer change arrived. They precede the others of their stage."""
+    reverting: tuple[str, ...] = ()
+    """The waiting namespaces that skip waves and promotions, because of `revert: Immediate`."""
+    joined: tuple[str, ...] = ()
+    """The waiting namespaces that joined during a halt, and have not received the failed targets."""
     restarts: int | None = None
     """How often a source has changed since one of the `overdue` namespaces was updated."""
     superseded: bool | None = None
@@ -195,6 +226,12 @@ class RolloutStatus(Ruled):
     """A digest of each group that the rollout changes, with its shared sources."""
     settled: tuple[str, ...] = ()
     """A digest of each other group that follows the waves. Its targets do not wait."""
+    sources: tuple[str, ...] = ()
+    """Digests of up to 50 shared sources, to find the cause of the next change."""
+    rosters: tuple[str, ...] = ()
+    """For each namespace in which the rollout removes a target: a digest of its previous targets, to recognize a revert."""
+    history: tuple[RolloutHistoryEntry, ...] = ()
+    """The last five changes. The newest is last."""
     resumed: str | None = None
     """The value of the annotation `copyhold.dev/resume-rollout` that has been handled."""
     promoted: str | None = None

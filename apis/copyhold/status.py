@@ -141,6 +141,8 @@ class ProcessedItem(Ruled):
     """Digests of the users and groups that the parent has applied to a binding."""
     payload: str | None = None
     """A digest of the applied manifest."""
+    baseline: str | None = None
+    """During a rollout: the `payload` before its start, to recognize a revert."""
     fields: str | None = None
     """A digest of the set of fields that this resource owns on the target."""
     seen: str | None = None

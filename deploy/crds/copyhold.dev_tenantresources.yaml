@@ -752,7 +752,7 @@ spec:
                           x-kubernetes-int-or-string: true
                         promotion:
                           description: '`Automatic`: the stage starts when the earlier ones have passed. `Manual`: it also
-                            waits for `copyhold rollout promote`.'
+                            waits for `copyhold rollout promote`. So do the namespaces after it, even if the stage is empty.'
                           type: string
                           enum:
                           - Automatic
@@ -784,6 +784,14 @@ spec:
                     format: int64
                     default: 0
                     minimum: 0
+                  revert:
+                    description: '`Waves`: a revert is rolled out like any other change. `Immediate`: a namespace skips waves
+                      and promotions if all its waiting targets return to their manifests of the last completed rollout. A
+                      pause still applies.'
+                    type: string
+                    enum:
+                    - Waves
+                    - Immediate
                 x-kubernetes-validations:
                 - fieldPath: .batchSize
                   message: must be a number from 1, without quotes, or a percentage from 1% to 100%
@@ -949,6 +957,9 @@ spec:
                       type: string
                     payload:
                       description: A digest of the applied manifest.
+                      type: string
+                    baseline:
+                      description: 'During a rollout: the `payload` before its start, to recognize a revert.'
                       type: string
                     fields:
                       description: A digest of the set of fields that this resource owns on the target.
@@ -1170,7 +1181,7 @@ spec:
                       stage selects.'
                     type: string
                   nextStage:
-                    description: The stage of the next wave.
+                    description: The stage of the next wave, or the earlier stage whose promotion that wave needs.
                     type: string
                   waitingFor:
                     description: 'What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer
@@ -1250,6 +1261,16 @@ spec:
                     type: array
                     items:
                       type: string
+                  reverting:
+                    description: 'The waiting namespaces that skip waves and promotions, because of `revert: Immediate`.'
+                    type: array
+                    items:
+                      type: string
+                  joined:
+                    description: The waiting namespaces that joined during a halt, and have not received the failed targets.
+                    type: array
+                    items:
+                      type: string
                   restarts:
                     description: How often a source has changed since one of the `overdue` namespaces was updated.
                     type: integer
@@ -1320,6 +1341,58 @@ spec:
                     type: array
                     items:
                       type: string
+                  sources:
+                    description: Digests of up to 50 shared sources, to find the cause of the next change.
+                    type: array
+                    items:
+                      type: string
+                  rosters:
+                    description: 'For each namespace in which the rollout removes a target: a digest of its previous targets,
+                      to recognize a revert.'
+                    type: array
+                    items:
+                      type: string
+                  history:
+                    description: The last five changes. The newest is last.
+                    type: array
+                    items:
+                      description: One change that was rolled out.
+                      type: object
+                      properties:
+                        change:
+                          description: The ID of the change.
+                          type: string
+                        generation:
+                          description: The generation of the parent when the change arrived.
+                          type: integer
+                          format: int64
+                        cause:
+                          description: Whether the spec was edited, and which sources have changed.
+                          type: string
+                        startedAt:
+                          description: When the change arrived.
+                          type: string
+                          format: date-time
+                        endedAt:
+                          description: When the rollout was completed, or the next change arrived.
+                          type: string
+                          format: date-time
+                        result:
+                          description: The last `phase`, or `Replaced` if the next change arrived while this one was progressing.
+                          type: string
+                        updated:
+                          description: The number of namespaces that received the change successfully, or that did not need
+                            it.
+                          type: integer
+                          format: int64
+                        failed:
+                          description: The number of namespaces that had failed.
+                          type: integer
+                          format: int64
+                        total:
+                          description: The number of all namespaces.
+                          type: integer
+                          format: int64
                   resumed:
                     description: The value of the annotation `copyhold.dev/resume-rollout` that has been handled.
                     type: string

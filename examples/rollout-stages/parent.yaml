@@ -8,6 +8,7 @@ spec:
     name: store
     namespace: store-platform
   rollout:
+    revert: Immediate
     stages:
     - name: staging
       selector:

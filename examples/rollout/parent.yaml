@@ -8,6 +8,7 @@ spec:
     name: limits
     namespace: platform
   rollout:
+    revert: Immediate
     canary:
       matchLabels: {stage: dev}
     batchSize: 50%

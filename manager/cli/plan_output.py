@@ -98,7 +98,8 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
         for target in shown:
             yield from _target_lines(target)
         for wave in report.waves:
-            stage = f" (stage {wave.stage}{', needs a promotion' if wave.promotion else ''})" if wave.stage else ""
+            remarks = (f"stage {wave.stage}" if wave.stage else "", "needs a promotion" if wave.promotion else "")
+            stage = f" ({', '.join(filter(None, remarks))})" if any(remarks) else ""
             yield PlanLine(f"  wave {wave.number:<4} {some(wave.units, WAVE_NAMES)}{stage}", "cyan")
         for note in report.notes:
             yield PlanLine(f"  note      {note}", "dim")

@@ -70,6 +70,41 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
 @rollout.command()
 @_name
 @_namespace
+@click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
+@kubeconfig_option
+@context_option
+@failing_plainly
+def history(name: str, namespace: str, output: str, kubeconfig: str | None, context: str | None) -> int:
+    """List the last five changes, with their causes and results.
+
+    NAME is a GlobalTenantResource, or a TenantResource if you use -n. The newest change is last. Copyhold stores no earlier
+    manifests: to go back, revert the edit of the spec or the source. You need the permission get on the parent.
+
+    \b
+    Examples:
+      copyhold rollout history baseline
+      copyhold rollout history tr/settings -n solar-dev -o json
+
+    \b
+    Exit codes:
+      0  the history was printed, or it is empty
+      1  the parent has no spec.rollout or is being deleted, or an error
+      2  wrong usage
+    """
+    from manager.cli.rollout_history import print_history
+    from manager.cli.rollout_status import find_parent
+
+    async def work() -> int:
+        async with connect(kubeconfig, context, allow_as=True) as cluster:
+            print_history(await find_parent(cluster, name, namespace), output)
+        return 0
+
+    return in_loop(work())
+
+
+@rollout.command()
+@_name
+@_namespace
 @click.option("--full", is_flag=True, help="Update all waiting namespaces at once, in spite of stages, health and a pause.")
 @click.option("--change", metavar="ID", help="Promote only this change. `copyhold rollout status` shows the ID.")
 @_timeout

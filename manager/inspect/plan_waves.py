@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from apis.kind import Parent
 from manager.inspect.plan_report import PlannedWave
-from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests
+from policy.rollout.progress import Phase, Progress, Requests
 from policy.rollout.steering import command
 from policy.rollout.waves import Fleet
 
@@ -12,16 +12,20 @@ from policy.rollout.waves import Fleet
 def planned_waves(progress: Progress, fleet: Fleet) -> Iterator[PlannedWave]:
     """The current wave and the later ones. One promotion covers all waves of its stage."""
     promoted = set(progress.handled.promoted_stages)
-    for number, units in enumerate(
-        (progress.position.current, *fleet.waves(progress.pending, progress.backlog.first, progress.backlog.overdue))
-    ):
-        stage = fleet.stage_of(units)
-        waits = number > 0 and stage.manual and promoted.isdisjoint((stage.name, EVERY_STAGE))
-        promoted.update([stage.name] if waits else ())
-        if units:
-            yield PlannedWave(
-                progress.position.wave + number, tuple(sorted(units)), stage.name if fleet.spec.stages else "", waits
-            )
+    position = progress.position
+    backlog = progress.backlog
+    if position.current:
+        stage = fleet.stage_of(position.current)
+        is_named = fleet.spec.stages and position.current <= fleet.members[stage]
+        yield PlannedWave(position.wave, tuple(sorted(position.current)), stage.name if is_named else "", False)
+    if backlog.reverting:
+        yield PlannedWave(position.wave + 1, tuple(sorted(backlog.reverting)), "", False)
+
+    waves = fleet.waves(backlog.pending - backlog.reverting, backlog.first, backlog.overdue)
+    for number, units in enumerate(waves, position.wave + bool(backlog.reverting) + 1):
+        gate = "" if progress.is_fully_promoted else fleet.closed_gate(units, promoted)
+        promoted.add(gate)
+        yield PlannedWave(number, tuple(sorted(units)), fleet.stage_of(units).name if fleet.spec.stages else "", bool(gate))
 
 
 def rollout_notes(progress: Progress, parent: Parent) -> Iterator[str]:

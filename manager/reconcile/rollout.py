@@ -9,6 +9,7 @@ from apis.meta import Key
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from manager.common.pacing import paced
 from manager.reconcile.apply import Save, retry
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.health import POLL_PERIOD, HealthChecks
@@ -23,8 +24,10 @@ from policy.plan.changes import with_record
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
 from policy.plan.restore import is_restored
-from policy.rollout.advance import Evidence, advance, next_check, passes
+from policy.rollout.advance import Evidence, advance, next_check, passes, with_joined
+from policy.rollout.baseline import with_baseline, with_rosters, without_baseline
 from policy.rollout.blocked import AccessWaves
+from policy.rollout.history import with_cause, with_result
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
@@ -73,6 +76,7 @@ class Waves:
         state.access_waves = None
         self.reads = {}
         if intent.rollout is None:
+            await self._update_baselines(stored, Progress())
             return
 
         self._fresh = self._fresh or not stored.digests.revision
@@ -90,11 +94,26 @@ class Waves:
                 self.reads = reads
                 superseded = True
 
-        state.put_all({record.key: record for record in survey.withdrawn(stored)})
+        withdrawn = survey.withdrawn(stored)
+        state.put_all({record.key: record for record in withdrawn})
         progress = survey.with_others(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
+        progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
+        progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
+        await self._update_baselines(stored, progress)
+        rosters = with_rosters(progress.digests.rosters, {record.unit for record in withdrawn}, state.records)
+        progress = replace(progress, digests=replace(progress.digests, rosters=rosters))
         if is_starving(progress, self._requests):
             survey.kept = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
+
+    async def _update_baselines(self, before: Progress, after: Progress) -> None:
+        """Record the payloads when a rollout starts, and forget them when it is complete."""
+        if (before.phase is Phase.COMPLETE) == (after.phase is Phase.COMPLETE):
+            return
+        update = without_baseline if after.phase is Phase.COMPLETE else with_baseline
+        async for key in paced(list(self._state.records)):
+            if record := self._state.records.get(key):
+                self._state.put(key, update(record))
 
     async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
         """Whether a decision would wait for a wave. The first wave counts as started, and so do those of `pace_access`."""
@@ -108,8 +127,8 @@ class Waves:
             first = next(survey.fleet.waves(survey.fleet.units, frozenset(), frozenset()), frozenset())
             backlog = replace(progress.backlog, pending=progress.pending | (progress.due - first))
             progress = replace(progress, backlog=backlog)
-        if paced := self._state.access_waves:
-            backlog = replace(progress.backlog, pending=progress.pending - paced.started_in(progress))
+        if access := self._state.access_waves:
+            backlog = replace(progress.backlog, pending=progress.pending - access.started_in(progress))
             progress = replace(progress, backlog=backlog)
         self._forecast = (progress, survey.fleet)
 
@@ -175,7 +194,9 @@ class Waves:
         tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         survey.follow(survey.planned(proposal), units)
         groups = survey.changing(rollout.progress)
-        self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates)
+        progress = rollout.progress
+        halted = survey.halted(progress, self._state.records)
+        self._waiting = Waiting(progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates, halted)
 
     def postpones(self, decision: Decision) -> bool:
         """Whether a decision waits for a later wave."""
@@ -184,7 +205,7 @@ class Waves:
     def withhold(self, plan: Plan) -> Plan:
         """The plan without the changes that wait for a later wave. Their records are marked as pending."""
         state = self._state
-        if state.rollout is None or not state.rollout.progress.pending:
+        if state.rollout is None or not (state.rollout.progress.pending or state.rollout.progress.halt):
             return plan
         decisions = []
         restored = self._fresh and is_restored(state.parent)
@@ -209,8 +230,10 @@ class Waves:
             await save()
             return result
 
-        before = rollout.progress
         survey = rollout.survey
+        before = rollout.progress
+        if before.halt:
+            before = with_joined(before, survey.fleet.units.intersection(unit for unit, _, _ in self._creates))
         evidence = self._evidence(rollout)
         after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
         if passes(before, after):
@@ -221,7 +244,9 @@ class Waves:
             after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
 
         problems = ((failure.unit, failure.group.path) for failure in self._problems(rollout))
-        rollout.progress = after = survey.with_halt(after, state.records, problems)
+        after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
+        await self._update_baselines(before, after)
+        rollout.progress = after
         await save()
         for event in events(before, after, self._requests, state.parent):
             ctx.observer.event(state.parent, *event)

@@ -98,6 +98,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         created=decision.created,
         people=recorded_people(desired, owner),
         payload=desired.digest,
+        baseline=decision.item.record.baseline if decision.item.record else "",
         fields=mine.fields if mine else "",
         last_apply=format_time(now),
         generation=live.generation,

@@ -151,6 +151,8 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
         return None
     if progress.pending and requests.paused:
         return WaitingFor.RESUME
+    if progress.backlog.reverting:
+        return None
     if progress.position.healthy_since is None:
         return WaitingFor.HEALTH
 
@@ -159,7 +161,7 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
         return WaitingFor.INTERVAL
     if progress.position.current and evidence.settles(progress, now):
         return WaitingFor.STATUS
-    if _needs_promotion(progress, fleet):
+    if _closed_gate(progress, fleet):
         return WaitingFor.PROMOTION
     return WaitingFor.HEALTH if progress.health.unhealthy or evidence.unread else None
 
@@ -168,15 +170,16 @@ def _interval_left(progress: Progress, spec: Rollout, now: datetime) -> float:
     return spec.interval - (now - (progress.position.healthy_since or now)).total_seconds()
 
 
-def _needs_promotion(progress: Progress, fleet: Fleet) -> bool:
-    stage = fleet.stage_of(progress.pending)
-    return stage.manual and stage.name not in progress.handled.promoted_stages
+def _closed_gate(progress: Progress, fleet: Fleet) -> str:
+    return fleet.closed_gate(progress.pending, progress.handled.promoted_stages)
 
 
 def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
     """Whether the first wave of a new change starts at once. It needs no evidence if it has only canaries or changed units."""
     paused = requests.paused and bool(progress.pending)
-    if paused or _needs_promotion(progress, fleet):
+    if progress.backlog.reverting:
+        return not paused
+    if paused or _closed_gate(progress, fleet):
         return False
 
     wave = _next_units(progress, fleet)
@@ -188,7 +191,7 @@ def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
 
 def _next_units(progress: Progress, fleet: Fleet) -> Units:
     backlog = progress.backlog
-    return next(fleet.waves(backlog.pending, backlog.first, backlog.overdue), frozenset())
+    return backlog.reverting or next(fleet.waves(backlog.pending, backlog.first, backlog.overdue), frozenset())
 
 
 def next_check(progress: Progress, spec: Rollout, evidence: Evidence, now: datetime) -> float | None:
@@ -215,7 +218,7 @@ def within(progress: Progress, fleet: Fleet) -> Progress:
     position = replace(position, current=position.current & units, earlier=position.earlier & units)
 
     backlog = progress.backlog
-    backlog = replace(backlog, pending=backlog.pending & units, first=backlog.first & units, overdue=backlog.overdue & units)
+    backlog = replace(backlog.having(backlog.pending & units), overdue=backlog.overdue & units)
 
     health = progress.health
     lasting = health.unaccepted if progress.is_lasting else frozenset()
@@ -229,6 +232,15 @@ def within(progress: Progress, fleet: Fleet) -> Progress:
     return replace(progress, position=position, backlog=backlog, health=health)
 
 
+def with_joined(progress: Progress, units: Units) -> Progress:
+    """The progress after a halt has withheld targets from these units. They wait for a wave, like the others."""
+    joined = units - progress.pending
+    if not joined:
+        return progress
+    backlog = replace(progress.backlog, pending=progress.pending | joined, joined=progress.backlog.joined | joined)
+    return replace(progress, backlog=backlog)
+
+
 def next_wave(progress: Progress, fleet: Fleet) -> Progress:
     """Start the next wave, or complete the rollout if no unit waits."""
     units = progress.pending if progress.is_fully_promoted else _next_units(progress, fleet)
@@ -237,11 +249,11 @@ def next_wave(progress: Progress, fleet: Fleet) -> Progress:
 
     position = Position(
         wave=progress.position.wave + 1,
-        stage=fleet.stage_of(units).name,
+        stage="" if progress.backlog.reverting else fleet.stage_of(units).name,
         current=units,
         earlier=(progress.position.earlier | progress.position.current) - units,
     )
-    backlog = replace(progress.backlog, pending=progress.pending - units, first=progress.backlog.first - units, unstarted=False)
+    backlog = replace(progress.backlog.having(progress.pending - units), unstarted=False)
     health = replace(
         progress.health,
         recovering=progress.health.recovering & (progress.pending | units),
@@ -254,18 +266,20 @@ def _complete(progress: Progress) -> Progress:
     return Progress(
         position=Position(wave=progress.position.wave),
         health=replace(progress.health, recovering=frozenset(), unhealthy={}),
-        digests=replace(progress.digests, changing=frozenset(), settled=progress.digests.groups),
+        digests=replace(progress.digests, changing=frozenset(), settled=progress.digests.groups, rosters=frozenset()),
         handled=replace(progress.handled, promoted_stages=frozenset()),
+        history=progress.history,
     )
 
 
 def counted(progress: Progress, fleet: Fleet) -> Progress:
     """The progress with the counts and the stage name that users see."""
     behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.health.unhealthy)
+    reverting = progress.backlog.reverting
     summary = Summary(
         total=len(fleet.units),
         updated=len(fleet.units) - len(behind),
-        waves=progress.position.wave + fleet.wave_count(progress.pending, progress.backlog.first),
-        next_stage=fleet.stage_of(progress.pending).name,
+        waves=progress.position.wave + bool(reverting) + fleet.wave_count(progress.pending - reverting, progress.backlog.first),
+        next_stage=_closed_gate(progress, fleet) or fleet.stage_of(progress.pending).name,
     )
     return replace(progress, summary=summary)

@@ -41,4 +41,5 @@ def _waits_for_user(progress: Progress, fleet: Fleet, wave: Units, requests: Req
         return True
     stages = list(fleet.members)[: fleet.rank(wave) + 1]
     manual = {stage.name for stage in stages if stage.manual and fleet.members[stage] & progress.pending}
-    return not manual <= progress.handled.promoted_stages
+    promoted = progress.handled.promoted_stages
+    return not manual <= promoted or bool(fleet.closed_gate(wave, promoted))

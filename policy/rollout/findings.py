@@ -1,9 +1,9 @@
 """Collects which groups and which units a change concerns, from the plans of all units. A group is named by its path."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import asdict, fields, replace
-from functools import lru_cache
+from functools import cache, lru_cache
 from itertools import chain
 from typing import NamedTuple
 
@@ -16,7 +16,8 @@ from policy.plan.decide import Decision
 from policy.plan.groups import CurrentGroups, group_refs
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
-from policy.rollout.halt import Failure, Rendered, Target, halt_of
+from policy.rollout.baseline import ABSENT, has_changed, returns
+from policy.rollout.halt import SAMPLE, Culprits, Failure, Halt, Rendered, Target, halt_of
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.revision import Revision
 from policy.rollout.targets import counts, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
@@ -41,21 +42,27 @@ class Findings:
         self._specs = {ref.path: group for ref, group in groups if group.policy.rollout is Pace.WAVES}
         self._changes: dict[str, set[str]] = defaultdict(set)  # by group: the units that need its change
         self._retries: dict[str, set[str]] = defaultdict(set)  # by group: `Revision.retried`
+        self._payloads: dict[str, list[tuple[str, Key, str]]] = defaultdict(list)  # by group: unit, key and digest of each change
+        self._records = RecordIndex()
+        self._replaced: set[str] = set()
         self._unready: set[str] = set()
         self._recovering: set[str] = set()
         self._unrendered: list[Record] = []  # the targets that this revision may have withdrawn
-        self._removing: set[str] = set()  # the units with a target that an earlier revision has withdrawn
+        self._removing: list[Record] = []  # the targets that an earlier revision has withdrawn
         self._shared: set[Key] = set()  # the targets that several units render
         self._targets: dict[str, list[Target]] = {SHARED: []}  # by unit; empty when the rollout is complete
         self._unclear: set[str] = set()  # the units with a render error
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
         self._digest = self._declared = ""
+        self.problems: list[tuple[str, str]] = []  # `Planned.problems` of all batches
+        self.sources: dict[str, str] = {}  # the digests of the shared sources that follow the waves, by name
         self.fleet = Fleet.empty(spec)
         self.current_groups = CurrentGroups(intent)
 
     def note(self, planned: Planned) -> None:
         """Record the changes of a plan."""
         self.follow(planned, ())
+        self.problems += planned.problems
         for unit, group in planned.problems:
             for units in (self._changes[group], self._retries[group], self._unready):
                 units.add(unit)
@@ -68,6 +75,8 @@ class Findings:
         unit = decision.source.unit
         if failing := record is not None and not record.ok and counts(record):
             self._unready.add(unit)
+        if failing and _replaces_unhealthy(decision):
+            self._replaced.add(unit)
         if desired is None:
             if record is not None and not is_pruned(decision):
                 self._note_removal(record, number)
@@ -76,8 +85,11 @@ class Findings:
             self._shared.add(decision.key)
         if is_change(decision):
             checked = record is not None and needs_check(desired, replace(record, reason=Reason.SUCCEEDED))
+            may_revert = self.fleet.spec.revert is Pace.IMMEDIATE and decision.reason != Reason.CONDITION_NOT_MET
             for group in desired.groups:
                 self._changes[group.path].add(unit)
+                if may_revert:
+                    self._payloads[group.path].append((unit, decision.key, desired.digest))
                 if failing or checked:
                     self._retries[group.path].add(unit)
         elif record is not None and record.reason == Reason.UNHEALTHY:
@@ -87,7 +99,7 @@ class Findings:
         if self.current_groups.is_immediate(record):
             return
         if is_withdrawn_in_waves(record):
-            self._removing.add(record.unit)
+            self._removing.append(record)
         self._unrendered += withdrawn_in_waves(record, number)
 
     def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
@@ -97,6 +109,8 @@ class Findings:
         """
         for key in set(records.of((SHARED,))) - self._shared:
             self._unrendered += withdrawn_in_waves(records[key], records.latest + 1)
+        self._records = records
+        self.sources = dict(chain.from_iterable(sources.get(path, ()) for path in self._specs))
         common = [asdict(self._intent.scope), account]
         specs = {
             path: digest_of(asdict(group) | {"name": "", "policy": _stated_fields(group.policy)})
@@ -132,12 +146,15 @@ class Findings:
         self._targets = {}
         self._changes = {}
         self._retries = {}
+        self._payloads = {}
         self._unrendered = []
+        self._removing = []
 
     def revision(self, before: Progress, previous: "Findings | None" = None) -> Revision:
         """The revision that was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
         changing = {path for path in self._groups if self._is_changing(path, before)}
-        removing = {record.unit for record in self.withdrawn(before)} | (self._removing & before.pending)
+        removals = self.withdrawn(before) + [record for record in self._removing if record.unit in before.pending]
+        removing = {record.unit for record in removals}
         outdated = self.fleet.units & removing.union(*(self._changes.get(path, ()) for path in changing))
         if previous is not None and not _selects_more(self._intent, previous._intent):
             outdated &= previous.fleet.units
@@ -153,7 +170,25 @@ class Findings:
             retried=frozenset().union(*(self._retries.get(path, ()) for path in changing)),
             recovering=frozenset(self._recovering),
             same_output=self._has_same_output(before, previous, outdated),
+            returning=self._returning(before, changing, removals, outdated),
+            replaced=frozenset(self._replaced),
         )
+
+    def _returning(self, before: Progress, groups: set[str], removals: list[Record], outdated: frozenset[str]) -> frozenset[str]:
+        """The units in which nothing waits but a revert. A shared target counts in every unit."""
+        if self.fleet.spec.revert is Pace.WAVES or before.phase is Phase.COMPLETE:
+            return frozenset()
+        wanted: dict[str, dict[Key, str]] = defaultdict(dict)
+        for record in removals:
+            wanted[record.unit][record.key] = ABSENT
+        for unit, key, payload in chain.from_iterable(self._payloads.get(path, ()) for path in groups):
+            wanted[unit][key] = payload
+
+        reverted = {unit for unit, payloads in wanted.items() if returns(unit, payloads, self._records, before.digests.rosters)}
+        if SHARED in wanted and SHARED not in reverted:
+            return frozenset()
+        unknown = {unit for unit, group in self.problems if group in groups}
+        return self.fleet.units - (outdated - reverted) - unknown
 
     def _is_changing(self, path: str, before: Progress) -> bool:
         """Whether some unit may not have received this version of a group."""
@@ -204,6 +239,25 @@ class Findings:
         halt = replace(halt, lasting=bool(progress.pending))
         return self.with_others(replace(progress, halt=halt))
 
+    def halted(self, progress: Progress, records: RecordIndex) -> Callable[[Decision], bool]:
+        """A test of whether a decision concerns a target that has halted the rollout."""
+        halt = progress.halt
+        if halt is None:
+            return lambda _decision: False
+        culprits = cache(lambda: self._culprits(halt, progress, records))  # only a new unit needs them
+        return lambda decision: _target(decision) in culprits()
+
+    def _culprits(self, halt: Halt, progress: Progress, records: RecordIndex) -> Culprits:
+        """A halt in the last wave names no target, and a large one names only a sample. The failed units show the others."""
+        failed = progress.health.unaccepted & (progress.position.current | progress.position.earlier)
+        names = halt.targets
+        if not names or len(names) == SAMPLE:
+            units = failed - self._unclear
+            changed = [records[key] for key in records.of(units) if has_changed(records[key])]
+            failing = [record for record in changed if not record.ok and counts(record)]
+            names |= {_name(record.key) for record in failing or changed}
+        return Culprits.among(list(self._targets_of(halt.units or failed)), names)
+
     def _failures_of(self, record: Record) -> list[Failure]:
         if record.ok or not counts(record):
             return []
@@ -231,8 +285,9 @@ class Findings:
         """
         if progress.halt is None:
             return progress
-        waiting = self._waiting_targets(progress, progress.pending)
-        newer = {target.place for target in self._waiting_targets(progress, progress.pending & progress.changed)}
+        pending = progress.pending - progress.backlog.joined
+        waiting = self._waiting_targets(progress, pending)
+        newer = {target.place for target in self._waiting_targets(progress, pending & progress.changed)}
         failed = {target.place for target in waiting if target.name in progress.halt.targets} - newer
         return replace(progress, halt=progress.halt.naming(target.name for target in waiting if target.place not in failed))
 
@@ -256,6 +311,16 @@ def _selects_more(intent: Intent, earlier: Intent) -> bool:
     return intent.scope != earlier.scope or any(
         (group.namespace_selector, group.namespace_names) not in known for group in intent.groups
     )
+
+
+def _replaces_unhealthy(decision: Decision) -> bool:
+    record = decision.item.record
+    desired = decision.item.desired
+    if record is None or record.reason not in (Reason.PROGRESSING, Reason.UNHEALTHY):
+        return False
+    if desired is None:
+        return decision.writes
+    return is_change(decision) and record.payload != desired.digest
 
 
 def _may_read_parent(group: Group) -> bool:

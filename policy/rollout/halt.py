@@ -84,6 +84,11 @@ class Halt:
             related.update(target.whole for target in targets if target.content in failed)
         return replace(self, failed=failed, related=frozenset(related))
 
+    @property
+    def units(self) -> frozenset[str]:
+        """The waiting units whose digests are stored."""
+        return frozenset(filter(None, map(_unit_of, self.failed)))
+
     def naming(self, waiting: Iterable[str]) -> "Halt":
         """The halt with the names of the waiting changes that are not among its failed targets."""
         return replace(self, others=_sample(sorted(set(waiting) - self.targets)))
@@ -110,6 +115,24 @@ class Halt:
 
 
 _LISTS = ("targets", "others", "failed", "related", "groups")
+
+
+@dataclass(frozen=True, slots=True)
+class Culprits:
+    """The targets that have halted a rollout, in a form that also matches those of a new unit."""
+
+    names: frozenset[str] = frozenset()
+    places: frozenset[str] = frozenset()
+    innocent: frozenset[str] = frozenset()  # the other names, because one place can render several targets
+
+    @classmethod
+    def among(cls, targets: Sequence[Target], names: frozenset[str]) -> "Culprits":
+        """Find the places of these names among the targets of some units."""
+        places = frozenset(target.place for target in targets if target.name in names)
+        return cls(names, places, frozenset(target.name for target in targets) - names)
+
+    def __contains__(self, target: Target) -> bool:
+        return target.name in self.names or (target.place in self.places and target.name not in self.innocent)
 
 
 def halt_of(failures: Sequence[Failure], waiting: Sequence[Target], groups: Mapping[str, str], changing: Iterable[str]) -> Halt:

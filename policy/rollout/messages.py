@@ -69,7 +69,9 @@ def halt_remedy(progress: Progress) -> str:
     remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={progress.token}"
     if progress.health.unaccepted <= progress.health.forbidden:
         remedy = "the rollout continues when the permission is granted"
-    return f"{waiting if others else ''}{remedy}"
+    joined = sorted(progress.backlog.joined)
+    withheld = f"{some(joined)} joined during the halt and did not get the failed targets; " if joined else ""
+    return f"{withheld}{waiting if others else ''}{remedy}"
 
 
 def missing_targets(records: RecordIndex) -> str:

@@ -1,7 +1,7 @@
 """The parts of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under the same name."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from typing import Any, TypeVar
 
@@ -31,9 +31,17 @@ class Backlog:
     pending: Units = frozenset()
     first: Units = frozenset()
     overdue: Units = frozenset()
+    reverting: Units = frozenset()
+    joined: Units = frozenset()
     restarts: int = 0
     superseded: bool = False
     unstarted: bool = False
+
+    def having(self, pending: Units) -> "Backlog":
+        """The backlog in which exactly these units wait."""
+        return replace(
+            self, pending=pending, first=self.first & pending, reverting=self.reverting & pending, joined=self.joined & pending
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +69,8 @@ class Digests:
     declared: str = ""
     changing: frozenset[str] = frozenset()
     settled: frozenset[str] = frozenset()
+    sources: frozenset[str] = frozenset()
+    rosters: frozenset[str] = frozenset()
 
     @property
     def groups(self) -> frozenset[str]:
@@ -87,6 +97,21 @@ class Summary:
     next_stage: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class HistoryEntry:
+    """An item of `status.rollout.history`."""
+
+    change: str = ""
+    generation: int = 0
+    cause: str = ""
+    started_at: str = ""
+    ended_at: str = ""
+    result: str = ""
+    updated: int = 0
+    failed: int = 0
+    total: int = 0
+
+
 T = TypeVar("T")
 
 
@@ -106,7 +131,7 @@ def _status_keys(part: type) -> dict[str, str]:
 
 
 _KEYS: dict[type, dict[str, str]] = {
-    part: _status_keys(part) for part in (Position, Backlog, UnitHealth, Digests, HandledRequests, Summary)
+    part: _status_keys(part) for part in (Position, Backlog, UnitHealth, Digests, HandledRequests, Summary, HistoryEntry)
 }
 
 

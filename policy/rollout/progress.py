@@ -6,7 +6,17 @@ from enum import StrEnum
 
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
 from policy.rollout.halt import Halt
-from policy.rollout.parts import Backlog, Digests, HandledRequests, Position, Summary, UnitHealth, read_part, stored_part
+from policy.rollout.parts import (
+    Backlog,
+    Digests,
+    HandledRequests,
+    HistoryEntry,
+    Position,
+    Summary,
+    UnitHealth,
+    read_part,
+    stored_part,
+)
 from policy.rollout.waves import Units
 from policy.ssa.payload import digest_of
 
@@ -70,6 +80,7 @@ class Progress:
     digests: Digests = field(default_factory=Digests)
     handled: HandledRequests = field(default_factory=HandledRequests)
     summary: Summary = field(default_factory=Summary)
+    history: tuple[HistoryEntry, ...] = ()
 
     @classmethod
     def of(cls, status: Manifest) -> "Progress":
@@ -94,6 +105,7 @@ class Progress:
             digests=digests,
             handled=read_part(HandledRequests, stored),
             summary=read_part(Summary, stored),
+            history=tuple(read_part(HistoryEntry, entry) for entry in stored.get("history") or ()),
         )
 
     def stored(self) -> Manifest:
@@ -106,10 +118,11 @@ class Progress:
             "halt": self.halt and self.halt.stored(),
             "promotion": self.promotion,
             "fullPromotion": self.full_promotion,
+            "history": [_without_empty(stored_part(entry)) for entry in self.history],
         }
         for part in (self.position, self.backlog, self.health, self.digests, self.handled, self.summary):
             values |= stored_part(part)
-        return {key: value for key, value in values.items() if value or key in _STORED_IF_ZERO}
+        return _without_empty(values)
 
     @property
     def pending(self) -> Units:
@@ -182,3 +195,7 @@ class Progress:
     def is_promoted_by(self, request: str) -> bool:
         """Whether this value of the promote annotation matches the current change and the current wait."""
         return bool(request) and request in (self.promotion, self.full_promotion)
+
+
+def _without_empty(values: Manifest) -> Manifest:
+    return {key: value for key, value in values.items() if value or key in _STORED_IF_ZERO}

@@ -26,6 +26,8 @@ class Revision:
     retried: Units = frozenset()  # those in which the change may fix or cause a failure
     recovering: Units = frozenset()  # those with an Unhealthy target that does not change
     same_output: bool = False  # the same units wait for the same targets as in the previous revision
+    returning: Units = frozenset()  # with `revert: Immediate`: the units in which nothing waits but a revert
+    replaced: Units = frozenset()  # those in which an applied target is not healthy, and gets another payload
 
 
 def is_deferred(before: Progress, found: Revision, requests: Requests) -> bool:
@@ -39,7 +41,8 @@ def is_deferred(before: Progress, found: Revision, requests: Requests) -> bool:
     fully_promoted = before.is_promoted_by(requests.promote) and requests.promote != before.promotion
     edited = found.declared != before.digests.declared
     at_manual_stage = before.waiting_for == WaitingFor.PROMOTION and not before.backlog.superseded
-    urgent = fully_promoted or edited or at_manual_stage
+    reverted = not found.returning.isdisjoint(found.outdated)
+    urgent = fully_promoted or edited or reverted or at_manual_stage
     return not urgent and before.backlog.overdue <= found.outdated
 
 
@@ -54,7 +57,7 @@ def begin(before: Progress, fleet: Fleet, found: Revision, requests: Requests, *
     progress = _with_revision(within(before, fleet), found, superseded=superseded)
     same_groups = bool(before.digests.declared) and found.groups == before.digests.groups
     if found.digest == before.digests.revision or same_groups:
-        return progress
+        return _with_reverts(progress, found)
 
     fixed = _is_fixed(progress, before, found)
     if fixed or not found.same_output:
@@ -63,15 +66,24 @@ def begin(before: Progress, fleet: Fleet, found: Revision, requests: Requests, *
     reaches_more_units = before.phase is not Phase.HALTED and not found.outdated <= progress.pending
     if fixed or reaches_more_units:
         edited = found.declared != before.digests.declared
-        progress = _restart(progress, fleet, found, fixed=fixed, edited=edited)
+        progress = _with_reverts(_restart(progress, fleet, found, fixed=fixed, edited=edited), found)
         if may_start(progress, fleet, requests):
             progress = next_wave(progress, fleet)
         return counted(progress, fleet)
 
     pending = found.outdated | progress.backlog.first
     overdue = progress.backlog.overdue & (pending | progress.due)
-    backlog = replace(progress.backlog, pending=pending, overdue=overdue)
-    return counted(replace(progress, backlog=backlog), fleet)
+    backlog = replace(progress.backlog.having(pending), overdue=overdue)
+    return counted(_with_reverts(replace(progress, backlog=backlog), found), fleet)
+
+
+def _with_reverts(progress: Progress, found: Revision) -> Progress:
+    """Select the units that skip the waves. Those that joined during a halt have no baseline, and follow a complete revert."""
+    backlog = progress.backlog
+    reverting = found.returning & backlog.pending & (found.outdated | backlog.first)
+    if reverting and backlog.pending <= reverting | backlog.joined:
+        reverting = backlog.pending
+    return replace(progress, backlog=replace(backlog, reverting=reverting))
 
 
 def _with_revision(progress: Progress, found: Revision, *, superseded: bool) -> Progress:
@@ -101,9 +113,18 @@ def _is_fixed(progress: Progress, before: Progress, found: Revision) -> bool:
     failed = progress.health.unaccepted
     if before.phase is not Phase.HALTED:
         return False
-    if before.halt is None:  # release 0.2.0 has stored it
-        return not failed.isdisjoint(found.retried & found.unready)
+    if before.halt is None:
+        return _is_fixed_without_digests(progress, found)
     return before.halt.is_fixed(found.rendered, edited=found.declared != before.digests.declared, failing=failed <= found.unready)
+
+
+def _is_fixed_without_digests(progress: Progress, found: Revision) -> bool:
+    """Release 0.2.0 did not store what had failed. A refused target looks changed after any edit, so it proves no fix."""
+    failed = progress.health.unaccepted
+    if not progress.pending:  # the failed change cannot spread
+        return not failed.isdisjoint(found.retried & found.unready)
+    is_reverted = progress.pending.isdisjoint(found.outdated)
+    return is_reverted or not failed.isdisjoint(found.replaced)
 
 
 def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Progress:
@@ -129,7 +150,7 @@ def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, 
     left_behind = progress.backlog.overdue or progress.pending | progress.due
     overdue = frozenset() if fixed else left_behind & found.outdated
     restarts = _count_restart(progress) if overdue and not edited else 0
-    backlog = replace(progress.backlog, pending=found.outdated | first, first=first, overdue=overdue, restarts=restarts)
+    backlog = replace(progress.backlog.having(found.outdated | first), first=first, overdue=overdue, restarts=restarts)
 
     return replace(
         progress,

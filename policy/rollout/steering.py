@@ -98,7 +98,7 @@ def promotion_result(before: Parent, after: Parent, value: str) -> str:
 
 def pause(parent: Parent) -> Action:
     """Pause the rollout. This also works for a cordoned or blocked parent, so that its rollout does not continue later."""
-    progress = _stored_progress(parent)
+    progress = stored_progress(parent)
     remedy = f"run `{command('resume', parent)}` to end the pause"
     if Requests.of(parent.annotations).paused:
         return Action(f"already paused: {remedy}")
@@ -110,7 +110,7 @@ def pause(parent: Parent) -> Action:
 
 def resume(parent: Parent) -> Action:
     """End the pause, or else the halt. One command never ends both, because the user may not know of the halt."""
-    progress = _stored_progress(parent)
+    progress = stored_progress(parent)
     left = f"{_units(parent, len(progress.pending))} left to update{_next_stage(progress)}"
     waiting = left if progress.pending else "no wave is waiting"
     if Requests.of(parent.annotations).paused:
@@ -122,7 +122,8 @@ def resume(parent: Parent) -> Action:
     return Action("; ".join(filter(None, ("the rollout is neither paused nor halted", _promotion_hint(parent)))))
 
 
-def _stored_progress(parent: Parent) -> Progress:
+def stored_progress(parent: Parent) -> Progress:
+    """The rollout in the status, if the parent can have one."""
     if parent.deleting:
         raise Blocked(Reason.DELETING, f"{parent} is being deleted, and a deletion has no waves")
     if "rollout" not in (parent.object.get("spec") or {}):
@@ -132,7 +133,7 @@ def _stored_progress(parent: Parent) -> Progress:
 
 def _active_progress(parent: Parent) -> Progress:
     """The rollout, if the controller works on it and has observed the spec."""
-    progress = _stored_progress(parent)
+    progress = stored_progress(parent)
     if cause := _obstacle(parent) or ("" if _is_observed(parent) else _UNOBSERVED):
         raise _refusal(parent, cause)
     return progress

@@ -84,11 +84,12 @@ class Waiting:
     groups: Set[str]  # the paths of the groups that the rollout changes
     current_groups: CurrentGroups
     creates: Container[tuple[str, str, str]] = ()  # unit, API group and kind of the targets whose creation waits
+    halted: Callable[[Decision], bool] | None = None  # `Findings.halted`
 
     def __call__(self, decision: Decision) -> bool:
         """Only changes wait. Nothing waits in a namespace or a Tenant that has left the scope."""
         item = decision.item
-        if not self._unit_waits(decision.source.unit):
+        if not self._unit_waits(decision.source.unit) and not self._waits_for_halt(decision):
             return False
         if item.desired is not None:
             return self._apply_waits(item.desired, item.record) and is_change(decision)
@@ -101,6 +102,18 @@ class Waiting:
         if unit == SHARED:
             return bool(pending)
         return unit in pending and unit in self.served
+
+    def _waits_for_halt(self, decision: Decision) -> bool:
+        """A unit that has had no wave does not get a target that has halted the rollout, and keeps what that target replaces."""
+        unit = decision.source.unit
+        position = self.progress.position
+        if self.halted is None or unit not in self.served or unit in position.current or unit in position.earlier:
+            return False
+        if decision.item.desired is None:
+            return (unit, decision.key.group, decision.key.kind) in self.creates
+        record = decision.item.record
+        is_new = record is None or not (record.uid or record.pending)
+        return is_new and self.halted(decision)
 
     def _apply_waits(self, desired: Desired, record: Record | None) -> bool:
         if self.groups.isdisjoint(group.path for group in desired.groups):

@@ -53,6 +53,14 @@ class Fleet:
         """The first stage that has one of these units, or else the last stage."""
         return list(self.members)[self.rank(units)]
 
+    def closed_gate(self, units: Units, promoted: Collection[str]) -> str:
+        """The name of the stage whose promotion the first of these units still need, or "".
+
+        That is the last manual stage up to theirs. Otherwise a namespace that its selector misses would need no promotion.
+        """
+        gates = [stage.name for stage in list(self.members)[: self.rank(units) + 1] if stage.manual]
+        return gates[-1] if units and gates and gates[-1] not in promoted else ""
+
     def rank(self, units: Units) -> int:
         """The position of `stage_of`."""
         found = (at for at, members in enumerate(self.members.values()) if not members.isdisjoint(units))

@@ -70,6 +70,7 @@ MISTAKES = (
     ),
     Mistake("an interval in days", tr(rollout={"interval": "1d"}), "spec.rollout.interval", "hours (24h"),
     Mistake("a zero timeout for a wave", gtr(rollout={"timeout": "0s"}), "spec.rollout.timeout", "at least 1s"),
+    Mistake("an unknown revert", gtr(rollout={"revert": "Now"}), "spec.rollout.revert", "or 'Immediate'"),
     Mistake("negative failures", gtr(rollout={"maxFailures": -1}), "spec.rollout.maxFailures", "0 or more"),
     Mistake("a rollout without units", gtr(scope="None", rollout={}), "spec.rollout", "change the scope"),
     Mistake("a stage twice", _stages({}, {}), "spec.rollout.stages", "rename one", "spec.rollout.stages[1]"),

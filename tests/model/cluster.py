@@ -14,6 +14,9 @@ TENANT_LABEL = f"{GROUP}/tenant"
 ROLLOUT = {"batchSize": 1, "interval": "2h", "timeout": "24h"}
 """The interval is longer than the delay of deletions, so one wave is pruned before the next one starts."""
 
+GATED = {"revert": "Immediate", "stages": [{"name": "all", "selector": {}, "promotion": "Manual"}]}
+"""What the step `revert` adds to the rollout."""
+
 HEALTHY = "object.metadata.annotations.up == 'true'"
 """The `readyExpr` of the target that halts a rollout."""
 
@@ -127,6 +130,8 @@ class Cluster:
             spec["tenantSelector"] = {"matchLabels": {"of": self.stage.mark}}
         if "rollout" in flags:
             spec["rollout"] = ROLLOUT | {"maxFailures": 0 if "strict" in flags else len(NAMESPACES)}
+        if "gated" in flags:
+            spec["rollout"] |= GATED
         return spec | {"resyncPeriod": "0s"}  # a resync would hide a missed trigger
 
     def _group(self, name, target, failing):

@@ -46,12 +46,13 @@ def reconcile(world, parent, *, delayed):
 
 
 def waiting(world, parent):
-    """The keys whose change or removal waits until the halt ends."""
+    """The keys whose change or removal waits until the halt ends. In a new namespace, only the failing target waits."""
     if not (halt := world.halts.get(parent)):
         return set()
     targets, applied, served = wanted(world, parent), dict(halt.applied), halt.served & world.members
     changed = {key for key, target in targets.items() if applied.get(key) != payload(target)} | (applied.keys() - targets.keys())
-    return {key for key in changed if key[0] in served and not is_immediate(world, parent, key)}
+    withheld = {key for key in changed if key[0] in served or (key[1] == halt.name and key in targets)}
+    return {key for key in withheld if not is_immediate(world, parent, key)}
 
 
 def is_immediate(world, parent, key):
@@ -80,6 +81,9 @@ def follow_halt(world, parent):
         need(not any(key in wanted(world, other) or (other, key) in world.claims for other in world.parents.keys() - {parent}))
         need(key in targets or (parent, key) in world.claims)
         need(key[1] != COPY or len(world.scope(parent)) > 1)  # a source that only one namespace reads is not shared
+    if any(space not in halt.served for space, _ in keys):
+        world.situations.add("a new namespace does not get the failing target")
+        halt = halt._replace(joined=True)
     applied = {key: payload(target) for key, target in targets.items() if key not in keys}
     applied |= {key: sent for key, sent in halt.applied if key in keys}
     world.halts[parent] = halt._replace(served=frozenset(world.scope(parent)), applied=frozenset(applied.items()))

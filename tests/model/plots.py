@@ -39,7 +39,12 @@ PLOTS = [
         "add b app 1 default + add b secret 1 default + add b {x} 1 immediate; halt b app 2; up b; source 2;"
         "down b + drop b {x} + add b {y} 1 default",
     ),
-    ("a halt outlasts the failed namespace", "add b api 1 default; halt b api 2; stop + leave n1; join n1"),
+    ("a revert needs no promotion", "add {p} web 1 default; halt {p} web 2; resume {p}; stop + revert {p}; drop {p} web"),
+    (
+        "a halt outlasts the failed namespace",
+        "a new namespace does not get the failing target",
+        "add b api 1 default; halt b api 2; stop + leave n1; join n1",
+    ),
     (
         "a pause stops the next wave",
         "a recovery ends a halt in the last wave",

@@ -44,11 +44,11 @@ def after(world, step):
     kind, *arguments = step
     world = world.copy()
     edited = arguments[0] if kind in SPEC_EDITS else None
-    for parent, flags in world.parents.items():  # the failing `readyExpr` is still in the spec, and could cause another halt
+    for parent, flags in world.parents.items():  # the failing `readyExpr` is still in the spec, or the gate of a revert
         need("recovered" not in flags or kind in RESTARTS or parent == edited)
         need("resumed" not in flags or kind in RESTARTS or step == ("unpause", parent))
     if edited in world.parents and edited not in world.halts:
-        world.parents[edited] -= {"strict", "recovered"}
+        world.parents[edited] -= {"strict", "recovered", "gated"}
     STEPS[kind](world, *arguments)
     if edited in world.halts:
         need(not any("once" in each.policy for each in world.spec(edited).values()))
@@ -63,6 +63,7 @@ def _ends_halt(world, kind, parent, name=None, *_):
     halt = world.halts[parent]
     if kind == "policy" and name == halt.name:
         need("cordoned" not in world.parents[parent])  # the health at the end of the cordon would decide
+        need(not halt.joined)  # the manual does not say whether a new namespace counts as waiting
         others = [space for space, target in waiting(world, parent) if target == name and space != halt.space]
         return "immediate" in world.targets[parent, name].policy or is_failing(world, parent) or not others
     return kind in ("delete", "rollout") or (kind == "set" and name == halt.name) or (parent, halt.name) not in world.targets
@@ -177,7 +178,7 @@ def _halt(world, parent, target, value):
     applied = frozenset((key, payload(each)) for key, each in wanted(world, parent).items())
     _set(world, parent, target, value)
     world.parents[parent] |= {"rollout", "strict"}
-    world.halts[parent] = Halt(target, "", frozenset(world.scope(parent)), applied)
+    world.halts[parent] = Halt(target, "", frozenset(world.scope(parent)), applied, previous=applied)
     _next_wave(world, parent)
 
 
@@ -200,6 +201,22 @@ def _resume(world, parent):
         world.parents[parent] |= {"resumed"}
     else:
         _next_wave(world, parent)
+
+
+@_step
+def _revert(world, parent):
+    """Restore the value from before the halt, with `revert: Immediate`. No other change may be waiting.
+
+    The flag `gated` adds a manual stage that is never promoted, so only a revert can pass. The next edit removes it.
+    """
+    need(parent in world.halts and not _flags(world, parent) & {"paused", "cordoned"})
+    halt = world.halts[parent]
+    need(not halt.joined and all(name == halt.name for _, name in waiting(world, parent)))
+    _set(world, parent, halt.name, next(sent[0] for (_, name), sent in halt.previous if name == halt.name))
+    need({(key, payload(target)) for key, target in wanted(world, parent).items()} <= halt.previous)
+    del world.halts[parent]
+    world.situations.add("a revert needs no promotion")
+    world.parents[parent] |= {"gated", "recovered"}
 
 
 @_step

@@ -81,6 +81,8 @@ class Halt(NamedTuple):
     served: frozenset  # the namespaces in which a change waits; any other namespace has just joined
     applied: frozenset  # the keys that the parent has applied, each with its payload
     last: bool = False  # no namespace was waiting when it began
+    previous: frozenset = frozenset()  # `applied` before the rollout
+    joined: bool = False  # a namespace has joined during the halt
 
 
 @dataclass

@@ -61,6 +61,7 @@ RECORDS = st.builds(
     gone=TEXT,
     group_id=TEXT,
     people=TEXT,
+    baseline=TEXT,
 )
 
 

@@ -79,10 +79,10 @@ def test_halt_blocks_only_the_change_that_is_rolled_out(stage):
         stage.api.delete(config_map(name, namespace=fleet.spaces[1])).expect(200)
     stage.api.merge_patch(ref("v1", "Namespace", fleet.spaces[2]), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
     fleet.spaces.append(stage.namespace("new", fleet.tenant))
-    eventually(lambda: list(map(fleet.values, ("app", "other", "old"))) == ["bad - - 1 bad", "1 1 - 1 1", "1 1 - 1 -"])
+    eventually(lambda: list(map(fleet.values, ("app", "other", "old"))) == ["bad - - 1 -", "1 1 - 1 1", "1 1 - 1 -"])
 
     stage.nudge(fleet.parent)
-    assert shows(stage, fleet.parent, "RolloutHalted")["rollout"]["pending"] == [fleet.spaces[1], fleet.spaces[3]]
+    assert shows(stage, fleet.parent, "RolloutHalted")["rollout"]["pending"] == [fleet.spaces[1], *fleet.spaces[3:]]
     item = stage.items(fleet.parent)[f"ConfigMap {fleet.spaces[1]}/app"]["status"]
     assert (item["status"], item["reason"]) == ("False", "RolloutPending")
     stage.delete(fleet.parent)
@@ -138,8 +138,9 @@ def test_a_new_namespace_that_changes_a_shared_source_does_not_end_a_halt(stage)
     shows(stage, fleet.parent, "Progressing", "waiting for 1 target")
     later(manager, minutes=10)
     fleet.spaces.append(stage.namespace("new", fleet.tenant, listed=stage.mark))
-    eventually(lambda: fleet.values() == "bad 1 bad")
+    fleet.reaches(pending=fleet.spaces[1:])
     manager.idle()
+    assert fleet.values() == "bad 1 -"
     assert stage.condition(fleet.parent)["reason"] == "RolloutHalted"
 
 

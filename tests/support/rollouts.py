@@ -1,12 +1,13 @@
 """A Tenant with numbered namespaces, for the tests of `spec.rollout`."""
 
-from apis.meta import RESUME_ROLLOUT
+from apis.meta import PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from manager.reconcile.plan_context import NO_UNIT
-from tests.support.api import Manifest
+from tests.support.api import Manifest, eventually
 from tests.support.controller import RunningController
 from tests.support.stage import Stage, config_map, group
 
 CANARY = {"matchLabels": {"stage": "dev"}}
+PRODUCTION = {"name": "production", "selector": {"matchLabels": {"stage": "prod"}}, "promotion": "Manual"}
 CHECKED = {"readyExpr": "object.data.v != 'bad'", "protect": False}
 
 
@@ -38,6 +39,22 @@ class Rollouts:
         """The version of a ConfigMap in each namespace, or `-` where it is absent."""
         replies = (self.stage.api.get(config_map(name, namespace=space)) for space in self.spaces)
         return " ".join(reply.body["data"]["v"] if reply.status == 200 else "-" for reply in replies)
+
+    def reaches(self, **fields: object) -> Manifest:
+        """Wait until `status.rollout` has these fields for the present spec, and return it."""
+
+        def reached() -> Manifest:
+            live = self.stage.read(self.parent)
+            rollout: Manifest = live["status"]["rollout"]
+            assert live["status"]["observedGeneration"] == live["metadata"]["generation"]
+            assert fields.items() <= rollout.items(), rollout
+            return rollout
+
+        return eventually(reached)
+
+    def promote(self) -> None:
+        """Wait for a manual stage, and start it."""
+        self.annotate(self.reaches(waitingFor="Promotion")["promotion"], PROMOTE_ROLLOUT)
 
     def annotate(self, value: str | None, key: str = RESUME_ROLLOUT) -> None:
         """Set an annotation of the parent."""

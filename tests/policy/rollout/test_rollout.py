@@ -67,9 +67,18 @@ def test_preferred_units_never_overtake_an_earlier_stage():
 
 
 def test_a_selector_without_effect_has_a_hint():
-    """Otherwise the intended namespaces would silently come last, and would not wait for a promotion."""
+    """Otherwise the intended namespaces would silently come last."""
     hints = fleet(canary=selecting("typo"), stages=(Stage("production", selecting("typo")),)).hints
     assert [("canary" in hint, "production" in hint) for hint in hints] == [(True, False), (False, True)]
+
+
+@pytest.mark.parametrize(
+    ("units", "promoted", "gate"),
+    [("zo", "", ""), ("s", "", "empty"), ("s", "empty", ""), ("a", "empty", "production"), ("o", "production", ""), ("", "", "")],
+)
+def test_a_wave_needs_the_promotion_of_the_last_manual_stage_up_to_its_own(units, promoted, gate):
+    stages = (Stage("empty", selecting("typo"), manual=True), *STAGED.stages)
+    assert fleet(stages=stages).closed_gate(frozenset(units), {promoted}) == gate
 
 
 def test_a_plan_copies_the_units_only_if_one_joins_or_leaves():

@@ -1,0 +1,76 @@
+"""Recognises a revert: the waiting targets of a unit return to their payloads after the last completed rollout.
+
+During a rollout, `Record.baseline` has the digest of that payload. A pruned target has no record, so the status stores a *roster*
+for each unit that loses a target: one digest of all its baselines.
+"""
+
+from collections.abc import Iterable, Mapping, Set
+from dataclasses import replace
+
+from apis.intent import Pace
+from apis.meta import Key
+from apis.record import SHARED, Record
+from policy.record_index import RecordIndex
+from policy.ssa.payload import digest_of
+
+UNKNOWN = "-"
+"""The baseline of a target that was recorded, but had no payload from the waves. Nothing returns to it."""
+
+ABSENT = ""
+"""The baseline of a new target, and the wanted payload of a withdrawn one."""
+
+
+def with_baseline(record: Record) -> Record:
+    """The record at the start of a rollout."""
+    if record.gone:
+        return without_baseline(record)
+    is_known = record.payload and record.policy.rollout is Pace.WAVES
+    return replace(record, baseline=record.payload if is_known else UNKNOWN)
+
+
+def without_baseline(record: Record) -> Record:
+    """The record at the end of a rollout."""
+    return replace(record, baseline=ABSENT) if record.baseline else record
+
+
+def has_changed(record: Record) -> bool:
+    """Whether the rollout has applied or attempted another payload."""
+    return record.change is not None or record.baseline not in (record.payload, UNKNOWN)
+
+
+def with_rosters(rosters: frozenset[str], units: Iterable[str], records: RecordIndex) -> frozenset[str]:
+    """Add the rosters of these units. A unit keeps its first one, which is from before any removal."""
+    known = {roster.partition("/")[0] for roster in rosters}
+    baselines = {unit: _baselines(unit, records) for unit in units if _tag(unit) not in known}
+    return rosters.union(_roster(unit, payloads) for unit, payloads in baselines.items() if payloads)
+
+
+def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, rosters: Set[str]) -> bool:
+    """Whether the waiting targets of a unit all return to their baselines. `wanted` has the digests of their payloads."""
+    baselines = _baselines(unit, records)
+    recreated = {}
+    for key, payload in wanted.items():
+        if key in baselines:
+            only_policy_changes = payload == records[key].payload
+            if payload != baselines[key] or only_policy_changes:
+                return False
+        elif payload != ABSENT:
+            recreated[key] = payload
+
+    if recreated:
+        return _roster(unit, baselines | recreated) in rosters
+    return bool(baselines) or unit == SHARED  # a unit that has joined has nothing to return to
+
+
+def _baselines(unit: str, records: RecordIndex) -> dict[Key, str]:
+    return {key: baseline for key in records.of((unit,)) if (baseline := records[key].baseline)}
+
+
+def _roster(unit: str, baselines: Mapping[Key, str]) -> str:
+    known = sorted([*key, baseline] for key, baseline in baselines.items() if baseline != UNKNOWN)
+    return f"{_tag(unit)}/{digest_of(known)}"
+
+
+def _tag(unit: str) -> str:
+    """Shorter than most names. After a collision, one unit lacks its roster and waits for its wave."""
+    return digest_of(unit)[:8]

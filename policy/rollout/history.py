@@ -1,0 +1,66 @@
+"""Keeps `status.rollout.history`: the last changes, with their causes and results."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from datetime import datetime
+
+from policy.kube.conditions import cut
+from policy.kube.timestamps import format_time
+from policy.plan.failures import some
+from policy.rollout.parts import HistoryEntry
+from policy.rollout.progress import Phase, Progress
+from policy.ssa.payload import digest_of
+
+MAX_ENTRIES = 5
+MAX_SOURCES = 50  # the change of a further source is listed without its name
+MAX_CAUSE_LENGTH = 300
+
+REPLACED = "Replaced"
+"""The result of a change that was progressing when the next one arrived."""
+
+
+def with_cause(before: Progress, after: Progress, sources: Mapping[str, str], generation: int, now: datetime) -> Progress:
+    """Add an entry if `begin` has found a new change. `sources` has the digests of the shared sources by name."""
+    versions = {name: f"{digest_of(name)[:8]}/{sources[name][:8]}" for name in sorted(sources)[:MAX_SOURCES]}
+    after = replace(after, digests=replace(after.digests, sources=frozenset(versions.values())))
+    if after.phase is Phase.COMPLETE or after.digests.rendered == before.digests.rendered:
+        return after
+
+    time = format_time(now)
+    entry = HistoryEntry(after.digests.rendered, generation, _cause(before, after, versions), time)
+    history = (*(_ended(earlier, time) for earlier in before.history), entry)
+    return with_result(replace(after, history=history[-MAX_ENTRIES:]), now)
+
+
+def with_result(progress: Progress, now: datetime) -> Progress:
+    """Update the entry of the present change, until it has ended."""
+    if not progress.history or progress.history[-1].ended_at:
+        return progress
+    entry = replace(
+        progress.history[-1],
+        ended_at=format_time(now) if progress.phase is Phase.COMPLETE else "",
+        result=str(progress.phase),
+        updated=progress.updated,
+        failed=len(progress.failures),
+        total=progress.total,
+    )
+    return replace(progress, history=(*progress.history[:-1], entry))
+
+
+def _ended(entry: HistoryEntry, time: str) -> HistoryEntry:
+    result = REPLACED if entry.result == Phase.PROGRESSING else entry.result
+    return replace(entry, ended_at=entry.ended_at or time, result=result)
+
+
+def _cause(before: Progress, after: Progress, versions: Mapping[str, str]) -> str:
+    if not before.digests.revision:
+        return "first rollout"
+    if not before.digests.declared:  # release 0.2.0 has stored it
+        return "spec or source changed"
+
+    outdated = {version.partition("/")[0] for version in before.digests.sources - after.digests.sources}
+    changed = [name for name, version in versions.items() if version.partition("/")[0] in outdated]
+    causes = ["spec edited"] if after.digests.declared != before.digests.declared else []
+    if changed:
+        causes.append(f"source changed: {some(changed)}")
+    return cut("; ".join(causes), MAX_CAUSE_LENGTH) or "source or parent changed"
