@@ -152,6 +152,8 @@ def _description(value: str, _: Mapping[str, Schema], __: str) -> Schema:
 
 
 def _properties(value: Mapping[str, Schema], definitions: Mapping[str, Schema], place: str) -> Schema:
+    if not value:
+        return {}  # the API server drops `properties: {}`, which Argo CD then reports as a difference
     return {"properties": {name: _convert(schema, definitions, f"{place}.{name}") for name, schema in value.items()}}
 
 

@@ -126,6 +126,15 @@ def test_default_of_an_object_omits_the_defaults_of_its_fields() -> None:
     assert _field(Leaf, Leaf(size=3))["default"] == {"size": 3}
 
 
+def test_a_model_without_fields_has_no_properties() -> None:
+    """The API server drops the empty map, and Argo CD would keep the CRD OutOfSync."""
+
+    class Empty(Model):
+        """Nothing."""
+
+    assert _field(Empty) == {"description": "Nothing.", "type": "object"}
+
+
 def test_docstrings_are_descriptions_on_one_line() -> None:
     assert structural(Leaf)["properties"]["size"]["description"] == "Its size, in cm."
 

@@ -194,10 +194,8 @@ spec:
           spec:
             description: Always empty. The fields of a Template are at the top level, next to `metadata`.
             type: object
-            properties: {}
           status:
             description: Always empty.
             type: object
-            properties: {}
     subresources:
       status: {}
