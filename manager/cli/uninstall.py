@@ -75,6 +75,12 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
     is_flag=True,
     help="With --keep and --keep-parents: do not end the active permits. Their access then outlasts its duration.",
 )
+@click.option(
+    "--hook-job",
+    metavar="NAME",
+    help="For the chart's hook: the Job that runs this command. If Argo CD has created it for an Application that is deleted"
+    " without cascade, the command changes nothing.",
+)
 @click.option("--force", is_flag=True, help="Except with --remove: continue although a controller seems to run.")
 @timeout_option(600, "How long to wait for the controller to prune the targets (--remove) or to stop (--stop).")
 @namespace_option
@@ -94,6 +100,7 @@ def uninstall(
     context: str | None,
     yes: bool,
     keep_permits: bool = False,
+    hook_job: str | None = None,
 ) -> int:
     """Remove Copyhold's finalizers and admission policies, and optionally all parents.
 
@@ -120,10 +127,14 @@ def uninstall(
     configure("error")
 
     async def work() -> int:
+        from manager.install.hook import stays_installed
         from manager.install.uninstall import check_crds_unused
 
         clock = ServerTime(lambda: datetime.now(UTC), monotonic)
         async with connect(kubeconfig, context, heard=clock.heard) as cluster:
+            if hook_job and await stays_installed(cluster, namespace, hook_job, say_warning):
+                click.echo("nothing changed: Argo CD deletes the Application without cascade, so Copyhold stays installed")
+                return 0
             run = _Uninstall(cluster, mode, namespace, families, deployment, timeout, clock, keep_permits, yes)
             if crds:
                 await check_crds_unused(cluster)

@@ -290,13 +290,18 @@ READ = ["get", "list", "watch"]
         pytest.param(
             {"uninstall": {"targets": "remove"}},
             uninstall_args,
-            ["uninstall", "--remove", "--yes", "--timeout=240", "--stop=copyhold"],
+            ["uninstall", "--remove", "--yes", "--timeout=240", "--stop=copyhold", "--hook-job=copyhold-uninstall"],
             id="remove",
         ),
         pytest.param(
             {"uninstall": {"permits": "keep"}}, lambda manifests: uninstall_args(manifests)[-1], "--keep-permits", id="permits"
         ),
-        pytest.param({}, uninstall_args, ["uninstall", "--keep-parents", "--yes", "--timeout=240", "--stop=copyhold"], id="keep"),
+        pytest.param(
+            {},
+            uninstall_args,
+            ["uninstall", "--keep-parents", "--yes", "--timeout=240", "--stop=copyhold", "--hook-job=copyhold-uninstall"],
+            id="keep",
+        ),
         pytest.param(
             {"serviceAccountGracePeriod": 0},
             lambda manifests: args(manifests)[-1],

@@ -5,7 +5,7 @@
 {{- $pod := (include "copyhold.objects" (list $ "manager/deployment.yaml") | fromJsonArray | first).spec.template.spec }}
 {{- $container := first $pod.containers }}
 {{- $mode := ternary "--keep-parents" "--remove" (eq .Values.uninstall.targets "keep") }}
-{{- $args := list "uninstall" $mode "--yes" (printf "--timeout=%v" .Values.uninstall.timeout) "--stop=copyhold" }}
+{{- $args := list "uninstall" $mode "--yes" (printf "--timeout=%v" .Values.uninstall.timeout) "--stop=copyhold" "--hook-job=copyhold-uninstall" }}
 {{- if eq (toString .Values.uninstall.permits) "keep" }}
 {{- if ne .Values.uninstall.targets "keep" }}
 {{- fail "uninstall.targets=remove deletes all permits: set uninstall.permits to expire, or uninstall.targets to keep" }}

@@ -1,0 +1,29 @@
+"""Reads from Argo CD's metadata whether the deletion of an Application keeps its resources."""
+
+from collections.abc import Iterable
+
+from apis.meta import Manifest
+
+TRACKING_ID = "argocd.argoproj.io/tracking-id"
+CASCADE_FINALIZER = "resources-finalizer.argocd.argoproj.io"
+
+
+def application_of(manifest: Manifest) -> tuple[str, str]:
+    """The namespace and name of the Application that tracks an object.
+
+    The namespace is empty if it is Argo CD's own. The name is empty if the object has no tracking annotation.
+    """
+    annotations = manifest["metadata"].get("annotations") or {}
+    instance = annotations.get(TRACKING_ID, "").partition(":")[0]
+    namespace, _, name = instance.rpartition("_")
+    return namespace, name
+
+
+def keeps_resources(candidates: Iterable[Manifest]) -> bool:
+    """Whether an Application is being deleted without cascade. `candidates` are all Applications with its name.
+
+    A cascade wins, so that an Application in a tenant's namespace cannot prevent the end of the permits.
+    """
+    deleted = [each["metadata"] for each in candidates if each["metadata"].get("deletionTimestamp")]
+    finalizers = {name.partition("/")[0] for metadata in deleted for name in metadata.get("finalizers") or ()}
+    return bool(deleted) and CASCADE_FINALIZER not in finalizers
