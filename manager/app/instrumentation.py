@@ -18,6 +18,7 @@ from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics, Share, kind_word
+from policy.kube.conditions import ready_of
 from policy.rollout.progress import Phase, Progress
 
 log = structlog.get_logger("copyhold")
@@ -29,10 +30,12 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
     def event(parent: Parent, type_: str, reason: Reason, note: str) -> None:
         log.info("told", parent=str(parent), type=type_, reason=str(reason), note=note)
         recorder.record(Notice(parent.ref, parent.uid, EventType(type_), reason, "Reconcile", note))
+        if reason == Reason.TARGETS_LEFT_BEHIND:
+            metrics.left_behind(kind_word(parent.ref), time.time())
 
     def passed(state: ParentState, result: str, seconds: float) -> None:
         log.debug("pass", parent=str(state.parent), result=result, seconds=round(seconds, 4))
-        succeeded_at = time.time() if state.ready[0] == "True" else None
+        succeeded_at = time.time() if _readiness(state) == "True" else None
         metrics.reconciled(kind_word(state.parent.ref), result, seconds, succeeded_at=succeeded_at)
         metrics.parent(state.parent.ref, _share(state))
         if state.parent.kind.family is not Family.NATIVE:
@@ -67,6 +70,14 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
     )
 
 
+def _readiness(state: ParentState) -> str:
+    """The status of Ready, or "" if there is nothing to report. A denial is a reviewer's decision, and no failure."""
+    if not state.parent.traits.signed_status:
+        return state.ready[0]
+    ready = ready_of(state.parent.status)  # a permit's reconciler does not update `state.ready`
+    return "" if ready.get("reason") == Reason.DENIED else str(ready.get("status", ""))
+
+
 def _share(state: ParentState) -> Share:
     targets: dict[tuple[str, str], int] = {}
     contested = blocked = 0
@@ -76,12 +87,12 @@ def _share(state: ParentState) -> Share:
         targets[kind, label] = targets.get((kind, label), 0) + count
         contested += count * (tally.reason == Reason.CONTESTED)
         blocked += count * (tally.reason in (Reason.PRUNE_BLOCKED, Reason.RECREATE_BLOCKED, Reason.CONFIRMATION_PENDING))
-    said = state.ready
-    share = Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked, revocations=_revocations(state))
+    ready = _readiness(state)
+    share = Share({"Ready": ready == "True"} if ready else {}, targets, contested, blocked, revocations=_revocations(state))
     if "rollout" not in state.parent.status:
         return share
     rollout = Progress.of(state.parent.status)
-    if rollout.phase is Phase.PROGRESSING and said[0] == "Unknown":
+    if rollout.phase is Phase.PROGRESSING and ready == "Unknown":
         share = replace(share, conditions={})  # a slow, healthy rollout must not fire CopyholdParentNotReady
     counts = {"updated": rollout.updated, "failed": len(rollout.failures), "pending": len(rollout.pending - rollout.failures)}
     counts["progressing"] = max(rollout.total - sum(counts.values()), 0)  # a failed namespace may have left

@@ -162,6 +162,13 @@ class Metrics:
         self._blocked = Gauge(
             "copyhold_prune_blocked", "Removals that wait for a confirmation, by kind of parent", ["kind"], registry=registry
         )
+        # A time and not a counter: `increase` misses what was counted before the first scrape.
+        self._left_behind = Gauge(
+            "copyhold_targets_left_behind_timestamp_seconds",
+            "Unix time at which a parent of this kind last left targets behind",
+            ["kind"],
+            registry=registry,
+        )
         self._conflicts = Counter(
             "copyhold_conflicts",
             "Applies that conflicted with another field manager, by kind of parent",
@@ -269,6 +276,10 @@ class Metrics:
         self.parent(parent, Share())
         del self._shares[parent]
         self.usage.forget(parent)
+
+    def left_behind(self, kind: str, at: float) -> None:
+        """Record the Unix time at which a parent of `kind` has left targets behind."""
+        self._left_behind.labels(kind).set(at)
 
     def conflict(self, kind: str) -> None:
         """Count an apply that conflicted with another field manager, for a parent of `kind`."""

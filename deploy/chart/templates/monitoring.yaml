@@ -127,6 +127,27 @@ spec:
         description: >-
           Run `kubectl describe` on the resource. The message of its Ready condition names the cause.
         {{- include "copyhold.runbook" (list . "CopyholdParentNotReady") | nindent 8 }}
+    - alert: CopyholdPermitTemplateNotReady
+      expr: max by (kind, namespace, name) (copyhold_permit_template_ready) == 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} refuses every request for a permit." | quote }}
+        description: >-
+          Run `kubectl describe` on the template. The message of its Ready condition names the cause.
+        {{- include "copyhold.runbook" (list . "CopyholdPermitTemplateNotReady") | nindent 8 }}
+    {{- /* max_over_time keeps the alert firing after a restart of the replica. */}}
+    - alert: CopyholdTargetsLeftBehind
+      expr: time() - max by (kind) (max_over_time(copyhold_targets_left_behind_timestamp_seconds[1h])) < 3600
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "A {{ $labels.kind }} has left objects behind that it could not prune." | quote }}
+        description: >-
+          These objects may still grant access, and they stay after this alert ends. Run
+          `kubectl get events -A --field-selector reason=TargetsLeftBehind`, and follow the Event.
+        {{- include "copyhold.runbook" (list . "CopyholdTargetsLeftBehind") | nindent 8 }}
     - alert: CopyholdRevocationPending
       expr: max by (kind, namespace, name, subject) (copyhold_revocation_pending) > 0
       for: 5m

@@ -60,7 +60,8 @@ class PermitTemplateLoop(StatusLoop[str]):
                 self.changed(uid)
 
     def _get(self, key: str) -> Manifest | None:
-        return self._cache.templates.get(key)
+        """A template of another replica counts as deleted. Its old metric would otherwise hide that replica's result."""
+        return self._cache.templates.get(key) if self._elector.holds(key) else None
 
     def _title(self, key: str) -> str:
         template = self._get(key)
