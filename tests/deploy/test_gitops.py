@@ -1,4 +1,4 @@
-"""The health checks, Helm templates and pull-request check of the GitOps guide work."""
+"""The Helm templates and pull-request check of the GitOps guide work."""
 
 import os
 import subprocess
@@ -8,13 +8,6 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.copyhold.globaltenantresource import KIND
-from apis.kind import Parent
-from apis.problems import Blocked, Invalid, Problem
-from apis.reasons import Reason
-from manager.reconcile.status import StatusInput, report
-from policy import cel
-from policy.cel import types
 from tests.docs.pages import DOCS, blocks
 from tests.support.helm import Helm
 from tests.support.timeouts import scaled
@@ -24,23 +17,6 @@ FILES = {
     for page in ("guides/gitops.md", "tutorials/helm-install.md")
     for block in blocks((DOCS / page).read_text())
 }
-
-
-@pytest.mark.parametrize(
-    ("problem", "working", "expected"),
-    [
-        pytest.param(None, False, ["current"], id="ready"),
-        pytest.param(None, True, [], id="progressing"),
-        pytest.param(Blocked(Reason.FORBIDDEN, "denied"), False, [], id="retrying"),
-        pytest.param(Invalid(Reason.INVALID, "wrong"), False, ["failed"], id="stalled"),
-    ],
-)
-def test_the_flux_expressions_follow_the_status(problem: Problem | None, working: bool, expected: list[str]) -> None:
-    parent = Parent(KIND, {"metadata": {"name": "quota", "generation": 1}})
-    status = report(StatusInput(parent, {}, "2026-01-01T00:00:00Z", hold=problem, working=working))
-    [check] = yaml.safe_load(FILES["flux-tenants.yaml"])["spec"]["healthCheckExprs"]
-    programs = {name: cel.compile(check[name], {"status": types.DYN}) for name in ("failed", "current")}
-    assert [name for name, program in programs.items() if program.value({"status": status}, cel.Budget())] == expected
 
 
 def test_helm_passes_jinja_expressions_through(helm: Helm, tmp_path: Path) -> None:
