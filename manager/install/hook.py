@@ -5,10 +5,9 @@ from collections.abc import Callable
 from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, Resource
+from manager.kube.interfaces import Cluster
+from manager.kube.resources import JOBS
 from policy.kube.argocd import application_of, keeps_resources
-
-JOBS = Resource("batch", "v1", "Job", "jobs", namespaced=True)
 
 
 async def stays_installed(cluster: Cluster, namespace: str, job_name: str, warn: Callable[[str], None]) -> bool:

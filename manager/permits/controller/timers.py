@@ -7,13 +7,12 @@ from apis.intent import Intent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager.kube.interfaces import Actor, Resource
+from manager.kube.interfaces import Actor
+from manager.kube.resources import JOBS
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import parse_time
 from policy.permits.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
-
-JOBS = Resource("batch", "v1", "Job", "jobs", namespaced=True)
 
 RECHECK_DELAY = 2.0
 """Seconds until a new Job is read again. Its TTL depends on the time of its completion."""
