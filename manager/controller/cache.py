@@ -13,7 +13,8 @@ from apis.problems import Invalid
 from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory import is_of_predecessor
-from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
+from policy.rbac.generated import parent_of_role
+from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of, terminating
 from policy.tenancy_index import TenancyIndex
 
 
@@ -129,6 +130,11 @@ class Cache:
     def find(self, key: Key) -> Parent | None:
         """The parent with this name."""
         return next(self._parents_referring_to(key), None)
+
+    def has_deleted_binding(self, parent: Parent) -> bool:
+        """Whether a generated binding stays only for this parent. It loops over all of them, so it is not for each reconcile."""
+        deleted = (key for key, role in self.roles.items() if terminating(role) and key.kind.endswith("Binding"))
+        return any(parent_of_role(key.name) == parent.ref.key for key in deleted)
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""

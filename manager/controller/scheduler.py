@@ -71,6 +71,7 @@ class ReplicaScheduler:
             check_create=partial(check_creation, self.cluster),
             refresh=self._refresh,
             limit=self.limit.apply,
+            keeps_roles=cache.has_deleted_binding,
             budget=self.budget,
             memory=self.memory if parent is not None and parent.kind is TENANT_RESOURCE else None,
             confirms_data=self.confirms_data,

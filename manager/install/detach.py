@@ -12,7 +12,16 @@ from apis.problems import Problem
 from manager.admission.sync import remove as remove_policies
 from manager.install.permits import grants
 from manager.install.release import Administrator
-from manager.install.uninstall import Tell, UninstallFailure, every, keep, served_resource, targets_of, unfinalize
+from manager.install.uninstall import (
+    Tell,
+    UninstallFailure,
+    every,
+    keep,
+    release_generated_roles,
+    served_resource,
+    targets_of,
+    unfinalize,
+)
 from manager.kube.client import ApiCluster
 from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF
 from manager.stakater.cleanup import unhold
@@ -29,6 +38,7 @@ async def detach(cluster: ApiCluster, administrator: Administrator, tell: Tell) 
             await _remove_finalizers(cluster, parent)
         except Problem as problem:
             failures.append(UninstallFailure(str(parent), problem))
+    failures += await release_generated_roles(cluster)
     tell("removing the finalizers of Templates")
     return failures + [UninstallFailure(what, problem) for what, problem in await unhold(cluster, lambda: datetime.now(UTC))]
 

@@ -23,7 +23,6 @@ from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.admission.sync import remove as remove_policies
-from manager.controller.generated_roles import set_finalizer
 from manager.election.group import served_by
 from manager.install.release import MAX_ATTEMPTS, Administrator, free, living, parents_of
 from manager.install.search import search
@@ -372,7 +371,7 @@ async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -
     failures = await _remove_leftover_labels(cluster, administrator)
     tell("removing Copyhold's finalizer from Templates")
     failures += [UninstallFailure(what, problem) for what, problem in await unhold(cluster, lambda: datetime.now(UTC))]
-    failures += await _release_generated_roles(cluster)
+    failures += await release_generated_roles(cluster)
     tell("deleting the inventories")
     records = await _find_resource(cluster, API_VERSION, KIND)
     owners = [record["parent"] for record in await _list(cluster, records)] if records is not None else []
@@ -383,23 +382,16 @@ async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -
     return failures
 
 
-async def _release_generated_roles(cluster: ApiCluster) -> list[UninstallFailure]:
+async def release_generated_roles(cluster: ApiCluster) -> list[UninstallFailure]:
+    """Remove the finalizer from the output of `copyhold rbac`."""
     failures = []
     for resource in RBAC_RESOURCES.values():
         try:
             for role in await _list(cluster, resource, generated.SELECTOR):
-                await _release_role(cluster, resource, role["metadata"])
+                await unfinalize(cluster, resource, Ref.of(role).key, role["metadata"]["uid"], {generated.FINALIZER})
         except Problem as problem:
             failures.append(UninstallFailure(f"the finalizer {generated.FINALIZER} on {resource.plural}", problem))
     return failures
-
-
-async def _release_role(cluster: ApiCluster, resource: Resource, metadata: Manifest) -> None:
-    try:
-        await set_finalizer(cluster, resource, metadata, present=False)
-    except Stale:  # a running controller removes it too
-        if live := await cluster.get(resource, metadata.get("namespace", ""), metadata["name"]):
-            await set_finalizer(cluster, resource, live["metadata"], present=False)
 
 
 async def clean_up_after(cluster: ApiCluster, families: frozenset[Family]) -> list[UninstallFailure]:

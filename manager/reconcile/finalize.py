@@ -30,6 +30,8 @@ from policy.plan.left_behind import describe, release_command
 _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
 """Failures that a retry can fix even without the ServiceAccount, because a binding to its name may remain."""
 
+_DENIED = frozenset({Reason.FORBIDDEN, Reason.ACCOUNT_MISSING, Reason.UNRESOLVED})
+
 
 class SaveStatus(Protocol):
     """Saves the records together with a status."""
@@ -69,8 +71,12 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
     state.note_missing_accounts([name for name in names if await _is_missing(ctx, name)], now)
 
     since = state.missing_accounts
+    if since and ctx.scheduler.plan_context(state.parent).keeps_roles(state.parent):
+        # The bindings still work, so a target may go on waiting, as for a confirmation or another parent.
+        by_accounts = {names: [each for each in records if each.reason in _DENIED] for names, records in by_accounts.items()}
+        result.requeue_after(WHOLE, ctx.account_grace)
     for accounts, records in by_accounts.items():
-        if not accounts or not accounts <= since.keys():
+        if not records or not accounts or not accounts <= since.keys():
             continue
         cause = f"ServiceAccount {' and '.join(sorted(accounts))} does not exist"
         deadline = max(since[name] for name in accounts) + timedelta(seconds=ctx.account_grace)

@@ -80,6 +80,7 @@ class PlanContext:
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     confirms_data: bool = False  # the flag --confirm-data-deletion
     budget: SourceBudget = field(default_factory=SourceBudget)
+    keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # its generated roles are deleted, and wait for it
     memory: PlanMemory | None = None  # for the parents that tenants write
 
     @property

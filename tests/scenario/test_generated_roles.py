@@ -1,7 +1,10 @@
 """The output of `copyhold rbac` after the first day: a removal together with its parent, and namespaces that return."""
 
+import re
+
 import pytest
 
+from apis.meta import CONFIRM_PRUNE
 from policy.rbac.generated import FINALIZER, LABELS
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING
@@ -38,6 +41,20 @@ def test_a_removed_folder_leaves_nothing(stage, scope, order):
     for each in [*printed, parent][::order]:
         stage.api.delete(each).expect(200, 202)
     for each in (parent, *printed, *(each | {"metadata": each["metadata"] | {"namespace": space}} for each in targets)):
+        stage.gone(each)
+
+
+def test_a_removed_folder_waits_for_a_confirmation_without_its_service_account(stage):
+    space = stage.namespace("team")
+    manager = stage.manager()
+    parent, printed = folder(stage, space, targets=[config_map("a")], policy={"confirmDeletion": True})
+    for each in (*printed, parent):
+        stage.api.delete(each).expect(200, 202)
+    digest = eventually(lambda: re.search(rf"{CONFIRM_PRUNE}=(\w+)", str(stage.read(parent)["status"])))[1]
+    manager.clock.forward(minutes=5)
+    stage.nudge(parent)
+    stage.api.merge_patch(parent, {"metadata": {"annotations": {CONFIRM_PRUNE: digest}}}).expect(200)
+    for each in (config_map("a", None, space), parent, *printed):
         stage.gone(each)
 
 
@@ -78,13 +95,14 @@ def test_a_copied_binding_gets_bind_and_a_fixed_name_can_be_recreated(stage):
 
 
 @pytest.mark.e2e
-def test_an_uninstall_releases_a_deleted_role(server, tmp_path):
+@pytest.mark.parametrize("mode", ["--keep", "--keep-parents"])
+def test_an_uninstall_releases_a_deleted_role(server, tmp_path, mode):
     with beside(server) as own, places(own, tmp_path) as place:
         metadata = {"name": "copyhold:globaltenantresource:app", "labels": LABELS, "finalizers": [FINALIZER]}
         role = (
             place.api.create({"apiVersion": BINDING["apiVersion"], "kind": "ClusterRole", "metadata": metadata}).expect(201).body
         )
         place.api.delete(role).expect(200, 202)
-        code, output = uninstalled(place.kubeconfig(token=own.access.token), "--keep", "--yes")
+        code, output = uninstalled(place.kubeconfig(token=own.access.token), mode, "--yes")
         assert code == 0, output
         place.api.get(role).expect(404)
