@@ -22,6 +22,7 @@ from manager.reconcile.sources import Source
 from manager.reconcile.ssa import actor_for
 from policy.account import account
 from policy.kube.conditions import ready_of
+from policy.kube.contents import has_data
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
@@ -162,6 +163,8 @@ class Peers:
 
         keys = []
         for key, desired in found.desired.items():
+            if desired.lineage.via in removals and not has_data(removals[key].item.record):
+                continue  # the other parent copies it from a target that is removed too
             if desired.policy.condition not in idle and _can_join(desired, removals[key], kin=kin):
                 keys.append(key)
         for key, problem in found.unknown.items():

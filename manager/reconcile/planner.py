@@ -1,6 +1,6 @@
 """Plans a parent without writing a target: select units, read sources, render, read the live targets, and decide."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
@@ -12,6 +12,7 @@ from apis.record import Record
 from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.desired import Rendering, render
+from manager.reconcile.detours import without_detours
 from manager.reconcile.live import resource_of
 from manager.reconcile.observe import observe_records, observe_targets
 from manager.reconcile.peers import Peers
@@ -28,7 +29,6 @@ from policy.plan.cordon import cordon, unless_cordoned
 from policy.plan.decide import Decision, Item, Owner, decide
 from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
-from policy.plan.feedback import detour_finding, is_detour
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
@@ -113,7 +113,7 @@ async def plan_units(
     unindexed = owner.predecessor or (owner.final and is_restored(parent))
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
-    items = await Peers(plan_ctx, parent, request.now).compare(list(_without_detours(items, inputs)))
+    items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.current),
@@ -134,17 +134,6 @@ async def plan_units(
         readers=inputs.readers,
         narrow=concerns_others(desired, records, request.units),
     )
-
-
-def _without_detours(items: list[Item], inputs: Inputs) -> Iterator[Item]:
-    """A detour has a record if the other parent has just won the race to create it."""
-    for item in items:
-        if not item.held or item.desired is None or not is_detour(item, inputs.parent.manager):
-            yield item
-            continue
-        inputs.findings.setdefault(item.desired.unit, []).append(detour_finding(item.desired.sources[0], item.key))
-        if item.record is not None:
-            yield replace(item, desired=None)
 
 
 def _rewinding(reads: Reads) -> Callable[[], None]:

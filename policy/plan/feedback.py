@@ -32,9 +32,10 @@ class Screened:
         """Each item, with the lineage of its copies."""
         copies = []
         for item, ancestors in zip(self.items, self.ancestors, strict=True):
-            direct = frozenset({self.query, object_id(Ref.of(item).key)})
+            key = Ref.of(item).key
+            direct = frozenset({self.query, object_id(key)})
             siblings = frozenset(fingerprint(format_lineage(each)) for each in _lineages(item) if each.is_copy)
-            copies.append((item, Lineage(direct, ancestors, siblings)))
+            copies.append((item, Lineage(direct, ancestors, siblings, key if siblings else None)))
         return copies
 
 
@@ -109,4 +110,4 @@ def is_detour(item: Item, manager: str) -> bool:
 
 def detour_finding(place: str, target: Key) -> Finding:
     """The finding of a copy that is left to another parent."""
-    return Finding(place, f"left out {target}, because another parent copies its original there", always=True)
+    return Finding(place, f"left out the target {target}, because another parent copies its original there", always=True)

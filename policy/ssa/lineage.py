@@ -20,6 +20,7 @@ class Lineage(NamedTuple):
     direct: frozenset[str] = frozenset()
     inherited: frozenset[str] = frozenset()
     siblings: frozenset[str] = frozenset()  # for the copy of a copy: the fingerprints of its source; they are not stored
+    via: Key | None = None  # that source
 
     @property
     def ancestors(self) -> frozenset[str]:

@@ -137,14 +137,15 @@ def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, t
         stage.ready(parent)
 
     mark = manager.so_far()
-    originals = [stage.create(config_map(f"x{at}", {"v": "1"}, space)) for at, space in enumerate(spaces)]
-    copies = [config_map(f"x{at}", None, space) for at in range(3) for space in spaces]
+    homes = spaces if together else spaces * 4  # each parent stays within its delete budget
+    originals = [stage.create(config_map(f"x{at}", {"v": "1"}, space)) for at, space in enumerate(homes)]
+    copies = [config_map(f"x{at}", None, space) for at in range(len(homes)) for space in spaces]
     eventually(lambda: all(map(stage.read, copies)))
     for original in originals:
         stage.api.merge_patch(original, {"data": {"v": None, "w": "2"}}).expect(200)
     eventually(lambda: all(stage.read(copy)["data"] == {"w": "2"} for copy in copies))
     manager.idle()
-    assert len([one for one in manager.since(mark) if one.method == "PATCH" and "/configmaps/" in one.path]) <= 6 * 6
+    assert len([one for one in manager.since(mark) if one.method == "PATCH" and "/configmaps/" in one.path]) <= 12 * len(homes)
 
     for original in originals:
         stage.api.delete(original).expect(200)
