@@ -81,7 +81,7 @@ def protection() -> AdmissionPolicy:
             "not-a-system-component": NOT_SYSTEM,
         },
         variables=_VARIABLES,
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _DELAYING),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING),
     )
 
 
@@ -167,6 +167,17 @@ def _names_permit(marks: str) -> str:
         f" || (k.startsWith('{ORIGIN_PREFIX}') && {marks}[k].contains(' {PERMIT_TITLE}')))"
     )
 
+
+_IS_TIMER = f"(request.kind.kind == 'Job' && oldObject.metadata.name.startsWith('{FAIL_SAFE_PREFIX}'))"
+_HAS_TIMER = f"oldObject.metadata.?ownerReferences.orValue([]).exists(r, r.name.startsWith('{FAIL_SAFE_PREFIX}'))"
+_OWNERS_KEPT = "object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])"
+_NO_NEW_FINALIZER = "object.metadata.?finalizers.orValue([]).all(f, f in oldObject.metadata.?finalizers.orValue([]))"
+_KEEPS_FAIL_SAFE = (
+    f"object == null || !({_IS_TIMER} || {_HAS_TIMER})"
+    f" || ({_OWNERS_KEPT} && ({_NO_NEW_FINALIZER} || !(request.kind.kind in {[*_WATCHED_KINDS, 'Job']}))"
+    " && (request.kind.kind != 'Job' || variables.subresource == ''))"
+)
+"""CEL: the request does not delay the `failSafe` of a permit. The operators of other kinds need their finalizers."""
 
 _VARIABLES = {
     "self": "request.kind.kind + '.' + request.kind.group + '/' + (object != null ? object : oldObject).metadata.name",
@@ -310,10 +321,10 @@ _ADOPTING = Validation(
 )
 _WRITING = Validation(
     expression=(
-        "variables.ending || !variables.wasHeld || variables.named || variables.subresource != ''"
+        f"variables.ending || !variables.wasHeld || variables.named || ({_KEEPS_FAIL_SAFE}) && (variables.subresource != ''"
         f" || (object == null ? variables.deletable || (variables.restoredAccess && {MAY_DELETE_RECORDS})"
         " : variables.untouched || ((variables.fieldsOnly || variables.fills) && variables.fieldsKept)"
-        " || variables.restoresEntries || variables.overwrites)"
+        " || variables.restoresEntries || variables.overwrites))"
     ),
     message="the object is protected: make the change in its parent, which `copyhold explain` shows",
     explain="variables.what + ' is protected by ' + variables.holder + ': ' + variables.remedy",
@@ -324,24 +335,5 @@ _MARKING = Validation(
     explain=(
         "variables.what + ' is protected by ' + variables.holder + ', whose metadata cannot be changed through the subresource '"
         " + variables.subresource + ': ' + variables.remedy"
-    ),
-)
-
-
-_IS_TIMER = f"(request.kind.kind == 'Job' && oldObject.metadata.name.startsWith('{FAIL_SAFE_PREFIX}'))"
-_HAS_TIMER = f"oldObject.metadata.?ownerReferences.orValue([]).exists(r, r.name.startsWith('{FAIL_SAFE_PREFIX}'))"
-_OWNERS_KEPT = "object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])"
-_NO_NEW_FINALIZER = "object.metadata.?finalizers.orValue([]).all(f, f in oldObject.metadata.?finalizers.orValue([]))"
-_DELAYING = Validation(
-    # The operators of other kinds need their finalizers.
-    expression=(
-        f"variables.ending || !variables.wasHeld || variables.named || object == null || !({_IS_TIMER} || {_HAS_TIMER})"
-        f" || ({_OWNERS_KEPT} && ({_NO_NEW_FINALIZER} || !(request.kind.kind in {[*_WATCHED_KINDS, 'Job']}))"
-        f" && (!{_IS_TIMER} || variables.subresource == ''))"
-    ),
-    message="the change would delay the failSafe of a permit",
-    explain=(
-        "variables.what + ' is part of the failSafe of ' + variables.holder"
-        " + ': keep its owner references, finalizers and status, or end the permit'"
     ),
 )
