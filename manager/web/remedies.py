@@ -5,7 +5,7 @@ import re
 _REMEDIES = {
     ", or use --reason": "",
     "approve it with --duration": "approve it for the duration",
-    "end it with `copyhold permit expire [^`]+`": "to end it, open it from the list of permits",
+    "(end|withdraw) it with `copyhold permit expire [^`]+`": r"to \1 it, open it from the list of permits",
     "run `copyhold permit retry`": "retry the permit",
     "run `copyhold permit request`": "open Request access",
     "check with `copyhold permit show [^`]+`": "reload this page",

@@ -29,7 +29,7 @@ def gated(stage, *groups, revert="Immediate"):
 def halt_in_production(fleet, manager):
     """Promote the change, and let it fail in the first namespace."""
     fleet.promote()
-    fleet.reaches(wave=2)
+    eventually(lambda: fleet.reaches(wave=2).keys() & {"unhealthy", "failures"})  # the timeout starts here
     later(manager, minutes=10)
     fleet.reaches(phase="Halted", failures=fleet.spaces[:1])
 

@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from click.testing import CliRunner
@@ -21,6 +22,7 @@ from tests.compatibility.features.record import is_reported
 from tests.compatibility.folder import run_permit
 from tests.compatibility.record_data import NAMESPACE, is_ready, permit, reaches
 from tests.compatibility.recordings import HERE
+from tests.manager.cli.permit.test_activity import event, exported, lines
 from tests.support.api import Api, eventually, ref
 from tests.support.receiver import Receiver
 from tests.support.stage import VERSION, config_map
@@ -58,7 +60,7 @@ def _printed(line: str, *more: str) -> set[str]:
     words = shlex.split(line)
     result = CliRunner().invoke(main, [*words, *more], input=MISSPELT)
     assert result.stdout.startswith("{"), f"copyhold {line}: {result.output}"
-    command = "/".join(words[: 2 if words[0] == "permit" else 1])
+    command = "/".join(words[: 2 if words[0] in ("permit", "rollout") else 1])
     documents = result.stdout.splitlines() if result.stdout.startswith('{"') else [result.stdout]
     return {f"copyhold/{command} {key}" for document in documents for key in keys(json.loads(document))}
 
@@ -103,6 +105,21 @@ def _of_permits(api: Api, kubeconfig: Path) -> set[str]:
     return found | printed("list -o json", "export first", "export")
 
 
+def _of_rollouts(api: Api, kubeconfig: Path) -> set[str]:
+    account = {"name": "runner", "namespace": "platform"}
+    spec = {"serviceAccount": account, "rollout": {}, "resources": [{"targets": [config_map("rolled")]}]}
+    parent = api.create(ref(VERSION, "GlobalTenantResource", "rolled") | {"spec": spec}).expect(201).body
+    eventually(partial(is_ready, api, parent))
+    return _printed("rollout history gtr/rolled -o json", f"--kubeconfig={kubeconfig}")
+
+
+def _of_activity() -> set[str]:
+    with TemporaryDirectory() as folder:
+        (export := Path(folder, "permit.json")).write_bytes(lines(exported()))
+        (log := Path(folder, "audit.log")).write_bytes(lines(event(verb="create", issues="a"), event(25, token="a")))
+        return _printed("permit activity -o json", str(export), f"--audit-log={log}")
+
+
 def json_keys() -> set[str]:
     """All lines."""
     with copyhold.testing.cluster() as cluster, connect(cluster.kubeconfig) as api, Receiver().listen() as receiver:
@@ -111,6 +128,7 @@ def json_keys() -> set[str]:
         with controller(api, cluster.kubeconfig, "stakater-v1") as log:
             load(api, HERE / "manifests/cluster/platform.yaml", HERE / "outputs/cluster.yaml")
             found = _of_permits(api, cluster.kubeconfig) | _of_parents(api, cluster.kubeconfig)
+            found |= _of_rollouts(api, cluster.kubeconfig) | _of_activity()
             count = sum(len(api.get(permit(name)).body["status"]["transitions"]) for name in ("first", "second"))
             eventually(lambda: len(receiver.ids()) == count)
             sent = [{"notification": each.json} for each in receiver.accepted]

@@ -239,7 +239,7 @@ def test_a_follow_up_lasts_for_its_duration_from_the_end_of_the_extended_permit(
     [
         (permit(active()), 30, False),
         (permit(in_phase(Phase.EXPIRED)), 40, True),
-        (permit({"phase": "Expired", "transitions": [{"timestamp": END}]}), 40, False),
+        (permit({"phase": "Expired", "transitions": [{"type": "Expired", "timestamp": END}]}), 40, False),
         (None, 30, True),
         (None, 35, False),
     ],

@@ -84,7 +84,9 @@ def test_an_archive_and_a_chat_get_their_messages_while_another_receiver_hangs(
     slow.respond = slow.hang
     archive.listen()
     controller(permits, "slow", "archive", "chat").start()
-    permit = given(permits, permits.template(defaultDuration="1h"), reason="<!channel>")
+    permit = permits.asked(permits.template(defaultDuration="1h"), reason="<!channel>")
+    eventually(chat.ids)  # after the decision, the message would have no command
+    permits.reaches(permits.approve(permit), "Active")
     permits.patch(permit, phase="Expired").expect(200)
     permits.ended(permit)
     export = complete(archive, permit)

@@ -30,6 +30,9 @@ FOLLOWED = {
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
     "permits/test_acceptance_c.py::test_10_4_18_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
     "permits/test_attacks_after_approval.py::test_a_binding_blocked_by_a_finalizer_is_emptied": "RevocationIncomplete",
+    "permits/test_remaining_access.py::test_a_role_that_gains_secrets_is_recorded_and_announced_once": "GrantsWidened",
+    "permits/test_remaining_access.py::"
+    "test_the_end_names_what_an_admin_has_left_although_the_permit_is_not_kept": "AccessMayRemain",
     "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
     "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": "TemplateContextFailed",
     "permits/test_runners.py::test_created_permit_reports_a_missing_runner_and_continues_after_the_fix": "ImpersonationFailed",
