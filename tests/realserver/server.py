@@ -144,7 +144,7 @@ class RealServer:
         etcd, peer, secure, manager = free_ports(4)
         self._run_etcd(etcd, peer)
         access = self._run_apiserver(secure, etcd)
-        self._until("kube-apiserver", deadline, access.ca.exists)
+        self._until("kube-apiserver", deadline, lambda: access.ca.exists() and access.ca.stat().st_size > 0)
         self._await_apiserver(access, deadline)
         self._run_controller_manager(manager, access)
         with client(access.ca) as http:
