@@ -17,7 +17,7 @@ from click.testing import CliRunner
 
 from apis.intent import Identity
 from apis.kind import EVERY
-from apis.meta import ORIGIN_PREFIX, ORPHAN_PREFIX
+from apis.meta import LINEAGE_PREFIX, ORIGIN_PREFIX, ORPHAN_PREFIX
 from manager.app.connect import endpoint
 from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LocalWebhook
@@ -118,7 +118,9 @@ def _same(stored: Manifest, live: Manifest) -> bool:
             manifest = manifest | {"data": records, "digest": None, "metadata": manifest["metadata"] | {"generation": None}}
         annotations = manifest["metadata"].get("annotations", {})
         annotations = {
-            key: value for key, value in annotations.items() if not key.startswith(ORIGIN_PREFIX) and not is_keep(key, value)
+            key: value
+            for key, value in annotations.items()
+            if not key.startswith((ORIGIN_PREFIX, LINEAGE_PREFIX)) and not is_keep(key, value)
         }
         return manifest | {
             "status": None,
