@@ -116,7 +116,7 @@ class Document:
     scalars: tuple[Path, ...] = field(default=())
     write_options: WriteOptions = field(default=WriteOptions())
     origin: Origin | None = field(default=None, compare=False, repr=False)
-    lineage: Lineage | None = None  # of a copy; other documents have that of their group's context
+    lineage: Lineage | None = field(default=None, compare=False)  # of a copy; others have that of their group's context
 
 
 class Documents(list[Document]):
