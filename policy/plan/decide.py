@@ -194,7 +194,7 @@ def _compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created:
 
     if _retains_keys(mine, desired):
         return Reason.KEPT_SINCE_UPGRADE if spares_keys(mine, desired) else Reason.CHANGED
-    if _origin_differs(mine, desired, owner):
+    if _origin_differs(mine, desired, owner) or record.policy.protect != desired.policy.protect:
         return Reason.CHANGED
     # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
     differs = mine.keeps != desired.states_keep or is_outdated(mine.lineage, desired.lineage)

@@ -13,6 +13,7 @@ from tests.model.steps import parse
 
 REGRESSIONS = [
     "add b y 1 protect; rename b y x 1 + add a y 1 force,once,take; leave n2",
+    "add a z 1 default; policy a z once,protect; policy a z default; remove n2 z",
     "add a secret 1 default; overwrite n1 secret; drop a secret + add b secret 1 default; delete b",
     "add a x 1 once; overwrite n1 x; policy a x once,orphan; policy a x force,orphan",
     "add a x 1 default; add b x 2 default; drop a x",
