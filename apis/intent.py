@@ -123,6 +123,14 @@ class Query:
     optional: bool = True
     copy_name: str = ""  # the name of the copy, if it is not that of the source
     keys: tuple[str, ...] = ()  # the data keys that a copy gets; empty means all
+    where: str = ""  # a CEL filter over `item`
+    status: bool = False  # the objects include their status
+    rename_keys: tuple[tuple[str, str], ...] = ()  # the data keys of the source, and their names in a copy
+
+    @property
+    def selects_all(self) -> bool:
+        """Whether it reads all objects of its kind, before `where`."""
+        return not (self.name or (self.selector and self.selector.requirements))
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,11 +222,20 @@ class Group:
     namespace_names: NameFilter | None = None
     place: str = ""  # its path in messages, if that is not its position in `spec.resources`
     missing_key: OnMissingKey = OnMissingKey.ZERO  # only for Engine.GOTEMPLATE
+    for_each: Query | None = None  # the group is rendered once for each of its objects
+
+    @property
+    def queries(self) -> dict[str, Query]:
+        """All its queries, by their field path in the group."""
+        found = {f"context.resources[{at}]": query for at, query in enumerate(self.context)}
+        found |= {f"namespacedItems[{at}]": query for at, query in enumerate(self.copies)}
+        return found if self.for_each is None else found | {"forEach": self.for_each}
 
     @property
     def reads_secrets(self) -> bool:
         """Whether its targets may contain data from a Secret. Error messages about them are then redacted."""
-        return any((query.api_version, query.kind) == ("v1", "Secret") for query in (*self.context, *self.copies))
+        queries = filter(None, (*self.context, *self.copies, self.for_each))
+        return any((query.api_version, query.kind) == ("v1", "Secret") for query in queries)
 
 
 class GroupRef(NamedTuple):

@@ -3,6 +3,7 @@
 from dataclasses import field, replace
 from typing import NamedTuple
 
+from apis import parts
 from apis.intent import Deletion, Policy
 from apis.meta import Key, Ref
 from apis.reasons import Reason
@@ -65,11 +66,17 @@ class Record:
     note: str = ""  # what a takeover has left with other clients
     people: str = ""  # digests of the users and groups that the parent has applied to a binding (`policy.plan.subjects`)
     baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
+    item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
 
     @property
     def key(self) -> Key:
         """The identity of the target."""
         return self.ref.key
+
+    @property
+    def part(self) -> str:
+        """The smallest part of its parent that can be reconciled for it."""
+        return parts.part(self.unit, self.item) if self.item else self.unit
 
     def orphaning(self) -> "Record":
         """The record with `deletion: Orphan`."""

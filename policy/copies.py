@@ -228,14 +228,33 @@ _REQUIRED_KEYS = {
 """A Secret of these types needs one of these sets of keys."""
 
 
-def with_keys(source: Manifest, keys: Collection[str]) -> Manifest:
-    """A ConfigMap or Secret with only these keys, or with all if none is listed. The type depends on the list alone."""
-    if not keys:
+def with_keys(source: Manifest, keys: Collection[str], renames: Collection[tuple[str, str]] = ()) -> Manifest:
+    """A ConfigMap or Secret with only these keys, or with all if none is listed. The type depends on the arguments alone.
+
+    A renamed key replaces a key that has its new name.
+    """
+    if not keys and not renames:
         return source
-    maps = {name: {key: value for key, value in (source.get(name) or {}).items() if key in keys} for name in DATA_FIELDS}
+    names = dict(renames)
+
+    def is_copied(key: str) -> bool:
+        return (not keys or key in keys) and (key in names or key not in names.values())
+
+    def is_in_copy(key: str) -> bool:
+        return key in names.values() or (is_copied(key) and key not in names)
+
+    maps = {
+        name: {names.get(key, key): value for key, value in (source.get(name) or {}).items() if is_copied(key)}
+        for name in DATA_FIELDS
+    }
     kept = {name: value for name, value in (source | maps).items() if name not in maps or value}
-    valid = any(required.issubset(keys) for required in _REQUIRED_KEYS.get(source.get("type", ""), [set()]))
+    valid = any(all(map(is_in_copy, required)) for required in _REQUIRED_KEYS.get(source.get("type", ""), [set()]))
     return kept if valid else kept | {"type": "Opaque"}
+
+
+def is_helm_release(source: Manifest) -> bool:
+    """Whether the object is a release record of Helm. A copy would be a second release in its namespace."""
+    return source["kind"] in ("Secret", "ConfigMap") and source["metadata"]["name"].startswith("sh.helm.release.v1.")
 
 
 def in_every_namespace(source: Manifest) -> bool:

@@ -100,6 +100,7 @@ def _item(record: Record, limit: int) -> Manifest:
         resource=record.resource,
         unit=record.unit,
         resourceGroup=record.group_id,
+        item=record.item,
         basis=record.basis,
         generated=record.generated,
         original=record.original,
@@ -169,6 +170,7 @@ def _record_of(item: Manifest) -> Record:
         gone=status.get("gone", ""),
         change=_decode_change(item["change"]) if "change" in item else None,
         group_id=intern(text("resourceGroup", "")),
+        item=text("item", ""),
         basis=intern(text("basis", "")),
         generated=text("generated", False),
         original=text("original", False),
@@ -353,6 +355,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
     group_ids = [record.group_id for record in ordered]
     bases = [record.basis for record in ordered]
+    items = [record.item for record in ordered]
     rare = {  # earlier releases ignore them
         "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
@@ -360,6 +363,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
         "people": [(at, record.people) for at, record in enumerate(ordered) if record.people],
         "baselines": [(at, record.baseline) for at, record in enumerate(ordered) if record.baseline],
         "groups": group_ids if any(group_ids) else [],
+        "items": items if any(items) else [],
         "bases": bases if any(bases) else [],
     }
     raw = orjson.dumps(
@@ -383,9 +387,8 @@ def decode(shard: Shard) -> dict[Key, Record]:
             raise unreadable(f"TargetRecord {shard.name} has format {body['format']!r}, which another version of Copyhold wrote")
         strings = body["strings"]
         rows = list(zip(*body["columns"], strict=True))
-        group_ids = body.get("groups") or [""] * len(rows)
-        bases = body.get("bases") or [""] * len(rows)
-        records = [_record(row, strings, group_id, basis) for row, group_id, basis in zip(rows, group_ids, bases, strict=True)]
+        optional = [body.get(name) or [""] * len(rows) for name in ("groups", "bases", "items")]
+        records = [_record(strings, *values) for values in zip(rows, *optional, strict=True)]
         for at, change in body.get("changes", ()):
             records[at] = replace(records[at], change=_decode_change(change))
         for at, note in body.get("notes", ()):
@@ -422,7 +425,7 @@ def _flags(record: Record) -> int:
     )
 
 
-def _record(row: Row, strings: list[str], group_id: str, basis: str) -> Record:
+def _record(strings: list[str], row: Row, group_id: str, basis: str, item: str) -> Record:
     group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = map(
         strings.__getitem__, row[:TABLED]
     )
@@ -448,6 +451,7 @@ def _record(row: Row, strings: list[str], group_id: str, basis: str) -> Record:
         gone=gone,
         group_id=intern(group_id),
         basis=intern(basis),
+        item=item,
         generated=bool(flags & 256),
         original=bool(flags & 512),
     )

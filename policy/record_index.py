@@ -36,10 +36,11 @@ class Tally(NamedTuple):
 class RecordIndex(Tracked[Key, Record]):
     """The records by key. The inventory drains the changed keys when it saves."""
 
-    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "notes", "units", "unjudged")
+    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "notes", "parts", "units", "unjudged")
 
     def __init__(self, entries: Mapping[Key, Record] | None = None) -> None:
         self.units: dict[str, dict[Key, None]] = {}  # the keys of each unit
+        self.parts: dict[str, dict[Key, None]] = {}  # of each part; under a unit's name, those that several items render
         self.elsewhere: dict[str, dict[str, int]] = {}  # by namespace and unit: the targets outside their unit's namespace
         self.failed: dict[Key, Record] = {}  # the records that are not `ok`
         self.kept: dict[Key, Record] = {}  # the records with a reason in KEPT
@@ -56,20 +57,15 @@ class RecordIndex(Tracked[Key, Record]):
         if before is not None:
             self._count(key, before, -1)
             if before.unit != record.unit:
-                self._leave(key, before.unit)
+                _leave(self.units, before.unit, key)
         super().__setitem__(key, record)
         self.units.setdefault(record.unit, {})[key] = None
         self._count(key, record, 1)
 
     def __delitem__(self, key: Key) -> None:
         self._count(key, self[key], -1)
-        self._leave(key, self[key].unit)
+        _leave(self.units, self[key].unit, key)
         super().__delitem__(key)
-
-    def _leave(self, key: Key, unit: str) -> None:
-        del self.units[unit][key]
-        if not self.units[unit]:
-            del self.units[unit]
 
     def _count(self, key: Key, record: Record, step: int) -> None:
         ref = record.ref
@@ -92,6 +88,10 @@ class RecordIndex(Tracked[Key, Record]):
             _add(self.elsewhere.setdefault(key.namespace, {}), record.unit, step)
             if not self.elsewhere[key.namespace]:
                 del self.elsewhere[key.namespace]
+        if record.item and step > 0:
+            self.parts.setdefault(record.part, {})[key] = None
+        elif record.item:
+            _leave(self.parts, record.part, key)
         if record.note and step > 0:
             self.notes[key] = record.note
         elif record.note:
@@ -109,8 +109,10 @@ class RecordIndex(Tracked[Key, Record]):
             self.failed = self.failed or {}  # a dict keeps its memory when it is emptied
 
     def of(self, units: Iterable[str] | None) -> list[Key]:
-        """The keys of these units, or of all units for None."""
-        return list(self) if units is None else [key for unit in units for key in self.units.get(unit, ())]
+        """The keys of these units and parts, or of all units for None."""
+        if units is None:
+            return list(self)
+        return [key for name in units for key in self.units.get(name) or self.parts.get(name) or ()]
 
     def units_in(self, namespaces: Set[str]) -> set[str]:
         """The units that are these namespaces, or that have targets in them."""
@@ -137,3 +139,9 @@ def _add(counts: dict[K, int], key: K, step: int) -> None:
         counts[key] = count
     else:
         del counts[key]
+
+
+def _leave(index: dict[str, dict[Key, None]], name: str, key: Key) -> None:
+    del index[name][key]
+    if not index[name]:
+        del index[name]

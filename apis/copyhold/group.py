@@ -9,7 +9,7 @@ from pydantic_core import CoreSchema, core_schema
 from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.names import NamespaceNames
 from apis.copyhold.policy import UNSTORED_DEFAULT, ResourcePolicy
-from apis.copyhold.query import Context, Reference
+from apis.copyhold.query import Context, ForEach, Reference
 from apis.intent import Engine, Group, OnMissingKey
 from apis.meta import Manifest
 from apis.rule import Rule, Ruled
@@ -128,6 +128,9 @@ class ResourceGroup(Ruled):
     missing_key: OnMissingKey | None = None
     """What a Go template does with a missing key. `zero` (the default): the key has no value, and reading a field of it fails.
     `invalid`: its fields have no value either. `error`: rendering fails. Requires `engine: gotemplate`."""
+    for_each: ForEach | None = None
+    """Renders the group once for each of these objects. Templates and the other queries can read the object as `item`. An item
+    that fails keeps its targets, and does not affect the other items. Permit templates cannot use it."""
     context: Context | None = None
     """Existing objects that the templates of this group can read."""
     targets: Annotated[tuple[Annotated[Manifest, _Shaped(_Target)], ...], Field(min_length=1, max_length=256)] | None = None
@@ -155,6 +158,7 @@ class ResourceGroup(Ruled):
             labels=extra.labels,
             annotations=extra.annotations,
             engine=self.engine,
+            for_each=None if self.for_each is None else self.for_each.query(),
             missing_key=self.missing_key or OnMissingKey.ZERO,
             namespace_names=None if self.namespace_names is None else self.namespace_names.lower(),
         )

@@ -120,6 +120,13 @@ class PermitTemplateSpec(Ruled):
             "FieldValueForbidden",
         ),
         Rule(
+            "self.resources.all(one, !has(one.forEach))",
+            "a permit template cannot use forEach: read the objects in context, and loop over them in a template",
+            lambda self: _no_group(self, "for_each"),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
             "self.resources.all(one, !has(one.policy.confirmDeletion) || !one.policy.confirmDeletion)",
             "a permit template cannot use confirmDeletion, because a revocation never waits: remove it, or set deletion: Orphan",
             lambda self: not any(group.policy.confirm_deletion for group in self.resources),

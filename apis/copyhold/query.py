@@ -44,12 +44,31 @@ class _Lookup(Ruled):
     """Selects objects by label. If neither `name` nor `selector` is set, all objects of the kind are read."""
     optional: Annotated[bool, Strict()] = True
     """Whether the object in `name` may be missing. If false, a missing object blocks the targets rendered from it."""
+    where: Annotated[str, Field(min_length=1, max_length=4096)] | None = None
+    """A CEL expression that must be true for an object, such as `item.spec.replicas > 1`. It can read the object as `item`, and
+    `namespace` and `tenant`. In `forEach`, it can also read `context`. The other queries of that group can read its item as
+    `each`. Permit templates cannot use it."""
+    status: Annotated[bool, Strict()] | None = None
+    """Whether templates and `where` can read the status of the objects. If true, each change of a status renders the group
+    again. Defaults to false. A copy never has a status. Permit templates cannot use it."""
 
     def query(self, index: str = "") -> Query:
         """Convert to a Query. `index` is the name under which templates see the result."""
         return Query(
-            index, self.api_version, self.kind, self.namespace or "", self.name or "", to_selector(self.selector), self.optional
+            index,
+            self.api_version,
+            self.kind,
+            self.namespace or "",
+            self.name or "",
+            to_selector(self.selector),
+            self.optional,
+            where=self.where or "",
+            status=bool(self.status),
         )
+
+
+class ForEach(_Lookup):
+    """Existing objects. The group is rendered once for each of them, and its templates can read that object as `item`."""
 
 
 class Reference(_Lookup):
@@ -71,6 +90,13 @@ class Reference(_Lookup):
             ("keys",),
             "FieldValueForbidden",
         ),
+        Rule(
+            "!has(self.renameKeys) || (self.apiVersion == 'v1' && (self.kind == 'ConfigMap' || self.kind == 'Secret'))",
+            "only a ConfigMap or a Secret has keys to rename: remove the field",
+            lambda self: self.rename_keys is None or (self.api_version == "v1" and self.kind in ("ConfigMap", "Secret")),
+            ("renameKeys",),
+            "FieldValueForbidden",
+        ),
     )
 
     copy_name: Annotated[TemplateName | None, Field(alias="as")] = None
@@ -79,10 +105,18 @@ class Reference(_Lookup):
     keys: Annotated[tuple[_DataKey, ...], Field(min_length=1, max_length=64)] | None = None
     """The keys of a ConfigMap or Secret to copy, such as `[ca.crt]`. Defaults to all. A Secret becomes `Opaque` if its type
     requires a key that is not listed. With `optional: false`, a missing key blocks the copies."""
+    rename_keys: Annotated[dict[str, _DataKey], Field(max_length=64)] | None = None
+    """New names for keys of a ConfigMap or Secret, such as `{tls.crt: cert.pem}`. `keys` lists the names in the source. A
+    Secret becomes `Opaque` if its type requires a key that is renamed."""
 
     def query(self, index: str = "") -> Query:
         """Convert to a Query."""
-        return replace(super().query(index), copy_name=self.copy_name or "", keys=tuple(sorted(set(self.keys or ()))))
+        return replace(
+            super().query(index),
+            copy_name=self.copy_name or "",
+            keys=tuple(sorted(set(self.keys or ()))),
+            rename_keys=tuple(sorted((self.rename_keys or {}).items())),
+        )
 
 
 class ContextReference(_Lookup):

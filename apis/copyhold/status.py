@@ -129,6 +129,8 @@ class ProcessedItem(Ruled):
     resource_group: str | None = None
     """The entry of `spec.resources` that last rendered the target: its name, or a digest if it has no name. A digest is
     present only with `spec.rollout`."""
+    item: str | None = None
+    """The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`, or `*` for several."""
     basis: str | None = None
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None
@@ -198,6 +200,8 @@ class RenderFailure(Ruled):
     """The cause."""
     units: tuple[str, ...] = ()
     """The namespaces, or with scope `Tenant` the Tenants. Absent with scope `None`, and for the failures that are not listed."""
+    failed_items: tuple[str, ...] | None = None
+    """The items of `forEach` that have this failure. The other items of these namespaces are applied and pruned."""
 
 
 class Status(Ruled):

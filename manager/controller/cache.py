@@ -120,7 +120,7 @@ class Cache:
         return _cached_intent(self._intents, parent, lambda intent: intent)
 
     def outline(self, parent: Parent) -> Intent | None:
-        """Like `intent`, but the groups have only their namespace filters. That takes far less memory."""
+        """Like `intent`, but the groups have only their namespace filters and `forEach`. That takes far less memory."""
         return _cached_intent(self._outlines, parent, _outline)
 
     def template(self, ref: Ref) -> Manifest | None:
@@ -219,8 +219,11 @@ def _cached_intent(
 
 
 def _outline(intent: Intent) -> Intent:
-    filtered = (group for group in intent.groups if group.namespace_selector or group.namespace_names)
-    groups = (Group("", namespace_selector=group.namespace_selector, namespace_names=group.namespace_names) for group in filtered)
+    filtered = (group for group in intent.groups if group.namespace_selector or group.namespace_names or group.for_each)
+    groups = (
+        Group("", namespace_selector=group.namespace_selector, namespace_names=group.namespace_names, for_each=group.for_each)
+        for group in filtered
+    )
     return replace(intent, groups=tuple(groups))
 
 
@@ -230,7 +233,7 @@ def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
     yield from (("heir", uid) for uid in parent.status.get("heirs") or ())
     if intent is not None and not parent.kind.namespaced:
         yield "cluster-scoped"
-        if intent.scope.kind in (ScopeKind.NONE, ScopeKind.TENANT):
+        if intent.scope.kind in (ScopeKind.NONE, ScopeKind.TENANT) or any(group.for_each for group in intent.groups):
             yield "any namespace"
     if template := parent.template:
         yield template.key

@@ -358,7 +358,7 @@ class Controller:
             self.queue.add(uid)
             return
 
-        result = await reconciler.reconcile(self.ctx, state, None if work.whole else frozenset(work.units))
+        result = await reconciler.reconcile(self.ctx, state, None if work.whole else frozenset(work.units | work.parts))
         # Report first: dropping a finished parent also removes its metrics.
         self.observer.passed(state, "finished" if result.finished else "done", monotonic() - started)
         if result.finished:

@@ -8,11 +8,13 @@ from operator import countOf
 from time import monotonic
 from typing import Generic, TypeVar
 
+from apis.parts import is_part
 from policy.fairness import may_start
 from policy.plan.backoff import follow
 
 K = TypeVar("K", bound=Hashable)
 
+SWEEP_PERIOD = 60.0
 REVIEW_PERIOD = 0.5
 """Seconds between two checks of whether a waiting key belongs in another subqueue."""
 
@@ -24,9 +26,10 @@ class Work:
     whole: bool = False
     units: set[str] = field(default_factory=set)
     since: float = field(default_factory=monotonic, compare=False)
+    parts: set[str] = field(default_factory=set)  # unlike units, they wait for the end of a running reconcile
 
     def __bool__(self) -> bool:
-        return self.whole or bool(self.units)
+        return self.whole or bool(self.units or self.parts)
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,6 +120,7 @@ class Queue(Generic[K]):
         self._timers: dict[tuple[K, str | None], _Timer] = {}
         self._marks: dict[tuple[K, str | None], float] = {}
         self._delayed: dict[K, set[str | None]] = {}  # the units that may have a timer or a rate limit
+        self._next_sweep = 0.0
         self._idle = asyncio.Event()
         self._idle.set()
         self._waiting: list[asyncio.Future[None]] = []
@@ -147,8 +151,8 @@ class Queue(Generic[K]):
         work = self._work.setdefault(key, Work())
         if units is None:
             work.whole = True
-        else:
-            work.units.update(units)
+        for name in units or ():
+            (work.parts if is_part(name) else work.units).add(name)
         if not work:
             del self._work[key]
             return
@@ -161,7 +165,7 @@ class Queue(Generic[K]):
         line = self._lines[self._line(key)]
         if key not in line.keys:
             self._dequeue(key)
-        line.add(key, self._tenant(key), has_units=bool(self._work[key].units))
+        line.add(key, self._tenant(key), has_units=bool(self._work[key].units or self._work[key].parts))
 
     async def review(self) -> None:
         """Periodically move waiting keys to their current subqueue. A permit can expire while it waits behind slow parents."""
@@ -189,15 +193,25 @@ class Queue(Generic[K]):
     def follow(self, key: K, unit: str | None = None) -> None:
         """Like `add`, but rate-limited, for a source that may change constantly."""
         owed = self._work.get(key)
-        if owed is not None and (owed.whole or unit in owed.units):
+        if owed is not None and (owed.whole or unit in owed.units or unit in owed.parts):
             return
         now = asyncio.get_running_loop().time()
+        self._drop_marks(now)
         self._delayed.setdefault(key, set()).add(unit)
         self._marks[key, unit], seconds = follow(self._marks.get((key, unit), 0.0), now)
         if seconds:
             self.later(key, unit, seconds)
         else:
             self.add(key, None if unit is None else (unit,))
+
+    def _drop_marks(self, now: float) -> None:
+        """Drop the rate limits that have passed. Otherwise each deleted item and namespace would leave one behind."""
+        if now < self._next_sweep:
+            return
+        self._next_sweep = now + SWEEP_PERIOD
+        for key, unit in [name for name, mark in self._marks.items() if mark < now and name not in self._timers]:
+            del self._marks[key, unit]
+            self._delayed[key].discard(unit)
 
     def _due(self, key: K, unit: str | None) -> None:
         self._timers.pop((key, unit), None)

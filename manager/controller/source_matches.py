@@ -8,11 +8,14 @@ from typing import NamedTuple
 
 import orjson
 
+from apis.meta import Key
 from apis.selector import Selector
 from manager.apimachinery.meta import selectors
 from manager.apimachinery.meta.status import StatusError
 from manager.kube.interfaces import Event
 from manager.reconcile.sources import Source
+from policy.kube.contents import has_values
+from policy.kube.status_writes import Fingerprint, fingerprint, is_status_write
 from policy.tenancy import labels_of
 
 RECENT = 1000
@@ -26,6 +29,7 @@ class Change(NamedTuple):
     namespace: str
     name: str
     labels: tuple[Mapping[str, str], ...]
+    only_status: bool = False
 
 
 class SourceMatches:
@@ -36,6 +40,7 @@ class SourceMatches:
         self._query = query
         self._index: dict[tuple[str, str], set[Source]] = {}  # by namespace, and by name or label
         self._labels: dict[str, str] = {}  # as JSON, by "namespace/name": an object that loses a label leaves a source
+        self._fingerprints: dict[str, Fingerprint] = {}
         self._recent: deque[Change] = deque()
         self._known_since = -inf
 
@@ -82,17 +87,29 @@ class SourceMatches:
         if labels and event.type != "DELETED":
             self._labels[place] = orjson.dumps(labels).decode()
 
-        change = Change(now, namespace, metadata["name"], (labels,) if event.type == "ADDED" else (before, labels))
+        versions = (labels,) if event.type == "ADDED" else (before, labels)
+        change = Change(now, namespace, metadata["name"], versions, self._note_fingerprint(place, event))
         self._recent.append(change)
         if len(self._recent) > RECENT:
             self._known_since = self._recent.popleft().at
         return change
+
+    def _note_fingerprint(self, place: str, event: Event) -> bool:
+        """Returns whether only the status has changed."""
+        resource = self._query.resource
+        before = self._fingerprints.pop(place, None)
+        if event.type == "DELETED" or has_values(Key(resource.group, resource.kind, "", "")):
+            return False
+        after = self._fingerprints[place] = fingerprint(event.object["metadata"])
+        return before is not None and is_status_write(resource.group, before, after)
 
     def affected(self, change: Change) -> Iterator[Source]:
         """The sources that had the object, or have it now."""
         terms = {"", change.name, *(f"{key}={value}" for labels in change.labels for key, value in labels.items())}
         candidates = (self._index.get(term, ()) for term in product({"", change.namespace}, terms))
         for source in set[Source]().union(*candidates):
+            if change.only_status and source.ignores_status:
+                continue
             if any(map(self.sources[source].matches, change.labels)):
                 yield source
 

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from time import monotonic
 from typing import Protocol
 
@@ -109,7 +109,7 @@ class SourceWatches:
         def handle(event: Event) -> None:
             change = watch.matches.note(event, monotonic())
             for source in watch.matches.affected(change) if watch.listed else ():
-                self._triggers.source(source, change.namespace)
+                self._triggers.source(source, change.namespace, change.name)
 
         def seen() -> None:
             watch.listed = True
@@ -132,4 +132,4 @@ class SourceWatches:
 
 
 def _cluster_wide(source: Source) -> Source:
-    return replace(source, namespace="", name="", selector="")
+    return Source(source.resource, "", "", "")

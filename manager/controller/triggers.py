@@ -8,6 +8,7 @@ from typing import TypedDict
 from apis.intent import Family, Intent, Scope, ScopeKind
 from apis.kind import Parent
 from apis.meta import Key, Manifest
+from apis.parts import ANY_UNIT, part
 from apis.reasons import Reason
 from manager.controller.cache import Cache, is_ready, visible_change
 from manager.controller.queue import Queue
@@ -245,7 +246,7 @@ class Triggers:
             return
         record = state.records.get(key)
         if record is not None and (record.note or after.taken_from):
-            self.queue.add(state.parent.uid, (record.unit,))
+            self.queue.add(state.parent.uid, (record.part,))
 
     def compare(self, state: ParentState, key: Key, live: Live | None, *, changed: bool = False) -> None:
         """Queue the unit of a target that differs from its record. `changed` means that another client has just written it."""
@@ -256,7 +257,7 @@ class Triggers:
         if changed and live is not None and self.young(state.parent.uid):
             # A late write of the previous replica would have the same fields with other values: force an apply.
             state.put(key, replace(record, payload=""))
-            self.queue.add(state.parent.uid, (record.unit,))
+            self.queue.add(state.parent.uid, (record.part,))
             return
 
         mine = live.held_by(state.parent.manager) if live is not None else None
@@ -265,7 +266,7 @@ class Triggers:
         terminating = live is not None and live.terminating
         differs = not as_recorded or unchecked or terminating
         if differs or record.reason in ANY_CHANGE_MATTERS:
-            self.queue.add(state.parent.uid, (record.unit,))
+            self.queue.add(state.parent.uid, (record.part,))
 
     def kind_seen(self, group: str, kind: str) -> None:
         """A kind was listed: compare all its targets, which may have changed while no watch was running."""
@@ -301,12 +302,16 @@ class Triggers:
 
     # Sources.
 
-    def source(self, source: Source, namespace: str) -> None:
-        """Handle a change of a source in this namespace ("" for cluster scope)."""
+    def source(self, source: Source, namespace: str, name: str = "") -> None:
+        """Handle a change of an object of a source in this namespace ("" for cluster scope)."""
         if source not in self._readers:
             return
+        item = str(Key(source.resource.group, source.resource.kind, namespace, name)) if source.has_items else ""
         for uid in sorted(self._readers[source].find(("", namespace))):
-            self.queue.follow(uid, None if "" in self.sources[source][uid] else namespace)
+            if "" not in self.sources[source][uid]:
+                self.queue.follow(uid, part(namespace, item))
+            else:
+                self.queue.follow(uid, part(ANY_UNIT, item) if item else None)
 
     def source_seen(self, source: Source) -> None:
         """The watch of a source has started: queue its readers, because it may have changed since they read it."""

@@ -296,9 +296,9 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
     if desired is None:
         record = record or _tombstone(ctx, state, decision.item.record, result)
     elif record is None and outcome.wrote:
-        result.requeue_after(desired.unit, 0.0)  # another client deleted a wanted target: create it again
+        result.requeue_after(desired.part, 0.0)  # another client deleted a wanted target: create it again
     elif record is not None and _needs_watch(state, decision, record.reason):
-        result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit))
+        result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.part))
     state.put(decision.key, record)
 
     if isinstance(outcome.problem, Conflict):
@@ -343,14 +343,14 @@ def _tombstone(ctx: ReconcileContext, state: ParentState, former: Record | None,
     remaining = grace - (now - since).total_seconds()
     if remaining <= 0:
         return None
-    result.requeue_after(former.unit, remaining)
+    result.requeue_after(former.part, remaining)
     return replace(former, gone=format_time(since), ok=True, reason=Reason.ABSENT, message="")
 
 
 def unit_of(decision: Decision) -> str:
-    """The unit that renders the target of a decision, or that last rendered it."""
+    """The unit or the part that renders the target of a decision, or that last rendered it."""
     source = decision.item.desired or decision.item.record
-    return source.unit if source is not None else WHOLE
+    return source.part if source is not None else WHOLE
 
 
 def announce_ready(ctx: ReconcileContext, state: ParentState, status: Manifest, success: Reason | None = None) -> bool:

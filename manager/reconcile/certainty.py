@@ -6,10 +6,12 @@ from functools import partial
 from apis.intent import ScopeKind
 from apis.kind import Parent
 from apis.meta import Key
+from apis.record import SHARED
 from manager.reconcile.plan_context import PlanContext
-from manager.reconcile.sample import sample, unit_for
+from manager.reconcile.sample import sample
 from policy.kube.contents import has_data
 from policy.plan.departure import departures
+from policy.plan.mentions import unit_for
 from policy.plan.order import Plan
 from policy.tenancy import Tenancy, Unit
 
@@ -30,7 +32,8 @@ async def confirm_removals(
 
     left = list(filter(departures(intent, planned, plan_ctx.reserved), records))
     by_tenant = intent.scope.kind == ScopeKind.TENANT
-    of_any_namespace = not by_tenant and any(record.cluster_scoped for record in records)
+    of_any_namespace = not by_tenant and any(record.cluster_scoped or record.unit == SHARED for record in records)
+    names |= {record.unit for record in records if record.item and record.unit and not by_tenant}
     current = await plan_ctx.refresh(None if of_any_namespace else names, all_tenants=risks_data or by_tenant or bool(left))
     if current.tenancy is planned:
         return current, set()

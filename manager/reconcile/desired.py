@@ -8,27 +8,33 @@ from itertools import chain, groupby
 
 from apis.intent import NO_GROUP, Group, GroupRef, Intent, ScopeKind
 from apis.meta import Key, Ref
+from apis.parts import is_single
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.pacing import paced
 from manager.kube.interfaces import ClusterReader
+from manager.reconcile.jobs import Jobs, Origin
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
+from manager.reconcile.subject import Subject
 from manager.render.documents import Document, Documents, Job
 from policy.plan.batching import lists_own_namespace, units_per_step
 from policy.plan.decide import Owner
 from policy.plan.feedback import independent_targets
 from policy.plan.groups import group_refs
 from policy.plan.hints import template_finding, warning_finding
+from policy.plan.items import FailedItems, check_namespace, without_rivals
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.prune_budget import is_blocked
-from policy.ssa.lineage import NO_LINEAGE
+from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit, serves
+
+Answer = RenderedInstance | list[Document] | Problem
 
 
 @dataclass(slots=True)
@@ -42,11 +48,17 @@ class Rendering:
     instances: dict[str, RenderedInstance] = field(default_factory=dict)  # by unit
     failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
+    failed_items: FailedItems = field(default_factory=FailedItems)
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
         self.problems.append(UnitProblem(unit, problem, source, ref, group))
         self.unknown.add(unit)
+
+    def fail_item(self, unit: str, item: str, group: Group, ref: GroupRef, problem: Problem) -> None:
+        """Record the problem of one item. The other targets of its unit are still known."""
+        self.problems.append(UnitProblem(unit, problem, ref.path, group=ref, item=item))
+        self.failed_items.add(unit, item, group)
 
 
 async def render(
@@ -58,71 +70,108 @@ async def render(
     records: Mapping[Key, Record],
     now: datetime,
 ) -> Rendering:
-    """Render all groups for these units."""
-    result = Rendering()
-    pairs = [
-        (unit, group, index)
+    """Render all groups for these units. Of the units in `inputs.only_items`, only those items are rendered."""
+    result = Rendering(failed_items=FailedItems(intent))
+    groups = list(zip(intent.groups, group_refs(intent), strict=True))
+    subjects = [
+        Subject(unit, group, ref)
         for unit in units
-        for index, group in enumerate(intent.groups)
-        if serves(group, unit, plan_ctx.tenancy)
+        for group, ref in groups
+        if serves(group, unit, plan_ctx.tenancy) and (group.for_each or unit.key not in inputs.only_items)
     ]
+    answers = await _render_in_steps(plan_ctx, inputs, intent, subjects, now)
+    for subject in subjects:
+        if subject.group.for_each:  # its last item may have been deleted
+            inputs.bases.with_basis(subject)
 
-    refs = group_refs(intent)
-    independent = [independent_targets(group) for group in intent.groups]
-    in_controller = inputs.parent.traits.in_controller
+    independent = {ref.path: frozenset[str]() if group.for_each else independent_targets(group) for group, ref in groups}
     documents: list[tuple[Document, Place]] = []
-    answers = await _render_in_steps(plan_ctx, inputs, intent, pairs, now)
-    async for (unit, group, index), answer in paced(zip(pairs, answers, strict=True)):
-        group_ref = refs[index]
-        if isinstance(answer, Problem):
-            result.fail(unit.key, answer, group_ref.path, group=group_ref)
-            result.failed[unit.key] = answer
-            continue
-        if isinstance(answer, RenderedInstance):
-            _record_instance(result, unit, answer, group_ref)
-        else:
-            _report_findings(inputs, unit, group, group_ref, answer)
-            group_ref = inputs.bases.with_basis(unit, group, group_ref)
+    async for origin, answer in paced(answers):
+        _note_answer(result, inputs, origin, answer)
+        if not isinstance(answer, Problem):
+            documents += _with_places(inputs, owner, origin, answer, independent[origin.subject.ref.path])
 
-        reads_secrets = group.reads_secrets
-        lineage = inputs.lineages.get((unit.key, group_ref.path), NO_LINEAGE)
-        for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
-            where = Place(
-                unit,
-                intent.scope.kind,
-                inputs.parent.kind.namespaced,
-                owner.account,
-                group.policy,
-                f"{group_ref.path}{'.' if group.instance is None else ' '}{document.source}",
-                until=intent.gate.until if intent.gate else "",
-                trusted=bool(group.rendered) or group.instance is not None,
-                elsewhere=group.instance is not None and group.instance.elsewhere,
-                write_options=replace(document.write_options, secret=True) if reads_secrets else document.write_options,
-                immutable=bool(group.rendered) and in_controller,
-                library=not in_controller,
-                group=group_ref,
-                lineage=NO_LINEAGE if document.source in independent[index] else document.lineage or lineage,
-            )
-            documents.append((document, where))
+    by_path = {ref.path: group for group, ref in groups}
+    targets = await _to_targets(plan_ctx, documents, result, records, by_path)
+    if any(group.for_each for group in intent.groups):
+        targets, refused = without_rivals(targets, records, result.failed_items)
+        for target, problem in refused:
+            result.failed_items.targets.add(target.key)
+            result.fail_item(target.unit, target.item, by_path[target.groups[0].path], target.groups[0], problem)
 
-    targets = await _to_targets(plan_ctx, documents, result, records)
     result.desired, clashes = distinct(targets)
     _mark_sources(result, inputs, intent)
-    for target in targets if clashes else ():
-        if target.key in clashes:
+    for target in (target for target in targets if target.key in clashes) if clashes else ():
+        if is_single(target.item):
+            result.fail_item(target.unit, target.item, by_path[target.groups[0].path], target.groups[0], clashes[target.key])
+        else:
             result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
             _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
     return result
 
 
-def _report_findings(inputs: Inputs, unit: Unit, group: Group, group_ref: GroupRef, documents: list[Document]) -> None:
+def _note_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answer) -> None:
+    unit, group, ref, item = origin.subject
+    for key, problem in origin.undecided:
+        result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item))
+        result.failed_items.targets.add(key)
+
+    if isinstance(answer, RenderedInstance):
+        _record_instance(result, unit, answer, ref)
+    elif not isinstance(answer, Problem):
+        _report_findings(inputs, origin.subject, answer)
+    elif item:
+        result.fail_item(unit.key, item, group, ref, answer)
+    else:
+        result.fail(unit.key, answer, ref.path, group=ref)
+        result.failed[unit.key] = answer
+
+
+def _with_places(
+    inputs: Inputs, owner: Owner, origin: Origin, answer: RenderedInstance | list[Document], independent: frozenset[str]
+) -> Iterable[tuple[Document, Place]]:
+    unit, group, _, item = origin.subject
+    intent = inputs.intent
+    in_controller = inputs.parent.traits.in_controller
+    reads_secrets = group.reads_secrets
+    ref = inputs.bases.with_basis(origin.subject)
+    for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
+        where = Place(
+            unit,
+            intent.scope.kind,
+            inputs.parent.kind.namespaced,
+            owner.account,
+            group.policy,
+            f"{ref.path}{'.' if group.instance is None else ' '}{document.source}",
+            until=intent.gate.until if intent.gate else "",
+            trusted=bool(group.rendered) or group.instance is not None,
+            elsewhere=bool(item) or (group.instance is not None and group.instance.elsewhere),
+            write_options=replace(document.write_options, secret=True) if reads_secrets else document.write_options,
+            immutable=bool(group.rendered) and in_controller,
+            library=not in_controller,
+            group=ref,
+            lineage=NO_LINEAGE if document.source in independent else _lineage(document, origin),
+            item=item,
+        )
+        yield document, where
+
+
+def _lineage(document: Document, origin: Origin) -> Lineage:
+    """A copy does not descend from the context, but it does descend from its item."""
+    if document.lineage is None:
+        return origin.lineage
+    return document.lineage.joined(origin.lineage) if origin.subject.item else document.lineage
+
+
+def _report_findings(inputs: Inputs, subject: Subject, documents: list[Document]) -> None:
     """Report whether the template has rendered an object, and its warnings."""
+    unit, group, ref, item = subject
     if group.template:
         rendered = any(document.source.startswith("template") for document in documents)
-        inputs.found(unit, template_finding(f"{group_ref.path}.template", rendered=rendered))
+        inputs.found(unit, template_finding(f"{ref.path}.template", rendered=rendered), item)
     if isinstance(documents, Documents):
         for field_path, warning in documents.warnings:
-            inputs.found(unit, warning_finding(field_path, warning, unit))
+            inputs.found(unit, warning_finding(field_path, warning, unit, item), item)
 
 
 def _mark_sources(result: Rendering, inputs: Inputs, intent: Intent) -> None:
@@ -144,21 +193,21 @@ def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, grou
 
 
 async def _render_in_steps(
-    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
-) -> list[RenderedInstance | list[Document] | Problem]:
-    """Like `_render_pairs`. If each unit lists its own namespace, only a few of these lists are in memory at a time."""
+    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, subjects: Sequence[Subject], now: datetime
+) -> list[tuple[Origin, Answer]]:
+    """Like `_render_subjects`. If each unit lists its own namespace, only a few of these lists are in memory at a time."""
     if intent.instance is not None:  # its units are rendered together
-        return await _render_pairs(plan_ctx, inputs, intent, pairs, now)
+        return await _render_subjects(plan_ctx, inputs, intent, subjects, now)
     if not lists_own_namespace(intent):
         with inputs.step(plan_ctx.budget):
-            return await _render_pairs(plan_ctx, inputs, intent, pairs, now)
+            return await _render_subjects(plan_ctx, inputs, intent, subjects, now)
 
-    waiting = [list(own) for _, own in groupby(pairs, key=lambda pair: pair[0].key)]
+    waiting = [list(own) for _, own in groupby(subjects, key=lambda subject: subject.unit.key)]
     answers = []
     count = 1
     while units := waiting[:count]:
         with inputs.step(plan_ctx.budget) as step:
-            rendered = await _render_pairs(plan_ctx, inputs, intent, list(chain.from_iterable(units)), now)
+            rendered = await _render_subjects(plan_ctx, inputs, intent, list(chain.from_iterable(units)), now)
         if len(units) == 1 or not step.is_exceeded:  # otherwise each of them may fit alone
             answers += rendered
             del waiting[:count]
@@ -166,24 +215,22 @@ async def _render_in_steps(
     return answers
 
 
-async def _render_pairs(
-    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
-) -> list[RenderedInstance | list[Document] | Problem]:
-    """The documents or the problem for each pair of unit and group."""
-    instances = [(unit, group) for unit, group, _ in pairs if group.instance is not None]
-    source = plan_ctx.instances
-    if instances and source is None:
-        raise Invalid(Reason.INVALID, f"{inputs.parent}: Templates cannot be rendered: the PlanContext has no `instances`")
-    shares = iter(await source.render(plan_ctx, inputs, intent, instances, now) if instances and source else ())
-    jobs = iter(await inputs.jobs([pair for pair in pairs if not pair[1].rendered and pair[1].instance is None]))
-    found: list[RenderedInstance | Job | list[Document] | Problem] = []
-    for _, group, _ in pairs:
-        if group.instance is not None:
-            found.append(next(shares))
-        else:
-            found.append(_prerendered_documents(group) if group.rendered else next(jobs))
-    rendered = iter(await plan_ctx.renderer.render([entry for entry in found if isinstance(entry, Job)], now))
-    return [next(rendered) if isinstance(entry, Job) else entry for entry in found]
+async def _render_subjects(
+    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, subjects: Sequence[Subject], now: datetime
+) -> list[tuple[Origin, Answer]]:
+    """The documents or the problem for each subject, or for each of its items."""
+    answers: list[tuple[Origin, Answer]] = []
+    if instances := [subject for subject in subjects if subject.group.instance is not None]:
+        if plan_ctx.instances is None:
+            raise Invalid(Reason.INVALID, f"{inputs.parent}: Templates cannot be rendered: the PlanContext has no `instances`")
+        made = await plan_ctx.instances.render(plan_ctx, inputs, intent, [(each.unit, each.group) for each in instances], now)
+        answers += zip(map(Origin, instances), made, strict=True)
+    answers += [(Origin(subject), _prerendered_documents(subject.group)) for subject in subjects if subject.group.rendered]
+
+    jobs = await Jobs(inputs).prepare([each for each in subjects if not each.group.rendered and each.group.instance is None])
+    rendered = iter(await plan_ctx.renderer.render([job for _, job in jobs if isinstance(job, Job)], now))
+    answers += [(origin, next(rendered) if isinstance(job, Job) else job) for origin, job in jobs]
+    return answers
 
 
 def _prerendered_documents(group: Group) -> list[Document]:
@@ -192,28 +239,37 @@ def _prerendered_documents(group: Group) -> list[Document]:
 
 
 async def _to_targets(
-    plan_ctx: PlanContext, documents: Sequence[tuple[Document, Place]], result: Rendering, records: Mapping[Key, Record]
+    plan_ctx: PlanContext,
+    documents: Sequence[tuple[Document, Place]],
+    result: Rendering,
+    records: Mapping[Key, Record],
+    groups: Mapping[str, Group],
 ) -> list[Desired]:
     served = await _look_up_kinds(plan_ctx.reader, documents)
     targets: list[Desired] = []
     async for document, where in paced(documents):
+        ref = None
+        unit = where.unit
         try:
             ref = check_document(document.manifest, where.source)
-        except Invalid as problem:
-            result.fail(where.unit.key, problem, where.source, group=where.group)
-            continue
-        found = served[ref.api_version, ref.kind]
-        try:
+            found = served[ref.api_version, ref.kind]
             if isinstance(found, Problem):
                 raise found
             manifest = document.manifest
             if document.scalars:
                 manifest = await plan_ctx.schemas.coerce(ref, manifest, document.scalars, where.source)
-            nullable = await plan_ctx.schemas.nullable(ref, manifest)
-            targets.append(place(ref, manifest, found, where, nullable))
+            target = place(ref, manifest, found, where, await plan_ctx.schemas.nullable(ref, manifest))
+            if where.item:
+                group = groups[where.group.path]
+                check_namespace(target, group, unit, plan_ctx.tenancy, plan_ctx.reserved, confined=where.namespaced_parent)
+            targets.append(target)
         except Problem as problem:
-            result.fail(where.unit.key, problem, where.source, ref, where.group)
-            _record_fault(result, ref, where.unit.key, where.unit.tenant, problem, records)
+            if where.item:
+                result.fail_item(unit.key, where.item, groups[where.group.path], where.group, problem)
+                continue
+            result.fail(unit.key, problem, where.source, ref, where.group)
+            if ref is not None:
+                _record_fault(result, ref, unit.key, unit.tenant, problem, records)
     return targets
 
 

@@ -105,7 +105,7 @@ class HealthChecks:
                 if isinstance(ready, Problem) and ready.reason == Reason.UNAVAILABLE:
                     body = ready
                 if isinstance(body, Problem):
-                    failures.append((record.unit, body))
+                    failures.append((record.part, body))
                     self._put(record, _after_failure(known, body))
                 else:
                     self._put(record, _after_read(record.key, known, body, ready))

@@ -3,10 +3,11 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from itertools import chain
-from typing import Any, TypeVar
+from typing import Any, Protocol, TypeVar
 
 from apis.intent import Identity
 from apis.meta import Key
+from apis.parts import is_part, split_part
 from apis.record import Record
 from apis.values import value_class
 from manager.reconcile.plan_context import UnitProblem
@@ -20,6 +21,14 @@ ALL_UNITS = frozenset({""})
 
 
 T = TypeVar("T")
+
+
+class _OfItem(Protocol):
+    @property
+    def item(self) -> str: ...
+
+
+Entry = TypeVar("Entry", bound=_OfItem)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -47,7 +56,7 @@ class AllExcept(Set[Key]):
 class LastPlan:
     """The results of the most recent plans of a parent. Only the methods of `ParentState` replace it."""
 
-    problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
+    problems: Mapping[str, Sequence[UnitProblem]] = field(default_factory=dict)  # by unit
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # the units that read each source
     units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
     tenants: tuple[str, ...] | None = None
@@ -77,19 +86,19 @@ class LastPlan:
             selected = frozenset(unit for unit in units if unit in proposal.selection.units)
             planned = units
 
-        problems = _without(kept.problems, planned)
+        problems: dict[str, list[UnitProblem]] = {}
         for problem in proposal.problems:
-            problems[problem.unit] = (*problems.get(problem.unit, ()), problem)
+            problems.setdefault(problem.unit, []).append(problem)
 
         sources = dict(kept.sources)
         for source, readers in proposal.sources.items():
             sources[source] = _union(sources.get(source), readers)
 
-        deselected = planned - selected
+        deselected = {unit for unit in planned - selected if not is_part(unit)}
         remaining = kept.units - deselected if kept.units and deselected else kept.units
         return replace(
             self,
-            problems=problems,
+            problems=_replaced(kept.problems, planned, problems),
             sources=sources,
             wanted=wanted,
             instances=_without(self.instances, planned - proposal.frozen) | dict(proposal.instances),
@@ -97,8 +106,21 @@ class LastPlan:
             tenants=proposal.selection.tenants,
             identity=proposal.identity,
             hints=proposal.hints,
-            findings=_without(kept.findings, planned) | dict(proposal.findings),
+            findings=_replaced(kept.findings, planned, proposal.findings),
         )
+
+
+def _replaced(
+    by_unit: Mapping[str, Sequence[Entry]], planned: Set[str], new: Mapping[str, Sequence[Entry]]
+) -> dict[str, Sequence[Entry]]:
+    """The entries, with the `new` ones in place of those of the planned units and parts."""
+    result = _without(by_unit, planned)
+    for unit, item in map(split_part, filter(is_part, planned)):
+        if others := [entry for entry in result.pop(unit, ()) if entry.item != item]:
+            result[unit] = others
+    for unit, entries in new.items():
+        result[unit] = tuple(dict.fromkeys((*result.get(unit, ()), *entries)))
+    return result
 
 
 def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:

@@ -18,13 +18,15 @@ from manager.reconcile.live import LiveReader, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.sources import Inputs
 from manager.reconcile.succession import with_succession
+from policy.plan.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
+from policy.plan.mentions import has_unknown_unit
 from policy.plan.restored_instances import earlier_instance, may_be_restored
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.tenancy import WITH_TENANTS, lacks_tenant, terminating
+from policy.tenancy import WITH_TENANTS, is_outside, lacks_tenant, terminating
 
 
 async def observe_targets(
@@ -76,11 +78,17 @@ async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: 
 
 
 def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:
-    """Whether the target is certainly no longer rendered. That is unknown after an error in its unit or in a Tenant."""
+    """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
     if plan_ctx.tenancy.unclear and intent.scope.kind in WITH_TENANTS:
         return False
     if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(plan_ctx.tenancy, record.unit):
         return False
+    if record.item and is_outside(intent, plan_ctx.tenancy, record.ref.namespace):
+        return True
+    if rendering.failed_items.keep(record):
+        return False
+    if has_unknown_unit(record, intent):
+        return not rendering.problems
     return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
 
 
@@ -90,7 +98,7 @@ def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -
     if request.frozen and record.unit in request.frozen | {SHARED}:
         # A frozen target is left unchanged, unless its finalizer blocks the deletion of its namespace.
         return terminating(plan_ctx.tenancy.namespaces.get(record.key.namespace))
-    return request.units is None or record.unit in request.units
+    return request.units is None or is_among(record, request.units)
 
 
 def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:

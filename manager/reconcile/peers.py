@@ -17,14 +17,14 @@ from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
 from manager.reconcile.live import current_resource, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext
-from manager.reconcile.sample import Sample, sample, unit_for
+from manager.reconcile.sample import Sample, sample
 from manager.reconcile.sources import Source
 from manager.reconcile.ssa import actor_for
 from policy.account import account
 from policy.kube.conditions import ready_of
 from policy.kube.contents import has_data
 from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.mentions import Mention, Mentions
+from policy.plan.mentions import Mention, Mentions, unit_for
 from policy.plan.order import Plan
 from policy.plan.removal import Claim
 from policy.plan.subjects import Subjects, names_in

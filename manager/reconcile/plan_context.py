@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol
 
+from apis import parts
 from apis.intent import NO_GROUP, Group, GroupRef, Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
@@ -94,7 +95,7 @@ class PlanRequest:
     """The part of a parent to plan."""
 
     now: datetime
-    units: frozenset[str] | None = None  # None: all units
+    units: frozenset[str] | None = None  # units and parts; None: all
     fresh: frozenset[Key] = frozenset()  # targets to read from the API server instead of the index
     recent: tuple[Pruned, ...] = ()  # removals that count against the delete budget
     only: frozenset[Key] | None = None  # None: all targets of the units
@@ -103,13 +104,19 @@ class PlanRequest:
 
 @dataclass(frozen=True, slots=True)
 class UnitProblem:
-    """A problem that leaves the desired targets of a unit partly unknown. Nothing is pruned in such a unit."""
+    """A problem that leaves the desired targets of a unit partly unknown. Nothing is pruned in that unit, or item."""
 
     unit: str
     problem: Problem
     source: str = ""
     ref: Ref | None = None  # the manifest that has the problem
     group: GroupRef = NO_GROUP
+    item: str = ""  # of `forEach`
+
+    @property
+    def part(self) -> str:
+        """What must be planned again."""
+        return parts.part(self.unit, self.item)
 
 
 def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:

@@ -7,6 +7,7 @@ from datetime import datetime
 from apis.intent import CALLER, Identity, Intent
 from apis.kind import Parent
 from apis.meta import Key
+from apis.parts import is_part, item_key, split_part
 from apis.problems import Invalid, Problem
 from apis.record import Record
 from manager.common.pacing import paced
@@ -31,6 +32,7 @@ from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
+from policy.plan.mentions import has_unknown_unit
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
 from policy.plan.restore import await_restore, is_restored, origin_title
@@ -104,7 +106,7 @@ async def plan_units(
 
     async def rendered() -> tuple[Inputs, Rendering]:
         inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
-        inputs = replace(inputs, common=reads, records=records)
+        inputs = replace(inputs, common=reads, records=records, only_items=_items_by_unit(request.units))
         return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
 
     inputs, rendering = await (plan_ctx.memory.run(rendered, _rewinding(reads)) if plan_ctx.memory else rendered())
@@ -116,7 +118,7 @@ async def plan_units(
     items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
-        plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.current),
+        plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),
@@ -132,8 +134,20 @@ async def plan_units(
         tenancy=plan_ctx.tenancy,
         rendered=units,
         readers=inputs.readers,
-        narrow=concerns_others(desired, records, request.units),
+        narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, request),
     )
+
+
+def _prunes_for_others(plan: Plan, intent: Intent, request: PlanRequest) -> bool:
+    records = (removal.item.record for removal in plan.removals) if request.units is not None else ()
+    return any(record and has_unknown_unit(record, intent) for record in records)
+
+
+def _items_by_unit(units: frozenset[str] | None) -> dict[str, set[Key]]:
+    found: dict[str, set[Key]] = {}
+    for unit, item in map(split_part, filter(is_part, units or ())):
+        found.setdefault(unit, set()).add(item_key(item))
+    return found
 
 
 def _rewinding(reads: Reads) -> Callable[[], None]:
@@ -160,7 +174,8 @@ async def _select(
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     if (problem := cordon(parent, parent.namespace, plan_ctx.tenancy)) and parent.kind.finalizer not in parent.finalizers:
         raise problem  # the finalizer must be added before the first write
-    keys = list(selection.units) if units is None else sorted(key for key in units if key in selection.units)
+    requested = {split_part(name)[0] for name in units or ()}
+    keys = list(selection.units) if units is None else sorted(key for key in requested if key in selection.units)
     if intent.instance and plan_ctx.instances and not frozen_units(plan_ctx, parent, intent).issuperset(keys):
         await plan_ctx.instances.sync(parent, intent)
     frozen = frozenset(unit for unit in frozen_units(plan_ctx, parent, intent) if unit in selection.units)

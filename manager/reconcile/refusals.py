@@ -36,7 +36,7 @@ async def skip_refused(cluster: Cluster, plan: Plan) -> tuple[Plan, list[tuple[s
         except Problem as problem:  # any other problem is reported by the write itself
             refusal = await denials.explain(cluster, problem)
             if isinstance(refusal, Blocked | Invalid) and settle(decision, plan.owner, refusal) == record:
-                refusals.append((record.unit, refusal))
+                refusals.append((record.part, refusal))
                 return Decision(decision.item, Verb.SKIP, record.reason, record.message)
         return decision
 

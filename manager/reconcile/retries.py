@@ -45,6 +45,12 @@ class Retries:
         """Forget the failures of a unit."""
         self.attempts.pop(unit, None)
 
+    def reset_unchanged(self, earlier: Mapping[str, int], units: Iterable[str]) -> None:
+        """Forget the failures of those units that have not failed again. A deleted item has no target whose write would."""
+        for unit in units:
+            if self.attempts.get(unit) == earlier.get(unit):
+                self.reset(unit)
+
     @contextmanager
     def counting_from(self, earlier: Mapping[str, int], units: Iterable[str]) -> Iterator[None]:
         """Count the failures of pruning from the `earlier` counts. Applying and pruning must not reset each other's back-off."""

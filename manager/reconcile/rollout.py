@@ -17,7 +17,7 @@ from manager.reconcile.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.sources import Reads
 from manager.reconcile.state import WHOLE, ParentState, RolloutState
-from manager.reconcile.survey import Survey
+from manager.reconcile.survey import Survey, can_halt
 from policy.kube.timestamps import parse_time
 from policy.plan.batching import batch_size
 from policy.plan.changes import with_record
@@ -271,6 +271,7 @@ class Waves:
             failure
             for failure in self._state.last_plan.all_problems()
             if not rollout.survey.is_immediate(failure.group.path)
+            and can_halt(failure, self._state.records.parts)
             and (failure.unit not in waiting or failure.unit in rollout.progress.failures)
         ]
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence, Set
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from apis.intent import Group, Intent, NameFilter, ScopeKind
+from apis.intent import Group, Intent, NameFilter
 from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
@@ -15,6 +15,7 @@ from manager.reconcile.plan_context import PlanContext, frozen_units
 from manager.reconcile.sources import Inputs, Reads, Source
 from policy.account import account
 from policy.plan.decide import Owner
+from policy.plan.mentions import unit_for
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit, select
 
@@ -31,11 +32,6 @@ class Sample:
     desired: dict[Key, Desired] = field(default_factory=dict)
     unknown: dict[Key, Problem] = field(default_factory=dict)
     sources: dict[Source, set[str]] = field(default_factory=dict)
-
-
-def unit_for(intent: Intent, key: Key) -> str:
-    """The only unit that can render a target, or "" if any unit can."""
-    return key.namespace if intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES) else ""
 
 
 async def sample(

@@ -112,7 +112,8 @@ class ParentState:
     @property
     def has_duplicate(self) -> bool:
         """Whether a target is rendered in two different ways. Only one plan of all units shows whether that is resolved."""
-        return any(self.records.with_reason(Reason.DUPLICATE_TARGET))
+        of_items = (found.problem.reason for found in self.last_plan.all_problems() if found.item)
+        return any(self.records.with_reason(Reason.DUPLICATE_TARGET)) or Reason.DUPLICATE_TARGET in of_items
 
     @property
     def is_covered(self) -> bool:

@@ -17,7 +17,18 @@ from policy.health.rules import is_awaited
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
 from policy.plan.confirmations import delays
-from policy.plan.failures import counted, located, render_failures, some, summary, target_causes, unit_causes
+from policy.plan.failures import (
+    ItemFailure,
+    counted,
+    item_causes,
+    item_render_failures,
+    located,
+    render_failures,
+    some,
+    summary,
+    target_causes,
+    unit_causes,
+)
 from policy.plan.failures import line as line
 from policy.plan.prune_budget import Pruned
 from policy.plan.takeovers import describe_notes
@@ -124,7 +135,9 @@ def summary_field(parent: Parent, message: str) -> Manifest:
 def _render_failures(status_input: StatusInput) -> list[Manifest]:
     if status_input.cordoned:
         return list(status_input.parent.status.get("renderFailures") or ())
-    return render_failures(_unit_failures(status_input), status_input.noun) if status_input.parent.traits.has_groups else []
+    if not status_input.parent.traits.has_groups:
+        return []
+    return render_failures(_unit_failures(status_input), status_input.noun) + item_render_failures(_item_failures(status_input))
 
 
 def _expired_confirmation(status_input: StatusInput) -> str:
@@ -312,11 +325,20 @@ def _spec_digest(parent: Parent) -> str:
 def _unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:
     spec = status_input.parent.object.get("spec") or {}
     names = {f"spec.resources[{index}]": group.get("name", "") for index, group in enumerate(spec.get("resources") or ())}
-    return [(problem.unit, names.get(problem.group.path, ""), _message_with_source(problem)) for problem in status_input.problems]
+    return [
+        (problem.unit, names.get(problem.group.path, ""), _message_with_source(problem))
+        for problem in status_input.problems
+        if not problem.item
+    ]
+
+
+def _item_failures(status_input: StatusInput) -> list[ItemFailure]:
+    failed = (found for found in status_input.problems if found.item)
+    return [ItemFailure(found.item, found.unit, located(found.source, str(found.problem))) for found in failed]
 
 
 def _failures(status_input: StatusInput) -> list[str]:
-    rendering = listing(unit_causes(_unit_failures(status_input), status_input.noun))
+    rendering = listing(unit_causes(_unit_failures(status_input), status_input.noun) + item_causes(_item_failures(status_input)))
     reported = {str(failure.problem)[:MESSAGE_LIMIT] for failure in status_input.problems}
     failed = [
         record
@@ -332,7 +354,7 @@ def _failures(status_input: StatusInput) -> list[str]:
 
 
 def _message_with_source(unit_problem: UnitProblem) -> str:
-    return located(unit_problem.source, str(unit_problem.problem))
+    return located(unit_problem.item, located(unit_problem.source, str(unit_problem.problem)))
 
 
 def _failure_messages(verb: str, records: Sequence[Record]) -> list[str]:

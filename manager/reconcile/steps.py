@@ -110,6 +110,7 @@ class Steps:
         except Problem as problem:
             return ParentBlocked(problem)
 
+        self.requested = selected.units
         if extent is Extent.ALL_IN_BATCHES:
             await self.waves.store(self.save)
             if selected.divided:
@@ -130,7 +131,7 @@ class Steps:
         removals = proposal.plan.removals
         staying = set(self.state.records.of(batch.units)).difference(removal.key for removal in removals)
         self.state.retries.keep(staying)
-        retried = [(found.unit, found.problem) for found in proposal.problems if not isinstance(found.problem, Invalid)]
+        retried = [(found.part, found.problem) for found in proposal.problems if not isinstance(found.problem, Invalid)]
         return Planned(batch, _without_removals(proposal.plan), removals, staying, retried)
 
     async def _propose(self, units: Units, stale: frozenset[Key] | None = None) -> Proposal | None:
@@ -178,6 +179,7 @@ class Steps:
         if has_bindings(state):
             self._note_unapplied(step.planned.plan)
         self._retry([*step.planned.problems, *refusals, *limit_problems(plan)])
+        state.retries.reset_unchanged(self._earlier_failures, step.batch.units or ())
         return Written(step.batch, batch_size(self.intent, state.records, state.inventory.layout))
 
     def _retry(self, problems: list[tuple[str, Problem]]) -> None:
@@ -239,10 +241,10 @@ class Steps:
         self._bindings |= {binding.decision.key: binding for binding in remaining}
 
         # The server may have refused a target as invalid because of a pruned object. Such a refusal is not retried otherwise.
-        pruned_units = {unit_of(removal) for removal in plan.removals if state.is_gone(removal.key)}
-        refused_units = {record.unit for record in state.records.with_reason(Reason.INVALID)}
-        for unit in pruned_units & refused_units:
-            self.result.requeue_after(unit, 0.0)
+        pruned_units = {removal.source.unit for removal in plan.removals if state.is_gone(removal.key)}
+        for record in state.records.with_reason(Reason.INVALID):
+            if record.unit in pruned_units:
+                self.result.requeue_after(record.part, 0.0)
         return Pruned()
 
     def _removal_plan(self, removals: Collection[Decision]) -> Plan:

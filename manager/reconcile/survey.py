@@ -1,11 +1,13 @@
 """Surveys all units before a parent with `spec.rollout` writes anything, and pins the inputs of its plans."""
 
 from collections import defaultdict
+from collections.abc import Container
 
 from apis.intent import Intent, Rollout
 from apis.kind import Parent
 from apis.meta import GROUP
 from apis.problems import Problem
+from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
@@ -32,7 +34,7 @@ class Survey(Findings):
         found: dict[Source | None, str] = {None: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
         for source in proposal.readers:
             try:
-                found[source] = digest_of(list(map(visible, await reads[source])))
+                found[source] = digest_of([visible(item, status=not source.ignores_status) for item in await reads[source]])
             except Problem as problem:
                 found[source] = problem.reason
         return all(self._pinned.setdefault(source, digest) == digest for source, digest in found.items())
@@ -58,7 +60,14 @@ class Survey(Findings):
     def planned(self, proposal: Proposal) -> Planned:
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
-        return Planned(proposal.plan, served, [(problem.unit, problem.group.path) for problem in proposal.problems])
+        recorded = {record.part for each in proposal.plan.decisions if (record := each.item.record)} if proposal.problems else ()
+        problems = (problem for problem in proposal.problems if can_halt(problem, recorded))
+        return Planned(proposal.plan, served, [(problem.unit, problem.group.path) for problem in problems])
+
+
+def can_halt(problem: UnitProblem, recorded_parts: Container[str]) -> bool:
+    """An item that has never had a target says nothing about a change, and must not stop the other teams."""
+    return not problem.item or problem.part in recorded_parts
 
 
 def _has_several_units(readers: set[SourceReader]) -> bool:

@@ -25,7 +25,9 @@ def blank_copy(job: Job) -> list[tuple[Manifest, str]]:
 
 def copy_document(query: Query, copy: Copy) -> Document:
     """The document for one source, without the group's additional metadata."""
-    manifest = copy_of(with_keys(copy.manifest, query.keys), query.selector.keys if query.selector else frozenset())
+    manifest = copy_of(
+        with_keys(copy.manifest, query.keys, query.rename_keys), query.selector.keys if query.selector else frozenset()
+    )
     if copy.name:
         manifest["metadata"]["name"] = copy.name
     options = WriteOptions(ignore=sticky_fields(copy.manifest))
@@ -59,8 +61,8 @@ class Copier:
 def _should_copy(job: Job, copy: Copy) -> bool:
     """A query for all objects of a kind skips those that exist in every namespace, unless the group adopts them."""
     query = job.group.copies[copy.query]
-    chosen = query.name or (query.selector and query.selector.requirements) or job.group.policy.creation is Creation.MERGE
-    return bool(chosen) or not in_every_namespace(copy.manifest)
+    chosen = not query.selects_all or job.group.policy.creation is Creation.MERGE
+    return chosen or not in_every_namespace(copy.manifest)
 
 
 def _require_encodable(document: Document) -> Document:

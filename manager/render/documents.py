@@ -31,8 +31,8 @@ class Copy:
 class Job:
     """One group to render for one unit of its scope.
 
-    `variables` contains `tenant`, `namespace` and `parent` (objects, see `visible`), `context` (index -> list of objects), and
-    `params` and `request` for permits. A Python object that several jobs of a batch share is sent to the worker once.
+    `variables` contains `tenant`, `namespace`, `parent` and `item` (see `visible`), `context` (index -> list of objects),
+    and `params` and `request` for permits. A Python object that several jobs of a batch share is sent to the worker once.
     """
 
     group: Group
@@ -127,13 +127,13 @@ class Documents(list[Document]):
         self.warnings = tuple(warnings)
 
 
-def visible(manifest: Manifest) -> Manifest:
-    """Return the object as templates see it, without managedFields, resourceVersion and status.
+def visible(manifest: Manifest, *, status: bool = False) -> Manifest:
+    """Return the object as templates see it, without managedFields, resourceVersion and, by default, status.
 
     These fields change often, and must not cause a new render.
     """
     metadata = manifest.get("metadata")
-    seen = {key: value for key, value in manifest.items() if key != "status"}
+    seen = {key: value for key, value in manifest.items() if status or key != "status"}
     if isinstance(metadata, dict):
         seen["metadata"] = {key: value for key, value in metadata.items() if key not in ("managedFields", "resourceVersion")}
     return seen

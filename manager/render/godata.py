@@ -23,6 +23,8 @@ class GoJobs:
         data: Manifest = {index: self._list(found) for index, found in variables["context"].items() if found}
         unit: Manifest = {name: self._object(variables[name]) for name in ("tenant", "namespace") if name in variables}
         data |= unit or {"tenant": _NO_TENANT}
+        if "item" in variables:
+            data["item"] = self._object(variables["item"])
         data["replications"] = {"metadata": self._object(variables["parent"])["metadata"]}
         options = GroupOptions(group.missing_key, clocked=group.policy.condition is not None)
         return GoJob(f"{job.place}.template".lstrip("."), group.template, data, secret=group.reads_secrets, group=options)

@@ -35,7 +35,7 @@ def check(group: Tree) -> Iterator[Invalid]:
     """The problems of the template that can be found without data."""
     place, source = f"{group['path']}.template", group["gotemplate"]
     for position, index in enumerate(group["indexes"]):
-        if index in ROOT_NAMES:
+        if index in ROOT_NAMES or (index == "item" and group.get("hasItem")):
             message = f"`.{index}` is predefined in a Go template: choose another name"
             yield Invalid(Reason.RENDER_FAILED, f"{group['path']}.context.resources[{position}].index: {message}")
     try:

@@ -18,7 +18,7 @@ from manager.render.template_warnings import Warnings
 from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
 from policy.kube.lists import is_list
 
-FOREIGN = frozenset({"params", "request", "context", "namespace"})
+FOREIGN = frozenset({"params", "request", "context", "namespace", "item"})
 KNOWN = unknown_names.VARIABLES
 NEEDS_CONDITION = "is available only in a group with policy.condition, which decides when a new value is written: add one"
 
@@ -102,17 +102,21 @@ class BatchVariables:
         self._now = now
 
     def context_size(self, wanted: Tree) -> int:
-        """The bytes of a job's context as JSON."""
+        """The bytes of a job's context and item as JSON."""
         references = set(wanted.get("context", {}).values())
         for reference in references - self._sizes.keys():
             self._sizes[reference] = sum(len(orjson.dumps(one)) for one in self._objects[reference])
-        return sum(self._sizes[reference] for reference in references)
+        item = len(orjson.dumps(self._objects[wanted["item"]])) if "item" in wanted else 0
+        return item + sum(self._sizes[reference] for reference in references)
+
+    def values(self, wanted: Tree, *, marked: bool = False) -> Tree:
+        """Name -> value; `context` maps each index to a list of objects."""
+        return {name: self._value(name, reference, marked) for name, reference in wanted.items()}
 
     def variables(self, wanted: Tree, *, clocked: bool, marked: bool) -> Tree:
-        """Name -> value; `context` maps each index to a list of objects."""
+        """The values, and the functions of templates."""
         extra = {"now": self._now, **functions.RANDOM} if clocked else {}
-        values = {name: self._value(name, reference, marked) for name, reference in wanted.items()}
-        return {**functions.GLOBALS, **extra, **values}
+        return {**functions.GLOBALS, **extra, **self.values(wanted, marked=marked)}
 
     def _value(self, name: str, reference: Any, marked: bool) -> Any:
         if isinstance(reference, dict):
@@ -165,7 +169,9 @@ def _manifests(
     if plan.literal:
         yield from _documents(plan.literal, plan.prefix, limits)
     if job.get("gotext"):
-        yield from _go_documents(job["gotext"], plan.prefix, limits, per_namespace="namespace" in variables)
+        yield from _go_documents(
+            job["gotext"], plan.prefix, limits, per_namespace="namespace" in variables and "item" not in variables
+        )
     for manifest, source in job["copies"]:
         yield manifest, source, []
 
@@ -297,7 +303,19 @@ def check_group(group: Tree) -> list[Invalid]:
     problems = [_without_literals(problem, group) for problem in problems]
     for name in ("condition", "readyExpr"):
         problems += _condition_problems(group.get(name), f"{group['path']}.policy.{name}")
+    for place, source, extra in group.get("filters", ()):
+        problems += _where_problems(source, extra, place)
     return problems
+
+
+def _where_problems(source: str, extra: list[str], place: str) -> list[Invalid]:
+    from policy.plan import where
+
+    try:
+        where.check(source, extra)
+    except Invalid as problem:
+        return [Invalid(problem.reason, f"{place}: {problem.message}")]
+    return []
 
 
 def _literal_problems(group: Tree) -> Iterator[Invalid]:
@@ -313,8 +331,8 @@ def _literal_problems(group: Tree) -> Iterator[Invalid]:
 
 
 def _template_problems(group: Tree) -> list[Invalid]:
-    root, names = group["path"], Names(group["indexes"], group.get("params"))
-    in_query = Names((), names.params)  # a query cannot read the context
+    root, names = group["path"], Names(group["indexes"], group.get("params"), group.get("hasItem", False))
+    in_query = Names((), names.params, names.has_item)  # a query cannot read the context
     problems: list[Invalid] = []
     trees = [(target, f"{root}.targets[{index}]") for index, target in enumerate(group["targets"])]
     trees += [(group[name], f"{root}.additionalMetadata.{name}") for name in ("labels", "annotations")]
@@ -333,6 +351,7 @@ def _template_problems(group: Tree) -> list[Invalid]:
 
 def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], names: Names, *, clocked: bool) -> Iterator[Invalid]:
     known = KNOWN | functions.CLOCKED
+    known -= set() if names.has_item else {"item"}
     for place, template in used:
         if not clocked:
             try:

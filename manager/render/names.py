@@ -10,11 +10,13 @@ class Names:
 
     indexes: Sequence[str] = ()
     params: Sequence[str] | None = None
+    has_item: bool = False
 
     @property
     def variables(self) -> list[str]:
         """The variables of this kind of parent, sorted."""
-        return sorted(("context", "namespace", "parent", *(("tenant",) if self.params is None else ("params", "request"))))
+        own = ["tenant"] if self.params is None else ["params", "request"]
+        return sorted(["context", "namespace", "parent", *own, *(["item"] if self.has_item else [])])
 
     def variable_with(self, name: str) -> str:
         """The variable that has a field with this name, or ""."""

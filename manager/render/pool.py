@@ -19,7 +19,7 @@ from typing import Any
 import orjson
 
 from apis.intent import Engine, Group, Query
-from apis.meta import Manifest
+from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.common.plan_memory import check_kept
@@ -43,11 +43,13 @@ from manager.render.requests import (
     with_texts,
 )
 from policy.plan.apply_condition import TOO_MUCH
+from policy.plan.queries import query_problems
 from policy.substitution import Values
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 
 TRIED = 2  # after this many jobs of a group exceed a limit, its remaining jobs get the same error
+TRIED_ITEMS = 8  # the same for the items of `forEach`; TRIED then applies to each namespace
 RESTARTS = 5  # the maximum attempts of a long render whose worker is stopped by other jobs
 
 
@@ -117,6 +119,7 @@ class Renderer:
         """Return the problems in the templates and conditions of `spec.resources`, with their field paths."""
         described = [(index, group) for index, group in enumerate(groups)]
         needs = {wire.CEL for group in groups if group.policy.condition is not None or group.policy.ready_expr}
+        needs |= {wire.CEL for group in groups for query in group.queries.values() if query.where}
         needs |= {wire.GOTEMPLATE for group in groups if group.engine is Engine.GOTEMPLATE}
         answers = await self._answers(
             described,
@@ -125,7 +128,8 @@ class Renderer:
             needs=" ".join(needs),
         )
         found: list[Invalid] = []
-        for (index, _), answer in zip(described, answers, strict=True):
+        for (index, group), answer in zip(described, answers, strict=True):
+            found += query_problems(group, f"spec.resources[{index}]")
             if isinstance(answer, Problem):
                 found.append(Invalid(answer.reason, f"spec.resources[{index}]: {answer.message}"))
             else:
@@ -148,6 +152,16 @@ class Renderer:
             answer if isinstance(answer, Problem) else with_texts(query, answer)
             for (query, _), answer in zip(items, answers, strict=True)
         ]
+
+    async def where(self, text: str, variables: Sequence[Manifest]) -> list[bool | Problem]:
+        """Evaluate the `where` of a query with each set of variables."""
+
+        def request(batch: Sequence[Manifest]) -> Manifest:
+            shared = BatchObjects()
+            entries = [(text, shared.variables(values)) for values in batch]
+            return {"op": "where", "objects": shared.values, "items": entries}
+
+        return await self._answers(variables, request, lambda _values: text, needs=wire.CEL)
 
     async def conditions(self, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
         """Evaluate each (condition, live object or None)."""
@@ -320,19 +334,20 @@ class Renderer:
         self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], needs: str
     ) -> list[Any]:
         """Retry each item alone, once. A group that keeps exceeding a limit is not retried for every namespace."""
-        verdicts: dict[int, list[Problem]] = {}
+        verdicts: dict[int, list[tuple[str, Problem]]] = {}
         answers: list[Any] = []
         for item in items:
             failed = verdicts.setdefault(id(kin(item)), [])
-            if len(failed) >= TRIED:
-                answers.append(failed[-1])
+            origin = _item_namespace(item)
+            if len(failed) >= TRIED_ITEMS or sum(namespace == origin for namespace, _ in failed) >= TRIED:
+                answers.append(failed[-1][1])
                 continue
             try:
                 answers.append(_problem((await self._ask(orjson.dumps(request([item])), needs))[0]))
             except (Ended, Overran) as reason:
                 self._restarted(_cause(reason))
-                failed.append(_worker_failure(reason, self._limits))
-                answers.append(failed[-1])
+                answers.append(_worker_failure(reason, self._limits))
+                failed.append((origin, answers[-1]))
         return answers
 
     async def _long(self, job: GoJob, request: Manifest) -> Manifest:
@@ -447,6 +462,11 @@ class Renderer:
             return await Worker.start(self._limits)
         except (OSError, Ended, Overran) as error:
             raise Unavailable(f"cannot start a render worker ({type(error).__name__})") from error
+
+
+def _item_namespace(work: Any) -> str:
+    """The namespace of the item in a job or in the variables of `where`. One team's items must not make the others fail."""
+    return text_at(work.variables if isinstance(work, Job) else work, "item", "metadata", "namespace")
 
 
 def _substitution(op: str, jobs: Sequence[tuple[Any, Values]]) -> Manifest:

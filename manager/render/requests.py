@@ -72,17 +72,25 @@ def group_as_sent(group: Group) -> Manifest:
 def group_to_check(index: int, group: Group) -> Manifest:
     """Encode a group for a check, with its queries, its conditions and its field path in the spec."""
     root = f"spec.resources[{index}]"
-    texts = [
-        text
-        for where, queries in (("context.resources", group.context), ("namespacedItems", group.copies))
-        for position, query in enumerate(queries)
-        for text in query_texts(query, f"{root}.{where}[{position}]")
+    texts = [text for place, query in group.queries.items() for text in query_texts(query, f"{root}.{place}")]
+    filters = [
+        (f"{root}.{place}.where", query.where, _extra_variables(group, query))
+        for place, query in group.queries.items()
+        if query.where
     ]
     shared = group.shared if isinstance(group, PermitGroup) else NO_NAMES
     names = {"indexes": [*(query.index for query in group.context), *shared.indexes], "params": shared.params}
     expressions = {"condition": group.policy.condition, "readyExpr": group.policy.ready_expr}
     gotemplate = group.template if group.engine is Engine.GOTEMPLATE else ""
-    return {**group_as_sent(group), "path": root, "queries": texts, "gotemplate": gotemplate, **names, **expressions}
+    queries = {"queries": texts, "filters": filters, "hasItem": group.for_each is not None}
+    return {**group_as_sent(group), "path": root, "gotemplate": gotemplate, **queries, **names, **expressions}
+
+
+def _extra_variables(group: Group, query: Query) -> list[str]:
+    """The variables that `where` has only in a group with `forEach`."""
+    if group.for_each is None:
+        return []
+    return ["context"] if query is group.for_each else ["each"]
 
 
 def gojob_as_sent(job: GoJob) -> Manifest:

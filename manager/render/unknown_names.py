@@ -17,7 +17,7 @@ from manager.render.names import Names, field
 
 Step = str | int
 
-VARIABLES = frozenset({"params", "request", "context", "namespace", "tenant", "parent"})
+VARIABLES = frozenset({"params", "request", "context", "namespace", "tenant", "parent", "item"})
 
 LITERAL = "if the text is not meant for Jinja2, put it between {% raw %} and {% endraw %}, or set `engine: none` on the group"
 """The remedy for text that another program is meant to read, such as an alert rule or a dashboard."""
@@ -26,8 +26,9 @@ _OPTIONAL = "if it is optional, use `is defined` or `default`"
 _ABSENT = {
     "tenant": "it exists only if the scope is Namespace or Tenant",
     "namespace": "it exists only if the scope is Namespace or AllNamespaces",
+    "item": "it exists only in a group with forEach, and not in the query of forEach itself",
     "params": "it exists only in permit templates",
-    "request": "it exists only in permit templates; for Kyverno's `request.object`, use `namespace`",
+    "request": "it exists only in permit templates; for Kyverno's `request.object`, use `namespace`, or `item` with forEach",
 }
 _KUBERNETES = frozenset({"apiVersion", "kind", "metadata", "name", "namespace", "labels", "annotations", "uid", "spec", "data"})
 """Field names that reveal nothing about an object."""

@@ -3,7 +3,8 @@
     request   {"op": "render", "now", "groups": [...], "objects": [...], "jobs": [{"group", "variables", "copies", "gotext"}]}
               {"op": "gotemplates", "now", "long", "objects", "jobs": [{"name", "text", "data", "secret", "group", ...}]}
               {"op": "substitute" | "charts", "templates": [...], "jobs": [{"template", "values"}]}
-              {"op": "check" | "queries" | "conditions" | "readiness" | "goparse" | "manifests" | "mappings" | "prepare", ...}
+              {"op": "check" | "queries" | "where" | "conditions" | "readiness" | "goparse" | "manifests" | "mappings", ...}
+              {"op": "prepare", "what"}
     answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
 
 A full frame has fewer answers than the request has items, and the pool sends the remaining items again.
@@ -76,6 +77,15 @@ def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     for source, index in request["items"]:
         live = None if index is None else request["objects"][index]
         yield _attempt(lambda source=source, live=live: evaluate(source, live, now))  # type: ignore[misc]
+
+
+def where(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
+    """One answer per (text, variables): true or false."""
+    from policy.plan.where import selects
+
+    inputs = BatchVariables(request["objects"], "")
+    for source, wanted in request["items"]:
+        yield _attempt(partial(selects, source, inputs.values(wanted)))
 
 
 def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
@@ -160,6 +170,7 @@ def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
 OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Any]]] = {
     "render": render,
     "queries": queries,
+    "where": where,
     "conditions": conditions,
     "readiness": conditions,
     "check": check,

@@ -4,7 +4,7 @@ It accepts the standard CEL grammar, with optional selection (`a.?b`, `a[?k]`, `
 fields (a word in backticks after a dot). Message literals are recognised and rejected.
 """
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from dataclasses import dataclass
 
 from policy.cel import types
@@ -63,12 +63,15 @@ NUMBER_TYPES = {"int": types.INT, "uint": types.UINT, "double": types.DOUBLE}
 Macros = Mapping[tuple[str, bool], Macro]
 
 
-def parse(text: str, macros: Macros, limits: Limits) -> Node:
-    """Parse an expression and expand its macros. Raises CelError with the position and the expected token."""
+def parse(text: str, macros: Macros, limits: Limits, declared: Container[str] = ()) -> Node:
+    """Parse an expression and expand its macros. Raises CelError with the position and the expected token.
+
+    A `declared` variable may have a reserved word as its name, as `namespace` has.
+    """
     if len(text) > limits.length:
         raise CelError(f"the expression has more than {limits.length} characters")
     try:
-        tree = Parser(tokens(text, limits.words), macros, limits.depth).whole()
+        tree = Parser(tokens(text, limits.words), macros, limits.depth, declared).whole()
         _check_depth(tree, limits.depth)
     except ParseError as refused:
         raise CelError(refused.message, *place(text, refused.at)) from None
@@ -90,10 +93,11 @@ def _check_depth(tree: Node, deepest: int) -> None:
 class Parser:
     """Parses the tokens in one pass. Macros call `fresh` for the ids of new nodes."""
 
-    __slots__ = ("_ahead", "_deepest", "_depth", "_macros", "_made", "_next", "_tokens")
+    __slots__ = ("_ahead", "_declared", "_deepest", "_depth", "_macros", "_made", "_next", "_tokens")
 
-    def __init__(self, words: list[Token], macros: Macros, deepest: int) -> None:
+    def __init__(self, words: list[Token], macros: Macros, deepest: int, declared: Container[str] = ()) -> None:
         self._tokens = words
+        self._declared = declared
         self._next = 0
         self._ahead = words[0]
         self._macros = macros
@@ -261,7 +265,7 @@ class Parser:
         if token.text in LITERALS:
             value, kind = LITERALS[token.text]
             return Constant(self.fresh(), token.at, value, kind)
-        if token.text in RESERVED:
+        if token.text in RESERVED and token.text not in self._declared:
             raise ParseError(f"`{token.text}` is a reserved word and cannot be used as a name", token.at)
         if self._ahead.kind == "(":
             return self._call(token, None)

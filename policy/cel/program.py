@@ -76,7 +76,7 @@ def _plain(value: Any, budget: Budget) -> Any:
 
 def program(text: str, environment: Environment) -> Program:
     """Parse, check and compile an expression. Raises CelError with line and column."""
-    tree = parse(text, environment.vocabulary.macros, environment.limits)
+    tree = parse(text, environment.vocabulary.macros, environment.limits, environment.variables)
     checked = check(tree, text, environment)
     try:
         closures = compiled(tree, text, checked, strict=environment.strict)

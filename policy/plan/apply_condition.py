@@ -1,7 +1,9 @@
 """Evaluates `policy.condition` and `policy.readyExpr`: CEL expressions over the live `object` (null if absent) and `now`."""
 
 import re
+from collections.abc import Mapping
 from datetime import datetime
+from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from apis.problems import Blocked, Invalid
@@ -24,18 +26,18 @@ _LITERAL = re.compile(
     r"""|[rR]"[^"\n]*"|[rR]'[^'\n]*'|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""",
     re.DOTALL,
 )
-_NOW = re.compile(r"(?<![\w.])now(?!\w)")
+_NAME = re.compile(r"(?<![\w.])\w+")
 
 
-def check(text: str) -> None:
-    """Raise Invalid unless the text is a boolean CEL expression over `object` and `now` of at most 4096 characters."""
+def check(text: str, variables: Mapping[str, str] = VARIABLES) -> None:
+    """Raise Invalid unless the text is a boolean CEL expression over the variables, of at most 4096 characters."""
     trimmed = text.strip()
     if not trimmed:
         raise Invalid(Reason.INVALID, "the CEL expression is blank: omit the field for an unconditional apply")
     if len(trimmed) > LONGEST:
         raise Invalid(Reason.INVALID, f"the CEL expression has more than {LONGEST} characters: shorten it")
     try:
-        boolean = cel.compile(trimmed, VARIABLES).boolean
+        boolean = cel.compile(trimmed, variables).boolean
     except cel.CelError as error:
         raise Invalid(Reason.INVALID, f"the CEL expression does not compile: {error}") from error
     if not boolean:
@@ -86,8 +88,11 @@ def _explain(error: "cel.CelError", *, absent: bool) -> str:
 
 
 def uses_now(text: str) -> bool:
-    """Whether the result can change with time alone. This scans the text, to avoid loading the CEL library.
+    """Whether the result can change with time alone."""
+    return "now" in identifiers(text)
 
-    A field or loop variable named `now` can cause a false positive. There are no false negatives.
-    """
-    return _NOW.search(re.sub(r"\s*\.\s*", ".", _LITERAL.sub("''", text))) is not None
+
+@lru_cache(maxsize=256)
+def identifiers(text: str) -> frozenset[str]:
+    """The variables of an expression, and some other words. This scans the text, to avoid loading the CEL library."""
+    return frozenset(_NAME.findall(re.sub(r"\s*\.\s*", ".", _LITERAL.sub("''", text))))

@@ -6,8 +6,9 @@ from itertools import islice, pairwise
 
 from apis.intent import Intent, ScopeKind
 from apis.meta import Key
+from apis.parts import SEVERAL
 from apis.reasons import Reason
-from apis.record import SHARED
+from apis.record import SHARED, Record
 from policy.inventory import Layout, ShardBy, shard_order
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
@@ -81,8 +82,14 @@ def as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozens
     for key, target in desired.items():
         if key in records and records[key].unit in others:
             tenant = target.tenant if target.tenant == records[key].tenant else ""
-            marked[key] = replace(target, unit=SHARED, tenant=tenant)
+            item = target.item if target.item == records[key].item else SEVERAL
+            marked[key] = replace(target, unit=SHARED, tenant=tenant, item=item)
     return marked
+
+
+def is_among(record: Record, units: frozenset[str]) -> bool:
+    """Whether a target belongs to one of these units or parts."""
+    return record.unit in units or record.part in units
 
 
 def concerns_others(desired: Mapping[Key, Desired], records: RecordIndex, units: frozenset[str] | None) -> bool:
@@ -93,13 +100,13 @@ def concerns_others(desired: Mapping[Key, Desired], records: RecordIndex, units:
     applied = {key: (records[key].payload, records[key].policy) for key in records.of((SHARED,))}
     if SHARED in units or shared != applied:
         return True
-    return any(records[key].unit not in units for key in desired if key in records and key not in shared)
+    return not all(is_among(records[key], units) for key in desired if key in records and key not in shared)
 
 
 def concerns_budget(limited: LimitedPlan, records: RecordIndex, units: frozenset[str]) -> bool:
     """Whether the removals of these units may change the set of blocked removals. Only a full reconcile sees the whole set."""
-    blocked = {record.unit for record in records.with_reason(Reason.PRUNE_BLOCKED)}
-    if limited.records or blocked & units:
+    blocked = list(records.with_reason(Reason.PRUNE_BLOCKED))
+    if limited.records or any(is_among(record, units) for record in blocked):
         return True
     return bool(blocked and limited.plan.removals)
 
@@ -110,8 +117,8 @@ STEP_BYTES = 4 << 20
 
 
 def lists_own_namespace(intent: Intent) -> bool:
-    """Whether a context may list the namespace of each unit."""
-    lists = (query for group in intent.groups for query in group.context if not query.name)
+    """Whether a context or a `forEach` may list the namespace of each unit."""
+    lists = (query for group in intent.groups for query in (*group.context, group.for_each) if query and not query.name)
     return any(not query.namespace or ("{" in query.namespace and intent.rollout is None) for query in lists)
 
 

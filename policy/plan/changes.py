@@ -5,7 +5,7 @@ that first tried its manifest. A failure with a lower number than a removal exis
 """
 
 import re
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from apis.intent import Deletion, Pace
@@ -23,10 +23,10 @@ _HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
 """A name with a hash of the content, as kustomize generates it."""
 
 
-def numbered(plan: Plan, records: RecordIndex, bases: Container[tuple[str, str]] = ()) -> Plan:
+def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
     """The plan with its number. The record of each withdrawn target gets the number, its replacement and its cause.
 
-    `bases` has the unit and the `Record.basis` of each rendered group that reads its unit's namespace.
+    `follows` gives `Change.follows`.
     """
     plan = replace(plan, number=records.latest + 1)
     unrendered = [
@@ -50,7 +50,7 @@ def numbered(plan: Plan, records: RecordIndex, bases: Container[tuple[str, str]]
     changed = {}
     for decision, record in unrendered:
         if (change := withdrawn.get(decision.key)) is not None:
-            change = change._replace(replacement=names.get(decision.key, ""), follows=(record.unit, record.basis) in bases)
+            change = change._replace(replacement=names.get(decision.key, ""), follows=follows(record))
             record = replace(record, change=change, group_id=group_ids.get(record.group_id, record.group_id))
             changed[decision.key] = with_record(decision, record)
     return plan.having(changed.get(decision.key, decision) for decision in plan.decisions)

@@ -52,7 +52,7 @@ class DataRule:
             return False
 
         namespace = world.namespaces.get(record.unit)
-        reading = (group for group, mentions in self._groups if (group.context or group.copies) and mentions(record.key))
+        reading = (group for group, mentions in self._groups if group.queries and mentions(record.key))
         return any(namespace is None or matches(group, namespace) for group in reading)
 
     def why_confirmed(self, record: Record) -> str:

@@ -5,6 +5,7 @@ from functools import cache
 
 from apis.intent import Intent, ScopeKind
 from apis.record import SHARED, Record
+from policy.plan.mentions import may_name_namespace
 from policy.tenancy import WITH_TENANTS, Tenancy, covers, is_outside, matches, selects_tenant
 
 
@@ -21,6 +22,12 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
             return False
         return any(matches(group, world.namespaces[name]) for group in intent.groups)
 
+    def may_be_central(record: Record) -> bool:
+        """A record from before the edit that added `forEach` names no item."""
+        return bool(record.item) or (
+            not scope.home and any(may_name_namespace(group, record.ref.namespace) for group in intent.groups)
+        )
+
     def is_selected(tenant: str) -> bool:
         return tenant in world.tenants and selects_tenant(scope.tenants, world.tenants[tenant])
 
@@ -31,7 +38,9 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
         if scope.kind == ScopeKind.TENANT:
             is_tenant = unit != "" and unit == record.tenant
             return is_tenant and not is_selected(unit)
-        if record.ref.namespace and intent.instance is None:
+        if record.item and is_outside(intent, world, record.ref.namespace):
+            return True
+        if record.ref.namespace and intent.instance is None and not may_be_central(record):
             return is_outside(intent, world, record.ref.namespace) or not is_served(record.ref.namespace)
         is_namespace = unit not in ("", SHARED) and (unit != record.tenant or unit in world.namespaces)
         return is_namespace and not is_served(unit)

@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from apis.meta import Manifest
 from apis.record import Record
@@ -31,9 +32,10 @@ _DETAILS = tuple(
 )
 """The details that a summary drops if it is too long, in this order."""
 
-# Together, these limits keep the failures under 100 KB of the status.
+# Together, these limits keep the failures under 200 KB of the status.
 _STORED_CAUSES = 20
 _STORED_UNITS = 1000
+_STORED_ITEMS = 10  # for each cause
 _STORED_MESSAGE = 1024
 
 _COMMON = 10  # how many of the most frequent causes each message is compared with
@@ -102,6 +104,43 @@ def render_failures(failures: Iterable[tuple[str, str, str]], noun: str) -> list
     if room < 0 or len(entries) < len(causes):
         entries.append({"message": f"more {noun}s or groups failed to render than the status can list"})
     return entries
+
+
+class ItemFailure(NamedTuple):
+    """An item of `forEach` that could not be rendered."""
+
+    item: str
+    unit: str
+    message: str
+
+
+def item_causes(failures: Iterable[ItemFailure]) -> list[str]:
+    """One text for each cause."""
+    return [f"failed to render {some(_items(found))}: {message}" for message, found in _by_message(failures).items()]
+
+
+def item_render_failures(failures: Iterable[ItemFailure]) -> list[Manifest]:
+    """The entries of `status.renderFailures` for items."""
+    causes = list(_by_message(failures).values())
+    entries: list[Manifest] = []
+    for found in causes[:_STORED_CAUSES]:
+        entry = {"message": cut(item_causes(found)[0], _STORED_MESSAGE), "failedItems": _items(found)[:_STORED_ITEMS]}
+        units = sorted({failure.unit for failure in found} - {""})
+        entries.append(entry | {"units": units[:_STORED_ITEMS]} if units else entry)
+    if len(causes) > _STORED_CAUSES:
+        entries.append({"message": "more items failed to render than the status can list: `copyhold plan` shows them all"})
+    return entries
+
+
+def _by_message(failures: Iterable[ItemFailure]) -> dict[str, list[ItemFailure]]:
+    causes: dict[str, list[ItemFailure]] = {}
+    for failure in sorted(failures):
+        causes.setdefault(failure.message, []).append(failure)
+    return causes
+
+
+def _items(failures: Iterable[ItemFailure]) -> list[str]:
+    return sorted({failure.item for failure in failures})
 
 
 def _by_cause(failures: Iterable[tuple[str, str, str]], noun: str) -> list[tuple[str, str, list[str]]]:

@@ -2,10 +2,12 @@
 
 from dataclasses import asdict
 
-from apis.intent import Group, GroupRef, Intent, Pace
+from apis.intent import Group, GroupRef, Intent, Pace, Query
 from apis.meta import text_at
 from apis.record import Record
 from policy.ssa.payload import digest_of
+
+_LATER_FIELDS = frozenset({"for_each", "where", "status", "rename_keys"})
 
 
 def group_refs(intent: Intent) -> list[GroupRef]:
@@ -36,12 +38,20 @@ def _id(group: Group, position: int) -> str:
     return group.name if _is_named(group, position) else content_digest(group)
 
 
+def digest_input(value: Group | Query) -> dict[str, object]:
+    """The fields for a stored digest. Those that release 0.3.0 did not have count only if they are set."""
+    return asdict(
+        value, dict_factory=lambda pairs: {name: stated for name, stated in pairs if stated or name not in _LATER_FIELDS}
+    )
+
+
 def content_digest(group: Group) -> str:
     """A digest of the fields that determine which targets a group renders."""
     filters = [asdict(part) for part in (group.namespace_selector, group.namespace_names) if part is not None]
-    queries = [asdict(query) for query in (*group.context, *group.copies)]
+    queries = list(map(digest_input, group.queries.values()))
     names = [(text_at(target, "kind"), text_at(target, "metadata", "name")) for target in group.targets]
-    return digest_of([filters, queries, names, group.template])
+    namespaces = [text_at(target, "metadata", "namespace") for target in group.targets] if group.for_each else []
+    return digest_of([filters, queries, names, group.template, *namespaces])
 
 
 class CurrentGroups:

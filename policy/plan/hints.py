@@ -1,7 +1,7 @@
 """Explains why a parent without errors has fewer targets or checks than its author may expect, and says what to do."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import chain
 from typing import NamedTuple
 
@@ -204,6 +204,7 @@ class Finding(NamedTuple):
     gap: str = ""
     always: bool = False  # report the gap even if the same source has a result for another unit
     missing: bool = False  # the source names one object, and that does not exist
+    item: str = ""  # the item of `forEach` whose next plan replaces the finding
 
 
 def query_finding(place: str, query: Query, namespace: str, *, found: bool, copied: bool) -> Finding:
@@ -215,10 +216,23 @@ def query_finding(place: str, query: Query, namespace: str, *, found: bool, copi
         gap = f"the optional source {query.kind} {name} does not exist: create it, or correct the name"
     else:
         where = f" in namespace {cut(namespace, MAX_QUOTE)}" if namespace else ""
-        gap = f"no {query.kind} exists{where}: create one"
+        gap = f"no {query.kind} exists{where}"  # a list may rightly be empty, so there is no remedy
         if query.selector and query.selector.requirements:
-            gap = f"no {query.kind}{where} matches the selector {_quote(query.selector)}: label a source, or correct it"
+            gap = f"no {query.kind}{where} matches the selector {_quote(query.selector)}"
     return Finding(place, gap, always=copied, missing=bool(query.name))
+
+
+def where_finding(place: str, query: Query, *, found: bool) -> Finding:
+    """The finding of a query's `where`, for a unit in which the query has objects."""
+    return Finding(place, "" if found else f"where selects no {query.kind}")
+
+
+def helm_finding(place: str, *, copied: bool) -> Finding:
+    """The finding of a query for all objects that finds Helm's release records. Those with an earlier copy are still `copied`."""
+    if copied:
+        remedy = """to prune these copies, set where: "!item.metadata.name.startsWith('sh.helm.release.')\""""
+        return Finding(f"{place}.where", f"Helm's release records are copied too: {remedy}", always=True)
+    return Finding(f"{place}.selector", "left out Helm's release records, which only a name or a selector copies", always=True)
 
 
 def copy_finding(place: str, namespace: str, *, copies: bool) -> Finding:
@@ -231,11 +245,24 @@ def keys_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Findi
     """The finding of the `keys` of these sources. Raises Blocked if a key of a required source is missing."""
     for source in sources:
         if missing := [key for key in query.keys if not _has_key(source, key)]:
-            gap = f"{Ref.of(source).key} has no key {_format_names(missing)}: add it to the source, or remove it from keys"
+            remedy = f"add it to the source, or remove it from {'renameKeys' if place.endswith('.renameKeys') else 'keys'}"
+            gap = f"{Ref.of(source).key} has no key {_format_names(missing)}: {remedy}"
             if not query.optional:
                 raise Blocked(Reason.SOURCE_MISSING, f"{place}: {gap}")
             return Finding(place, gap, always=True)
     return Finding(place)
+
+
+def renames_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Finding:
+    """The finding of the `renameKeys` of these sources. Raises like `keys_finding`."""
+    names = dict(query.rename_keys)
+    sources = list(sources)
+    lacking = keys_finding(place, replace(query, keys=tuple(names)), sources)
+    for source in () if query.keys else sources:
+        if lost := [new for new in names.values() if new not in names and _has_key(source, new)]:
+            gap = f"left out the key {_format_names(lost)} of {Ref.of(source).key}, whose name another key gets: rename it too"
+            return Finding(place, gap, always=True)
+    return lacking
 
 
 def _has_key(source: Manifest, key: str) -> bool:
@@ -247,10 +274,12 @@ def template_finding(place: str, *, rendered: bool) -> Finding:
     return Finding(place, "" if rendered else "renders no object: check its conditions and loops")
 
 
-def warning_finding(place: str, warning: str, unit: Unit) -> Finding:
+def warning_finding(place: str, warning: str, unit: Unit, item: str = "") -> Finding:
     """The finding of a template that renders, but probably not as its author intended."""
     where = ""
-    if unit.namespace:
+    if item:
+        where = f"for {item}, "
+    elif unit.namespace:
         where = f"in namespace {unit.namespace}, "
     elif unit.tenant:
         where = f"for Tenant {unit.tenant}, "
@@ -266,7 +295,7 @@ def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
     hints = []
     for place, found in sorted(by_place.items()):
         everywhere = all(finding.gap for finding in found)
-        if gaps := sorted(finding.gap for finding in found if finding.always or everywhere):
+        if gaps := sorted({finding.gap for finding in found if finding.always or everywhere}):
             more = f" (and {len(gaps) - 1} more like it)" if len(gaps) > 1 else ""
             hints.append(f"{place}: {gaps[0]}{more}")
     return tuple(hints)

@@ -3,8 +3,9 @@
 import re
 from enum import IntEnum
 
-from apis.intent import Group
+from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, text_at
+from apis.record import Record
 
 _EXPRESSIONS = re.compile(r"\{[{%#](?:.*[}%#]\}|.*)", re.DOTALL)  # from the first to the last, which may be unclosed
 _NAME = re.compile(r"""\bname["']?:[ \t]*["']?([\w.:-]*)(\{[{%])?""")
@@ -55,6 +56,28 @@ class Mentions:
 
     def _template_names(self, name: str) -> bool:
         return any(name.startswith(text) if more else name == text for text, more in self._names)
+
+
+def may_name_namespace(group: Group, namespace: str) -> bool:
+    """Whether the items of a group may have a target in this namespace, even if it is not their unit."""
+    if group.for_each is None:
+        return False
+    has_list = any(text_at(target, "kind").endswith("List") for target in group.targets)
+    stated = filter(None, (text_at(target, "metadata", "namespace") for target in group.targets))
+    return has_list or "namespace" in group.template or any(_fits(text, namespace) for text in stated)
+
+
+def unit_for(intent: Intent, key: Key) -> str:
+    """The only unit that can render a target, or "" if any unit can."""
+    if any(may_name_namespace(group, key.namespace) for group in intent.groups):
+        return ""
+    return key.namespace if intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES) else ""
+
+
+def has_unknown_unit(record: Record, intent: Intent) -> bool:
+    """Whether any unit may render a target whose record was rebuilt from the live object."""
+    is_rebuilt = bool(record.uid) and not (record.payload or record.account or record.item)
+    return is_rebuilt and not unit_for(intent, record.key)
 
 
 def _fits(template: str, text: str) -> bool:

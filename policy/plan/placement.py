@@ -7,6 +7,7 @@ from sys import intern
 
 from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
+from apis.parts import item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
@@ -48,6 +49,7 @@ class Place:
     library: bool = False  # the parent is an owner of the Python library
     group: GroupRef = NO_GROUP
     lineage: Lineage = NO_LINEAGE
+    item: str = ""  # of `forEach`
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -153,6 +155,7 @@ def place(
         own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
         lineage=where.lineage,
+        item=where.item,
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 
@@ -217,6 +220,8 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
             )
             raise Invalid(Reason.FOREIGN_NAMESPACE, message)
         return where.unit.namespace
+    if not ref.namespace and where.item and (beside := item_key(where.item).namespace):
+        return beside
     if not ref.namespace:
         why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
         raise Invalid(Reason.INVALID, f"{what}: metadata.namespace is missing: set it, because {why}")

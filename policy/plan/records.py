@@ -19,7 +19,7 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_RENDERING = ("unit", "tenant", "group_id", "basis", "generated")
+_RENDERING = ("unit", "tenant", "group_id", "item", "basis", "generated")
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
@@ -35,6 +35,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         unit=desired.unit,
         tenant=desired.tenant,
         group_id=desired.group_id,
+        item=desired.item,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,
@@ -43,6 +44,12 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         pending=pending,
         reason=reason,
     )
+
+
+def attributed(record: Record, desired: Desired) -> Record:
+    """The record of a target that is rendered, but not applied. Its former item would prune it."""
+    unit = desired.unit if record.item or desired.item else record.unit
+    return replace(record, group_id=desired.group_id, unit=unit, item=desired.item)
 
 
 def announce(decision: Decision, owner: Owner) -> Record | None:
@@ -90,6 +97,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         unit=desired.unit,
         tenant=desired.tenant,
         group_id=desired.group_id,
+        item=desired.item,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,
@@ -246,8 +254,7 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
     live = decision.item.live
     refused = not isinstance(problem, Stale) or isinstance(problem, Conflict)
     return replace(
-        record,
-        group_id=desired.group_id,
+        attributed(record, desired),
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
         seen=conflict_basis(desired, live, decision.item.offered_by) if problem.reason in TRIED and live is not None else "",

@@ -20,6 +20,7 @@ from policy.plan.confirmations import is_confirmed
 from policy.plan.decide import PRUNES, Decision, Owner, Verb, decide
 from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
+from policy.plan.items import may_replace
 from policy.plan.order import Plan
 from policy.plan.subjects import Person, Replacements
 from policy.record_index import RecordIndex
@@ -148,7 +149,7 @@ def _awaited_targets(record: Record, facts: Facts, unfinished: Mapping[str, list
     for unit in units:
         for key, change in unfinished.get(unit, ()):
             number = change.since if access else change.number
-            if number >= removal.number:
+            if number >= removal.number and may_replace(facts.records[key], record):
                 awaited.append(str(key))
     return sorted(awaited)
 

@@ -13,7 +13,7 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.health.rules import needs_check
 from policy.plan.decide import Decision
-from policy.plan.groups import CurrentGroups, group_refs
+from policy.plan.groups import CurrentGroups, digest_input, group_refs
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 from policy.rollout.baseline import ABSENT, has_changed, returns
@@ -113,7 +113,7 @@ class Findings:
         self.sources = dict(chain.from_iterable(sources.get(path, ()) for path in self._specs))
         common = [asdict(self._intent.scope), account]
         specs = {
-            path: digest_of(asdict(group) | {"name": "", "policy": _stated_fields(group.policy)})
+            path: digest_of(digest_input(group) | {"name": "", "policy": _stated_fields(group.policy)})
             for path, group in self._specs.items()
         }
         self._digest = digest_of([parent, account, sorted(set().union(*sources.values()))])

@@ -12,7 +12,7 @@ from policy.kube.contents import grants_access
 from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.groups import CurrentGroups
-from policy.plan.records import first_record
+from policy.plan.records import attributed, first_record
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
 from policy.rollout.progress import Progress
@@ -159,9 +159,9 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     missing = bool(record.uid) and (decision.verb, decision.reason) == (Verb.CREATE, Reason.MISSING)
     drifted = missing or _has_drifted(record, decision.item.live, owner)
     message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
+    record = attributed(record, desired)
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
-        group_id=desired.group_id,
         change=_without_consent(record),
         ok=(record.ok or record.reason in (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,

@@ -11,6 +11,7 @@ from typing import Any
 
 import orjson
 
+from apis import parts
 from apis.intent import NO_GROUP, Deletion, GroupRef, Policy, WriteOptions
 from apis.meta import (
     ACCOUNT_PREFIX,
@@ -105,6 +106,12 @@ class Desired:
     groups: tuple[GroupRef, ...] = (NO_GROUP,)  # those that render it, in the order of `sources`
     states_keep: bool = False  # its orphan annotation has the value KEEP
     lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
+    item: str = ""  # `Record.item`
+
+    @property
+    def part(self) -> str:
+        """`Record.part`."""
+        return parts.part(self.unit, self.item) if self.item else self.unit
 
     @property
     def group_id(self) -> str:

@@ -11,6 +11,7 @@ from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
 from apis.copyhold.duration import extended_seconds
 from apis.copyhold.labels import LabelSelector
 from apis.copyhold.permittemplate import PermitTemplateSpec
+from apis.copyhold.query import Context
 from apis.intent import Group
 from apis.kind import Kind
 from apis.meta import Manifest
@@ -82,7 +83,7 @@ def selects(template: Manifest) -> Callable[[Manifest], bool]:
 
 
 def _spec_errors(spec: PermitTemplateSpec) -> list[Invalid]:
-    checks = (_ambiguous_name_errors, _duration_errors, _schema_errors, _approval_errors, _fail_safe_errors)
+    checks = (_ambiguous_name_errors, _query_errors, _duration_errors, _schema_errors, _approval_errors, _fail_safe_errors)
     return [problem for check in checks for problem in check(spec)]
 
 
@@ -97,15 +98,27 @@ def _ambiguous_name_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
         if count > 1:
             yield _invalid(f"spec.resources: two groups are called {name}: give each its own name")
     shared = {one.index for one in spec.context.resources} if spec.context else set[str]()
-    contexts = [("spec.context", spec.context)]
-    contexts += [(f"spec.resources[{place}].context", group.context) for place, group in enumerate(spec.resources)]
-    for place, (path, context) in enumerate(contexts):
+    for place, (path, context) in enumerate(_contexts(spec)):
         for at, one in enumerate(context.resources if context else ()):
             field = f"{path}.resources[{at}].index"
             if one.index == RESERVED:
                 yield _invalid(f"{field}: {RESERVED} is the permit itself in templates: choose another name")
             if place and one.index in shared:
                 yield _invalid(f"{field}: {one.index} is an index of spec.context too: choose another name")
+
+
+def _contexts(spec: PermitTemplateSpec) -> list[tuple[str, Context | None]]:
+    of_groups = ((f"spec.resources[{place}].context", group.context) for place, group in enumerate(spec.resources))
+    return [("spec.context", spec.context), *of_groups]
+
+
+def _query_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
+    for path, context in _contexts(spec):
+        for at, one in enumerate(context.resources if context else ()):
+            if one.where:
+                yield _invalid(f"{path}.resources[{at}].where: a permit template cannot use it: use name or selector")
+            if one.status:
+                yield _invalid(f"{path}.resources[{at}].status: a permit template cannot read a status: remove the field")
 
 
 def _duration_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:

@@ -277,6 +277,10 @@ spec:
                       description: 'The entry of `spec.resources` that last rendered the target: its name, or a digest if
                         it has no name. A digest is present only with `spec.rollout`.'
                       type: string
+                    item:
+                      description: The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`,
+                        or `*` for several.
+                      type: string
                     basis:
                       description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
                         inputs outside its namespace.'
@@ -480,6 +484,12 @@ spec:
                     units:
                       description: The namespaces, or with scope `Tenant` the Tenants. Absent with scope `None`, and for the
                         failures that are not listed.
+                      type: array
+                      items:
+                        type: string
+                    failedItems:
+                      description: The items of `forEach` that have this failure. The other items of these namespaces are
+                        applied and pruned.
                       type: array
                       items:
                         type: string

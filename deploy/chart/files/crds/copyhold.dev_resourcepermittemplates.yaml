@@ -163,6 +163,19 @@ spec:
                             targets rendered from it.
                           type: boolean
                           default: true
+                        where:
+                          description: A CEL expression that must be true for an object, such as `item.spec.replicas > 1`.
+                            It can read the object as `item`, and `namespace` and `tenant`. In `forEach`, it can also read
+                            `context`. The other queries of that group can read its item as `each`. Permit templates cannot
+                            use it.
+                          type: string
+                          maxLength: 4096
+                          minLength: 1
+                        status:
+                          description: Whether templates and `where` can read the status of the objects. If true, each change
+                            of a status renders the group again. Defaults to false. A copy never has a status. Permit templates
+                            cannot use it.
+                          type: boolean
                         index:
                           description: Templates read the objects as the list `context.<index>`. The name must be unique in
                             the group, and can contain letters, digits and underscores.
@@ -524,6 +537,113 @@ spec:
                       - zero
                       - error
                       - invalid
+                    forEach:
+                      description: Renders the group once for each of these objects. Templates and the other queries can read
+                        the object as `item`. An item that fails keeps its targets, and does not affect the other items. Permit
+                        templates cannot use it.
+                      type: object
+                      required:
+                      - apiVersion
+                      - kind
+                      properties:
+                        apiVersion:
+                          description: The group and version of the objects, such as `v1` or `apps/v1`.
+                          type: string
+                          pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxLength: 317
+                        kind:
+                          description: The kind of the objects.
+                          type: string
+                          pattern: ^[A-Za-z][-A-Za-z0-9]*$
+                          maxLength: 63
+                        namespace:
+                          description: The namespace to read from. It is a template that can use `tenant`, `namespace` and
+                            `parent`. Defaults to the target namespace. In the `namespacedItems` of a TenantResource, it defaults
+                            to the namespace of the TenantResource.
+                          type: string
+                          maxLength: 1024
+                          minLength: 1
+                        name:
+                          description: The name of a single object. It is a template that can use `tenant`, `namespace` and
+                            `parent`.
+                          type: string
+                          maxLength: 1024
+                          minLength: 1
+                        selector:
+                          description: Selects objects by label. If neither `name` nor `selector` is set, all objects of the
+                            kind are read.
+                          type: object
+                          properties:
+                            matchLabels:
+                              description: Labels that the object must have, with these values. Values are templates that
+                                can use `tenant`, `namespace` and `parent`.
+                              type: object
+                              additionalProperties:
+                                type: string
+                                maxLength: 1024
+                              maxProperties: 64
+                            matchExpressions:
+                              description: Label selector requirements. All of them must be met.
+                              type: array
+                              items:
+                                description: A label selector requirement.
+                                type: object
+                                required:
+                                - key
+                                - operator
+                                properties:
+                                  key:
+                                    description: The label key that the requirement applies to.
+                                    type: string
+                                    maxLength: 317
+                                    minLength: 1
+                                  operator:
+                                    description: How the value of the key relates to `values`. `NotIn` and `DoesNotExist`
+                                      also match objects without the key.
+                                    type: string
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                  values:
+                                    description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                      Each is a template, like `name`.
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 1024
+                                    maxItems: 64
+                                x-kubernetes-validations:
+                                - fieldPath: .values
+                                  message: 'operators In and NotIn need at least one value, Exists and DoesNotExist allow
+                                    none: add or remove `values`'
+                                  reason: FieldValueInvalid
+                                  rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                              maxItems: 32
+                        optional:
+                          description: Whether the object in `name` may be missing. If false, a missing object blocks the
+                            targets rendered from it.
+                          type: boolean
+                          default: true
+                        where:
+                          description: A CEL expression that must be true for an object, such as `item.spec.replicas > 1`.
+                            It can read the object as `item`, and `namespace` and `tenant`. In `forEach`, it can also read
+                            `context`. The other queries of that group can read its item as `each`. Permit templates cannot
+                            use it.
+                          type: string
+                          maxLength: 4096
+                          minLength: 1
+                        status:
+                          description: Whether templates and `where` can read the status of the objects. If true, each change
+                            of a status renders the group again. Defaults to false. A copy never has a status. Permit templates
+                            cannot use it.
+                          type: boolean
+                      x-kubernetes-validations:
+                      - fieldPath: .selector
+                        message: 'name and selector cannot both be set: remove one of them'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.name) || !has(self.selector)'
                     context:
                       description: Existing objects that the templates of this group can read.
                       type: object
@@ -620,6 +740,19 @@ spec:
                                   the targets rendered from it.
                                 type: boolean
                                 default: true
+                              where:
+                                description: A CEL expression that must be true for an object, such as `item.spec.replicas
+                                  > 1`. It can read the object as `item`, and `namespace` and `tenant`. In `forEach`, it can
+                                  also read `context`. The other queries of that group can read its item as `each`. Permit
+                                  templates cannot use it.
+                                type: string
+                                maxLength: 4096
+                                minLength: 1
+                              status:
+                                description: Whether templates and `where` can read the status of the objects. If true, each
+                                  change of a status renders the group again. Defaults to false. A copy never has a status.
+                                  Permit templates cannot use it.
+                                type: boolean
                               index:
                                 description: Templates read the objects as the list `context.<index>`. The name must be unique
                                   in the group, and can contain letters, digits and underscores.
@@ -783,6 +916,19 @@ spec:
                               targets rendered from it.
                             type: boolean
                             default: true
+                          where:
+                            description: A CEL expression that must be true for an object, such as `item.spec.replicas > 1`.
+                              It can read the object as `item`, and `namespace` and `tenant`. In `forEach`, it can also read
+                              `context`. The other queries of that group can read its item as `each`. Permit templates cannot
+                              use it.
+                            type: string
+                            maxLength: 4096
+                            minLength: 1
+                          status:
+                            description: Whether templates and `where` can read the status of the objects. If true, each change
+                              of a status renders the group again. Defaults to false. A copy never has a status. Permit templates
+                              cannot use it.
+                            type: boolean
                           as:
                             description: The name of the copy. It is a template that can use `tenant`, `namespace` and `parent`.
                               Requires `name`, which is also the default.
@@ -800,6 +946,16 @@ spec:
                               maxLength: 253
                             maxItems: 64
                             minItems: 1
+                          renameKeys:
+                            description: 'New names for keys of a ConfigMap or Secret, such as `{tls.crt: cert.pem}`. `keys`
+                              lists the names in the source. A Secret becomes `Opaque` if its type requires a key that is
+                              renamed.'
+                            type: object
+                            additionalProperties:
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            maxProperties: 64
                         x-kubernetes-validations:
                         - fieldPath: .selector
                           message: 'name and selector cannot both be set: remove one of them'
@@ -813,6 +969,11 @@ spec:
                           message: 'only a ConfigMap or a Secret has keys: remove the field'
                           reason: FieldValueForbidden
                           rule: '!has(self.keys) || (self.apiVersion == ''v1'' && (self.kind == ''ConfigMap'' || self.kind
+                            == ''Secret''))'
+                        - fieldPath: .renameKeys
+                          message: 'only a ConfigMap or a Secret has keys to rename: remove the field'
+                          reason: FieldValueForbidden
+                          rule: '!has(self.renameKeys) || (self.apiVersion == ''v1'' && (self.kind == ''ConfigMap'' || self.kind
                             == ''Secret''))'
                       maxItems: 64
                       minItems: 1
@@ -863,6 +1024,10 @@ spec:
               message: 'a permit template cannot use namespacedItems: read the objects in context, and render them as targets'
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.namespacedItems))
+            - fieldPath: .resources
+              message: 'a permit template cannot use forEach: read the objects in context, and loop over them in a template'
+              reason: FieldValueForbidden
+              rule: self.resources.all(one, !has(one.forEach))
             - fieldPath: .resources
               message: 'a permit template cannot use confirmDeletion, because a revocation never waits: remove it, or set
                 deletion: Orphan'

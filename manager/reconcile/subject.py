@@ -1,0 +1,24 @@
+"""What one rendering of a group is for, and why it reads a source."""
+
+from enum import Enum, auto
+from typing import NamedTuple
+
+from apis.intent import Group, GroupRef
+from policy.tenancy import Unit
+
+
+class Subject(NamedTuple):
+    """A group in a unit, and with `forEach` one of its items."""
+
+    unit: Unit
+    group: Group
+    ref: GroupRef
+    item: str = ""
+
+
+class Purpose(Enum):
+    """The field of a group that has a query."""
+
+    CONTEXT = auto()
+    COPY = auto()
+    ITEMS = auto()

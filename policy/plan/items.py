@@ -1,0 +1,132 @@
+"""Keeps the items of `forEach` independent of each other: their failures, their targets and their namespaces."""
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from apis.intent import Group, Intent
+from apis.meta import Key, split_api_version
+from apis.parts import SEVERAL, is_single, item_key
+from apis.problems import Blocked, Invalid
+from apis.reasons import Reason
+from apis.record import SHARED, Record
+from policy.kube.contents import has_data
+from policy.plan.mentions import Mention, Mentions, may_name_namespace
+from policy.ssa.payload import Desired
+from policy.tenancy import Tenancy, Unit, is_reserved
+
+
+class FailedItems:
+    """The items that could not be rendered, and the targets that they keep."""
+
+    def __init__(self, intent: Intent | None = None) -> None:
+        queries = filter(None, (group.for_each for group in (intent.groups if intent else ())))
+        self._kinds = {(split_api_version(query.api_version)[0], query.kind) for query in queries}
+        self._units: dict[str, set[str]] = {}  # by item
+        self._groups: dict[int, tuple[Group, Mentions, set[str]]] = {}
+        self.targets: set[Key] = set()  # those that a failure names
+
+    def add(self, unit: str, item: str, group: Group) -> None:
+        """Record a failure."""
+        self._units.setdefault(item, {SHARED}).add(unit)
+        if id(group) not in self._groups:
+            self._groups[id(group)] = group, Mentions(group), {SHARED, ""}
+        self._groups[id(group)][2].add(unit)
+
+    def keep(self, record: Record) -> bool:
+        """Whether a failed item may want this target. A record from before an edit does not name its present item."""
+        if record.key in self.targets:
+            return True
+        if is_single(record.item) and item_key(record.item)[:2] in self._kinds:
+            return _overlaps(self._units.get(record.item, set()), record.unit)
+
+        least = Mention.POSSIBLE if has_data(record) or record.item else Mention.PATTERN
+        for group, mentions, units in self._groups.values():
+            may_reach = record.unit in units or may_name_namespace(group, record.ref.namespace)
+            if may_reach and mentions(record.key) >= least:
+                return True
+        return False
+
+
+def _overlaps(units: set[str], unit: str) -> bool:
+    """The unit of scope None overlaps all others. They meet after a change of `spec.scope`."""
+    return unit in units or "" in units or (bool(units) and not unit)
+
+
+def without_rivals(
+    targets: Iterable[Desired], records: Mapping[Key, Record], failed: FailedItems
+) -> tuple[list[Desired], list[tuple[Desired, Invalid]]]:
+    """The accepted renderings, and the refused ones. Items share a target only if they render it identically.
+
+    Otherwise the item that has the target keeps it, so that no team can change or freeze the target of another.
+    """
+    by_key: dict[Key, dict[str, list[Desired]]] = {}
+    for target in targets:
+        by_key.setdefault(target.key, {}).setdefault(target.item, []).append(target)
+
+    accepted: list[Desired] = []
+    refused: list[tuple[Desired, Invalid]] = []
+    for key, by_item in by_key.items():
+        record = records.get(key)
+        has_failed_owner = bool(record and record.item and record.item not in by_item and failed.keep(record))
+        winners = _winners(by_item, record, has_failed_owner=has_failed_owner)
+        stays_shared = record is not None and record.item == SEVERAL and len(by_item) > 1
+        is_shared = len(winners) > 1 or has_failed_owner or stays_shared
+        for item, renderings in by_item.items():
+            if item in winners:
+                accepted += [replace(rendering, item=SEVERAL) for rendering in renderings] if is_shared else renderings
+            else:
+                rivals = (by_item[other][0] for other in winners or by_item if other != item)
+                refused += [(rendering, _refusal(rendering, next(rivals, record))) for rendering in renderings]
+    return accepted, refused
+
+
+def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *, has_failed_owner: bool) -> dict[str, None]:
+    """The items whose rendering is applied. A group without `forEach` precedes them all."""
+    contents = {item: frozenset(rendering.digest for rendering in renderings) for item, renderings in by_item.items()}
+    is_kept = has_failed_owner and record is not None and is_single(record.item)
+    if "" in contents:
+        chosen = contents[""]
+    elif record is not None and record.item in contents:
+        chosen = contents[record.item]
+    elif len(set(contents.values())) == 1 and not is_kept:
+        return dict.fromkeys(contents)
+    else:
+        chosen = frozenset({record.payload if record else ""})
+    return dict.fromkeys(item for item, content in contents.items() if content == chosen)
+
+
+def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
+    other = rival.item if rival is not None and is_single(rival.item) else "another item or group"
+    remedy = "put the item's name and namespace into the target's name"
+    return Invalid(Reason.DUPLICATE_TARGET, f"{rendering.sources[0]}: {rendering.ref} is also a target of {other}: {remedy}")
+
+
+def check_namespace(
+    target: Desired, group: Group, unit: Unit, world: Tenancy, reserved: frozenset[str], *, confined: bool
+) -> None:
+    """Raise a Problem unless an item may have a target in its namespace. A TenantResource is `confined` to its Tenant."""
+    namespace = target.ref.namespace
+    if namespace in ("", unit.namespace):
+        return
+    what = f"{target.sources[0]}: {target.ref}"
+    if confined and (world.owner.get(namespace) != unit.tenant or is_reserved(namespace, reserved)):
+        remedy = "set metadata.namespace to one of its namespaces, or use a GlobalTenantResource"
+        raise Blocked(Reason.FOREIGN_NAMESPACE, f"{what}: a TenantResource stays inside Tenant {unit.tenant}: {remedy}")
+    if is_reserved(namespace, reserved) and namespace != item_key(target.item).namespace and not _states(group, namespace):
+        remedy = "correct the item, or write that name in metadata.namespace"
+        raise Invalid(Reason.FOREIGN_NAMESPACE, f"{what}: an item cannot choose the reserved namespace {namespace}: {remedy}")
+
+
+def _states(group: Group, namespace: str) -> bool:
+    pattern = rf"""\bnamespace["']?: *["']?{re.escape(namespace)}(?![\w{{-])"""
+    return re.search(pattern, f"{group.targets} {group.template}") is not None
+
+
+def may_replace(new: Record, withdrawn: Record) -> bool:
+    """Whether a target of the same unit may be the replacement of a withdrawn one. That of another item is not."""
+    if new.item == withdrawn.item or SEVERAL in (new.item, withdrawn.item):
+        return True
+    if withdrawn.change is not None and withdrawn.change.follows:  # the spec is unchanged
+        return False
+    return item_key(new.item)[:2] != item_key(withdrawn.item)[:2]

@@ -1,0 +1,299 @@
+"""`forEach` renders a group for each item, and keeps the items independent of each other."""
+
+import pytest
+
+from manager.render.pool import Renderer
+from tests.support.api import eventually, ref
+from tests.support.stage import config_map, group
+
+OPTED_IN = "'share' in item.metadata.annotations"
+
+
+@pytest.fixture
+def rendered(monkeypatch):
+    """The names of the items of all render jobs."""
+    names = []
+    render = Renderer.render
+
+    async def recording(self, jobs, now):
+        names.extend(job.variables["item"]["metadata"]["name"] for job in jobs if "item" in job.variables)
+        return await render(self, jobs, now)
+
+    monkeypatch.setattr(Renderer, "render", recording)
+    return names
+
+
+def item(stage, name, space, **data):
+    return stage.create(config_map(name, data or {"v": "1"}, space, labels={"of": stage.mark}, annotations={"share": ""}))
+
+
+def each(stage, target=None, **query):
+    query = {"apiVersion": "v1", "kind": "ConfigMap", "selector": {"matchLabels": {"of": stage.mark}}, **query}
+    return group(target or derived(), forEach=query)
+
+
+def derived(name="{{ item.metadata.name }}-d", space=None):
+    return config_map(name, {"v": "{{ item.data.v }}"}, space)
+
+
+def distribute(stage, one, *spaces, **spec):
+    return stage.global_resource("p", one | {"namespaceNames": {"include": list(spaces)}}, scope="AllNamespaces", **spec)
+
+
+def change(stage, source, **data):
+    stage.api.merge_patch(source, {"data": data}).expect(200)
+
+
+def has(stage, name, space, value):
+    return stage.becomes(config_map(name, None, space), lambda live: live["data"]["v"] == value)
+
+
+def fails_with(stage, parent, text):
+    def check():
+        assert text in stage.ready(parent, "False")["message"]
+        return True
+
+    eventually(check)
+
+
+def settle(manager):
+    manager.watches_sources()
+    manager.watches("", "ConfigMap")
+    manager.idle()
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
+def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rendered, scope):
+    space = stage.namespace("a")
+    x, y, _ = (item(stage, name, space) for name in "xyz")
+    manager = stage.manager()
+    one = each(stage, where=OPTED_IN)
+    parent = stage.global_resource("p", one, scope="None") if scope == "None" else distribute(stage, one, space)
+    stage.ready(parent)
+    assert stage.items(parent)[f"ConfigMap {space}/x-d"]["item"] == f"ConfigMap {space}/x"
+    settle(manager)
+
+    rendered.clear()
+    change(stage, x, v="2")
+    has(stage, "x-d", space, "2")
+    item(stage, "new", space)
+    has(stage, "new-d", space, "1")
+    stage.api.merge_patch(y, {"metadata": {"annotations": None}}).expect(200)
+    stage.gone(config_map("y-d", None, space))
+    stage.delete(x)
+    stage.gone(config_map("x-d", None, space))
+    assert set(rendered) == {"x", "new"}
+    eventually(lambda: stage.ready(parent)["message"] == "reconciled 2 targets")
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("query", [{}, {"where": "item.data.v != ''"}], ids=["template", "where"])
+def test_a_failed_item_keeps_its_targets_while_the_others_are_applied_and_pruned(stage, query):
+    space = stage.namespace("a")
+    odd, changed, withdrawn = (item(stage, name, space) for name in ("odd", "changed", "withdrawn"))
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, **query), space))
+
+    manager.stop()
+    change(stage, odd, v=None, other="1")
+    change(stage, changed, v="2")
+    stage.delete(withdrawn)
+    manager.start()
+    stage.gone(config_map("withdrawn-d", None, space))
+    has(stage, "changed-d", space, "2")
+    fails_with(stage, parent, f"failed to render ConfigMap {space}/odd: spec.resources[0].")
+    assert stage.read(parent)["status"]["renderFailures"][0]["failedItems"] == [f"ConfigMap {space}/odd"]
+
+    change(stage, changed, v="3")
+    has(stage, "changed-d", space, "3")
+    manager.idle()
+    assert stage.condition(parent)["status"] == "False"
+    has(stage, "odd-d", space, "1")
+
+    stage.delete(odd)
+    stage.gone(config_map("odd-d", None, space))
+    stage.ready(parent)
+
+
+def test_an_edit_that_introduces_for_each_keeps_the_target_of_a_failed_item(stage):
+    space = stage.namespace("a")
+    item(stage, "x", space)
+    odd = item(stage, "odd", space, other="1")
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, group(*(config_map(name, {"v": "0"}) for name in ("x-d", "odd-d", "other"))), space))
+
+    stage.edit(parent, resources=[each(stage) | {"namespaceNames": {"include": [space]}}])
+    stage.gone(config_map("other", None, space))
+    settle(manager)
+    has(stage, "odd-d", space, "0")
+    stage.delete(odd)
+    stage.gone(config_map("odd-d", None, space))
+
+
+@pytest.mark.essential
+def test_a_central_target_stays_with_its_item_until_that_leaves(stage):
+    a, b, central = (stage.namespace(name) for name in ("a", "b", "central"))
+    first = item(stage, "x", a)
+    stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, derived(space=central)), a, b))
+    uid = has(stage, "x-d", central, "1")["metadata"]["uid"]
+
+    item(stage, "x", b, v="b")
+    fails_with(stage, parent, f"is also a target of ConfigMap {a}/x")
+    change(stage, first, v="2")
+    has(stage, "x-d", central, "2")
+
+    stage.delete(first)
+    assert has(stage, "x-d", central, "b")["metadata"]["uid"] == uid
+    stage.ready(parent)
+    stage.api.delete(ref("v1", "Namespace", b)).expect(200)
+    stage.gone(config_map("x-d", None, central))
+
+
+def test_a_blocked_parent_keeps_its_central_targets(stage):
+    space, central = stage.namespace("a"), stage.namespace("central")
+    item(stage, "x", space)
+    stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, derived(space=central)), space))
+    stage.ready(stage.edit(parent, dependsOn=[{"name": "missing"}]), "False")
+    assert "change" not in stage.items(parent)[f"ConfigMap {central}/x-d"]
+    has(stage, "x-d", central, "1")
+
+
+@pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
+def test_a_rebuilt_inventory_keeps_a_central_target_while_a_source_is_missing(stage, scope):
+    space, central = stage.namespace("a"), stage.namespace("central")
+    source = item(stage, "x", space)
+    one = group(
+        derived(space=central),
+        forEach={"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "namespace": space, "optional": False},
+    )
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", one, scope="None") if scope == "None" else distribute(stage, one, space))
+
+    manager.stop()
+    stage.delete(source)
+    stage.api.merge_patch(parent, {"status": None}, subresource="status").expect(200)
+    manager.start()
+    fails_with(stage, parent, "does not exist")
+    assert "change" not in stage.items(parent)[f"ConfigMap {central}/x-d"]
+    has(stage, "x-d", central, "1")
+
+
+def test_a_target_of_several_items_stays_until_the_last_one_is_deleted(stage):
+    space = stage.namespace("a")
+    first = item(stage, "x", space)
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, derived("common")), space))
+    uid = has(stage, "common", space, "1")["metadata"]["uid"]
+    settle(manager)
+
+    def owner():
+        return stage.items(parent)[f"ConfigMap {space}/common"]["item"]
+
+    second = item(stage, "y", space)
+    eventually(lambda: owner() == "*")
+    stage.delete(first)
+    eventually(lambda: owner() == f"ConfigMap {space}/y")
+    assert has(stage, "common", space, "1")["metadata"]["uid"] == uid
+    stage.delete(second)
+    stage.gone(config_map("common", None, space))
+
+
+def test_a_tenant_resource_stays_inside_its_tenant(stage):
+    tenant = stage.tenant()
+    home, sibling, outside = stage.namespace("a", tenant), stage.namespace("b", tenant), stage.namespace("c")
+    stage.service_account("default", home, cluster_admin=True)
+    item(stage, "x", home, v="1", to=sibling)
+    item(stage, "y", home, v="1", to=outside)
+    stage.manager()
+    parent = stage.tenant_resource(
+        "p", home, each(stage, derived(space="{{ item.data.to }}")), serviceAccount={"name": "default"}
+    )
+    fails_with(stage, parent, f"a TenantResource stays inside Tenant {tenant}")
+    assert set(stage.items(parent)) == {f"ConfigMap {sibling}/x-d"}
+
+    stage.api.merge_patch(ref("v1", "Namespace", sibling), {"metadata": {"labels": {"copyhold.dev/tenant": None}}}).expect(200)
+    stage.gone(config_map("x-d", None, sibling))
+
+
+def test_deleted_items_need_no_confirmation_but_an_edit_does(stage):
+    space = stage.namespace("a")
+    items = [item(stage, f"x{at}", space) for at in range(23)]
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", each(stage), scope="None"))
+    manager.stop()
+    for one in items[:12]:
+        stage.delete(one)
+    manager.start()
+    eventually(lambda: stage.ready(parent)["message"] == "reconciled 11 targets")
+
+    stage.edit(parent, resources=[each(stage, where="false")])
+    fails_with(stage, parent, "11 of 11 targets would be removed")
+
+
+def test_a_target_does_not_become_an_item(stage):
+    space = stage.namespace("a")
+    item(stage, "x", space)
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage) | {"additionalMetadata": {"labels": {"of": stage.mark}}}, space))
+    settle(manager)
+    assert stage.nudge(parent)["message"] == "reconciled 1 target"
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("status", [True, False])
+def test_a_change_of_status_renders_only_if_the_query_asks_for_it(stage, rendered, status):
+    space = stage.namespace("a")
+    spec = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}
+    service = stage.create(ref("v1", "Service", "web", space) | {"spec": spec})
+    target = config_map("{{ item.metadata.name }}", {"v": "{{ '192.0.2.1' in item | string }}"})
+    manager = stage.manager()
+    stage.ready(distribute(stage, group(target, forEach={"apiVersion": "v1", "kind": "Service", "status": status}), space))
+    settle(manager)
+
+    rendered.clear()
+    stage.api.merge_patch(service, {"status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}}, subresource="status").expect(
+        200
+    )
+    stage.create(ref("v1", "Service", "later", space) | {"spec": spec})
+    stage.there(config_map("later", None, space))
+    manager.idle()
+    assert ("web" in rendered) is status
+    has(stage, "web", space, str(status).lower())
+
+
+def test_the_queries_of_a_group_can_refer_to_each_other(stage):
+    space = stage.namespace("a")
+    item(stage, "x", space, v="wanted")
+    item(stage, "y", space, v="wanted")
+    stage.create(ref("v1", "Secret", "wanted", space) | {"stringData": {"k": "1"}})
+    stage.create(ref("v1", "Secret", "y", space))
+    secrets = {"apiVersion": "v1", "kind": "Secret"}
+    target = config_map("{{ item.metadata.name }}-d", {"v": "{{ context.own | map(attribute='metadata.name') | join }}"})
+    one = each(stage, target, where="!context.all.exists(s, s.metadata.name == item.metadata.name)")
+    one["context"] = {
+        "resources": [secrets | {"index": "all"}, secrets | {"index": "own", "where": "item.metadata.name == each.data.v"}]
+    }
+    one["namespacedItems"] = [secrets | {"namespace": space, "name": "{{ item.data.v }}", "as": "{{ item.metadata.name }}-copy"}]
+    stage.manager()
+    stage.ready(parent := distribute(stage, one, space))
+    assert set(stage.items(parent)) == {f"ConfigMap {space}/x-d", f"Secret {space}/x-copy"}
+    has(stage, "x-d", space, "wanted")
+
+
+def test_an_item_without_targets_does_not_halt_a_rollout(stage):
+    spaces = [stage.namespace(name) for name in "ab"]
+    for space in spaces:
+        item(stage, "x", space)
+    stage.manager()
+    stage.ready(parent := distribute(stage, each(stage), *spaces, rollout={"batchSize": 1}))
+    for space in spaces:
+        item(stage, "odd", space, other="1")
+    fails_with(stage, parent, "/odd")
+
+    edited = each(stage, config_map("{{ item.metadata.name }}-d", {"v": "{{ item.data.v }}!"}))
+    stage.edit(parent, resources=[edited | {"namespaceNames": {"include": spaces}}])
+    for space in spaces:
+        has(stage, "x-d", space, "1!")
