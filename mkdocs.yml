@@ -37,6 +37,7 @@ nav:
       - concepts/fairness.md
       - concepts/health.md
       - concepts/copies.md
+      - concepts/for-each.md
       - concepts/permits.md
       - concepts/remaining-access.md
       - security.md
@@ -68,6 +69,7 @@ nav:
           - reference/api/tenantoperator.stakater.com.md
           - reference/api/templates.v2.stakater.com.md
       - reference/templates.md
+      - reference/queries.md
       - reference/cel.md
       - reference/template-operator.md
       - reference/generated-values.md

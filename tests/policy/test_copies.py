@@ -185,3 +185,19 @@ def test_a_secret_with_fewer_keys_keeps_its_type_if_that_is_valid(type_, keys, c
     data = dict.fromkeys(("ca.crt", "tls.crt", "tls.key", "password", "token"), "eA==")
     copy = copy_of(with_keys(source("Secret", type=type_, data=data), keys))
     assert (copy["type"], list(copy["data"])) == (copied, keys)
+
+
+@pytest.mark.parametrize(
+    ("keys", "renames", "type_", "data"),
+    [
+        ((), {"ca.crt": "root.pem"}, "kubernetes.io/tls", {"tls.crt": "c", "tls.key": "k", "root.pem": "a"}),
+        ((), {"tls.crt": "cert.pem"}, "Opaque", {"cert.pem": "c", "tls.key": "k", "ca.crt": "a"}),
+        (("tls.crt",), {"tls.crt": "cert.pem"}, "Opaque", {"cert.pem": "c"}),
+        ((), {"ca.crt": "tls.crt"}, "kubernetes.io/tls", {"tls.crt": "a", "tls.key": "k"}),
+        ((), {"ca.crt": "tls.crt", "tls.crt": "ca.crt"}, "kubernetes.io/tls", {"tls.crt": "a", "tls.key": "k", "ca.crt": "c"}),
+    ],
+)
+def test_keys_are_selected_and_then_renamed(keys, renames, type_, data):
+    secret = source("Secret", type="kubernetes.io/tls", data={"tls.crt": "c", "tls.key": "k", "ca.crt": "a"})
+    copy = with_keys(secret, keys, renames.items())
+    assert (copy["type"], copy["data"]) == (type_, data)

@@ -1,0 +1,124 @@
+"""The rules that keep the items of `forEach` independent."""
+
+from contextlib import nullcontext
+from dataclasses import replace
+
+import pytest
+
+from apis.intent import Group, Intent, Query, Scope, ScopeKind
+from apis.meta import Key
+from apis.parts import item_key, part, split_part
+from apis.problems import Problem
+from apis.record import Change
+from policy.inventory import decode, encode, records_of, status_items
+from policy.plan.items import FailedItems, check_namespace, may_replace, without_rivals
+from policy.tenancy import Tenancy, Unit
+from tests.support.build import record, want
+
+A, B = "Secret solar-dev/a", "Secret solar-dev/b"
+
+
+def group(**metadata):
+    target = {"kind": "ConfigMap", "metadata": {"name": "{{ item.metadata.name }}-d", **metadata}}
+    return Group("g", targets=(target,), for_each=Query("", "v1", "Secret"))
+
+
+def failing(*items, of=None):
+    of = of or group()
+    failed = FailedItems(Intent((of,), Scope(ScopeKind.ALL_NAMESPACES)))
+    for item in items:
+        failed.add("solar-dev", item, of)
+    return failed
+
+
+def rendering(item, value):
+    return replace(want("x-d", body={"data": {"v": value}}), item=item)
+
+
+@pytest.mark.parametrize("key", [Key("", "Node", "", "n"), Key("rbac.authorization.k8s.io", "Role", "a", "x y|z.w")])
+def test_a_part_names_its_unit_and_its_item(key):
+    unit, item = split_part(part("a", str(key)))
+    assert (unit, item_key(item)) == ("a", key)
+
+
+def test_both_forms_of_the_inventory_store_the_item():
+    records = {one.key: one for one in (record(item=A), record(want("other")))}
+    assert records_of(status_items(records.values())) == decode(encode("s", 1, records)) == records
+
+
+@pytest.mark.parametrize(
+    ("name", "unit", "item", "kept"),
+    [
+        ("any", "solar-dev", A, True),
+        ("b-d", "solar-dev", B, False),
+        ("a-d", "other", A, False),
+        ("a-d", "*", A, True),
+        ("a-d", "", A, True),
+        ("a-d", "", B, False),
+        ("a-d", "solar-dev", "*", True),
+        ("a-d", "solar-dev", "", True),
+        ("a-d", "other", "", False),
+        ("any", "solar-dev", "", False),
+        ("a-d", "solar-dev", "Service solar-dev/a", True),
+    ],
+)
+def test_a_failed_item_keeps_only_what_it_may_render(name, unit, item, kept):
+    assert failing(A).keep(record(want(name, unit=unit), item=item)) is kept
+
+
+def test_a_failed_item_keeps_an_earlier_target_in_its_central_namespace():
+    failed = failing(A, of=group(namespace="central"))
+    assert [failed.keep(record(want("a-d", namespace=name, unit=name))) for name in ("central", "other")] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("rendered", "owner", "failed", "accepted", "refused"),
+    [
+        ({A: "1"}, None, (), {(A, "1")}, set()),
+        ({A: "1", B: "1"}, A, (), {("*", "1")}, set()),
+        ({A: "1", B: "2"}, None, (), set(), {A, B}),
+        ({A: "1", B: "old"}, A, (), {(A, "1")}, {B}),
+        ({A: "1", B: "old"}, "*", (), {("*", "old")}, {A}),
+        ({A: "old", "": "1"}, A, (), {("", "1")}, {A}),
+        ({B: "1"}, A, (), {(B, "1")}, set()),
+        ({B: "1"}, A, (A,), set(), {B}),
+        ({B: "old"}, A, (A,), {("*", "old")}, set()),
+        ({B: "1"}, "*", (A,), {("*", "1")}, set()),
+        ({B: "old"}, "*", (), {(B, "old")}, set()),
+    ],
+)
+def test_the_item_that_has_a_target_keeps_it(rendered, owner, failed, accepted, refused):
+    old = rendering("", "old")
+    records = {old.key: record(old, item=owner)} if owner else {}
+    winners, losers = without_rivals([rendering(*pair) for pair in rendered.items()], records, failing(*failed))
+    assert {(one.item, one.manifest["data"]["v"]) for one in winners} == accepted
+    assert {one.item for one, _ in losers} == refused
+
+
+@pytest.mark.parametrize(
+    ("new", "follows", "waits"),
+    [(A, True, True), ("*", True, True), (B, False, False), ("", True, False), ("", False, True), ("Service a/a", False, True)],
+)
+def test_a_removal_does_not_wait_for_another_item(new, follows, waits):
+    assert may_replace(record(item=new), record(item=A, change=Change(1, follows=follows))) is waits
+
+
+@pytest.mark.parametrize(
+    ("namespace", "stated", "confined", "refusal"),
+    [
+        ("central", "{{ x }}", False, ""),
+        ("kube-system", "kube-system", False, ""),
+        ("kube-system", "{{ x }}", False, "cannot choose"),
+        ("kube-system", "kube-system{{ x }}", False, "cannot choose"),
+        ("copyhold", "{{ x }}", False, "cannot choose"),
+        ("solar-prod", "{{ x }}", True, ""),
+        ("central", "central", True, "stays inside"),
+        ("kube-system", "kube-system", True, "stays inside"),
+    ],
+)
+def test_the_namespaces_of_an_item(namespace, stated, confined, refusal):
+    world = Tenancy({}, {}, dict.fromkeys(("solar-prod", "kube-system"), "solar"))
+    target = replace(want(namespace=namespace), item=A)
+    unit = Unit("solar-dev", "solar", "solar-dev")
+    with pytest.raises(Problem, match=refusal) if refusal else nullcontext():
+        check_namespace(target, group(namespace=stated), unit, world, frozenset({"copyhold"}), confined=confined)
