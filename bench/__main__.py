@@ -6,7 +6,7 @@ import sys
 
 import uvloop
 
-from bench import comparison, console, neighbours, shared_console
+from bench import comparison, console, items, neighbours, shared_console
 from bench.expressions import measure as measure_expressions
 from bench.gotemplates import measure as measure_gotemplates
 from bench.loads import LOADS
@@ -41,6 +41,7 @@ def main() -> int:
     parser.add_argument("--console", action="store_true", help="only measure the console's page of 10,000 targets")
     parser.add_argument("--shared-console", action="store_true", help="only measure a console with 50 signed-in users")
     parser.add_argument("--neighbours", nargs="*", choices=LOADS, help="only measure a tenant beside these loads, or beside all")
+    parser.add_argument("--items", action="store_true", help="only measure one changed item of forEach among 500 and 5,000")
     parser.add_argument("--churn", type=int, metavar="COUNT", help="only measure the memory after many short-lived namespaces")
     arguments = parser.parse_args()
     if arguments.size < 20 or arguments.targets < 1 or (arguments.rounds is not None and arguments.rounds < 1):
@@ -63,9 +64,10 @@ def _run(arguments: argparse.Namespace) -> int:
         with _runner() as runner:
             runner.run(shared_console.measure(_say))
         return 0
-    if arguments.console:
+    if arguments.console or arguments.items:
+        measure = items.measure if arguments.items else console.measure
         with RealServer(find()) as real, _runner() as runner:
-            runner.run(console.measure(Stand(real.access), _say))
+            runner.run(measure(Stand(real.access), _say))
         return 0
     if arguments.gotemplate:
         measure_gotemplates(_say)

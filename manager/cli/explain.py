@@ -201,6 +201,7 @@ def _record_document(record: Record) -> Manifest:
         name=ref.name,
         uid=record.uid,
         unit=record.unit,
+        item=record.item,
         tenant=record.tenant,
         account=record.account,
         created=record.created,

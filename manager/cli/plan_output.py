@@ -93,8 +93,10 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
         if report.problem is not None:
             yield PlanLine(f"  blocked   {report.problem.reason}: {report.problem}", "bold red")
         for unit_problem in report.problems:
-            unit = f"{unit_problem.unit}: " if unit_problem.unit else ""
-            yield PlanLine(f"  failed    {unit}{_message_with_source(unit_problem)} ({unit_problem.problem.reason})", "bold red")
+            subject = unit_problem.subject
+            yield PlanLine(
+                f"  failed    {subject}{_message_with_source(unit_problem)} ({unit_problem.problem.reason})", "bold red"
+            )
         for target in shown:
             yield from _target_lines(target)
         for wave in report.waves:
@@ -202,7 +204,9 @@ def _parent(report: PlanReport) -> Manifest:
             for one in report.waves
         ],
         troubles=[
-            _without_empty(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
+            _without_empty(
+                unit=one.unit, item=one.item, source=one.source, reason=str(one.problem.reason), message=str(one.problem)
+            )
             for one in report.problems
         ],
         targets=[_target(target) for target in report.targets],
@@ -224,6 +228,7 @@ def _target(target: PlannedTarget) -> Manifest:
         namespace=key.namespace,
         name=key.name,
         unit=source.unit if source else "",
+        item=source.item if source else "",
         tenant=source.tenant if source else "",
         sources=list(desired.sources) if desired else [],
         force=target.force,

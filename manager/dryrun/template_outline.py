@@ -22,7 +22,8 @@ def outlined(group: Group) -> Group:
     targets = [masked_value(target, group.engine) for target in group.targets]
     targets += _documents(masked_text(group.template, group.engine))
     context, copies = (tuple(_query(query, group.engine) for query in queries) for queries in (group.context, group.copies))
-    return replace(group, targets=tuple(targets), template="", context=context, copies=copies)
+    for_each = group.for_each and _query(group.for_each, group.engine)
+    return replace(group, targets=tuple(targets), template="", context=context, copies=copies, for_each=for_each)
 
 
 def _query(query: Query, engine: Engine) -> Query:

@@ -175,7 +175,7 @@ class _Explainer:
             return claim
         return replace(
             claim,
-            sources=desired.sources,
+            sources=desired.places,
             written=locate(rendering, desired, self.path),
             renders=not self.path or at(desired.manifest, self.path) is not None,
             influences=tuple(await influences(trial, desired, rendering, self.path)),

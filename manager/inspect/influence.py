@@ -12,6 +12,7 @@ from typing import Any
 from apis.intent import Family, Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest
+from apis.parts import SEVERAL
 from apis.problems import Problem
 from apis.record import Record
 from manager.dryrun.preview import changes
@@ -24,6 +25,7 @@ from manager.stakater.library import library
 from manager.stakater.rendering import TemplateSource
 from policy.account import account
 from policy.kube.goscalars import is_bool, is_float
+from policy.plan.mentions import unit_for
 from policy.ssa.fields import Path, at
 from policy.ssa.payload import Desired
 from policy.tenancy import select
@@ -69,7 +71,8 @@ class Probe:
         plan_ctx = self.plan_ctx if template is None else replace(self.plan_ctx, instances=source)
         identity = account(intent, self.parent.namespace, plan_ctx.accounts)
         selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
-        units = [unit for key, unit in selection.units.items() if key == self.unit] or list(selection.units.values())
+        own = self.unit if self.key in self.records or intent.instance else unit_for(intent, self.key)
+        units = [unit for key, unit in selection.units.items() if key == own] or list(selection.units.values())
         actor = Actor(identity, self.parent.uid)
         inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, self.parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
         owner = owner_of(self.parent, identity)
@@ -80,8 +83,12 @@ async def render_target(trial: Probe) -> tuple[Desired | None, Rendering]:
     """Render the target, and return it with the rendering of its unit. Raises the problem that prevents rendering it."""
     rendering = await trial.rendered(trial.parent.intent())
     desired = rendering.desired.get(trial.key)
-    if desired is None and rendering.problems:
-        raise rendering.problems[0].problem
+    record = trial.records.get(trial.key)
+    for found in rendering.problems if desired is None else ():
+        if not found.item:
+            raise found.problem
+        if record is None or record.item in ("", SEVERAL, found.item):
+            raise found.problem.reworded(f"{found.item}: {found.problem}")
     return desired, rendering
 
 

@@ -1,7 +1,7 @@
 """Turns plans into the manifests that `copyhold render` prints."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from apis.meta import Manifest
@@ -30,14 +30,14 @@ def manifests(reports: Sequence[PlanReport], *, show_secrets: bool) -> Iterator[
             if desired is not None and target.decision.item.condition is True:
                 shown = desired.manifest if show_secrets else _hide(desired, report)
                 ordered = {name: shown[name] for name in ("apiVersion", "kind", "metadata")} | shown
-                yield Rendered(ordered, f"{report.parent}, {', '.join(desired.sources)}", shown != desired.manifest)
+                yield Rendered(ordered, f"{report.parent}, {', '.join(desired.places)}", shown != desired.manifest)
 
 
 def errors(reports: Sequence[PlanReport]) -> Iterator[str]:
     """The errors that make manifests missing or invalid."""
     for report in reports:
         messages = [str(report.problem)] if report.problem is not None else []
-        messages += [f"{each.unit}: {each.problem}" if each.unit else str(each.problem) for each in report.problems]
+        messages += [f"{each.subject}{each.problem}" for each in report.problems]
         for target in report.targets:
             problems = (target.preview.problem, target.decision.item.condition) if target.decision.item.desired else ()
             messages += [f"{target.decision.key}: {each}" for each in problems if isinstance(each, Problem)]
@@ -72,7 +72,7 @@ def _hide(desired: Desired, report: PlanReport) -> Manifest:
 def _templates_see_secrets(report: PlanReport) -> bool:
     """False if the parent only copies Secrets."""
     groups = report.parent.intent().groups
-    return any(group.instance is not None or any(query.kind == "Secret" for query in group.context) for group in groups)
+    return any(group.instance is not None or replace(group, copies=()).reads_secrets for group in groups)
 
 
 def _mask(value: Any) -> Any:

@@ -114,6 +114,11 @@ class UnitProblem:
     item: str = ""  # of `forEach`
 
     @property
+    def subject(self) -> str:
+        """The unit and the item as the start of a message."""
+        return "".join(f"{name}: " for name in (self.unit, self.item) if name)
+
+    @property
     def part(self) -> str:
         """What must be planned again."""
         return parts.part(self.unit, self.item)

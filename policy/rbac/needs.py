@@ -25,6 +25,7 @@ EVERYWHERE = ("",)
 """The namespaces of a parent that can reach any namespace."""
 
 _OWN_NAMESPACE = (placeholder("namespace.metadata.name"), placeholder("request.namespace"))
+_ITEM_NAMESPACE = placeholder("item.metadata.namespace")
 _NAMESPACE = ("", "Namespace")
 _GRANTING = frozenset({"bind", "escalate", "impersonate"})
 _BY_HAND = "grant that with a role of your own"
@@ -110,7 +111,7 @@ def target_kind(target: Manifest) -> GroupKind | None:
 
 def read_kinds(groups: Iterable[Group]) -> set[GroupKind]:
     """The kinds of the sources."""
-    return {source_kind(query) for group in groups for query in (*group.context, *group.copies)}
+    return {source_kind(query) for group in groups for query in group.queries.values()}
 
 
 def written_kinds(groups: Iterable[Group]) -> set[GroupKind]:
@@ -151,7 +152,7 @@ class _Collector:
 
     def add_group(self, group: Group, place: str) -> None:
         units = self._units(group)
-        for query in group.context:
+        for query in filter(None, (*group.context, group.for_each)):
             self._add_source(query, units, units)
         for query in group.copies:
             self._add_source(query, (self.outline.home,), units)
@@ -161,10 +162,18 @@ class _Collector:
                 remedy = "write them literally, or apply the parent and run `copyhold rbac KIND/NAME` to read them in its status"
                 self._warn(place, f"a template computes the apiVersion or the kind of a target, so it may be missing: {remedy}")
                 continue
-            stated = "" if self.outline.per_namespace else text_at(manifest, "metadata", "namespace")
+            stated = self._stated_namespace(group, manifest)
             target = _Target(place, kind, manifest, group.policy, self._namespaces(kind, stated, units, units))
             self.targets.append(target)
             self._add_target(target, units)
+
+    def _stated_namespace(self, group: Group, manifest: Manifest) -> str:
+        """The namespace of a target, or "" for that of its unit."""
+        stated = text_at(manifest, "metadata", "namespace")
+        if group.for_each is None:
+            return "" if self.outline.per_namespace else stated
+        is_beside_item = stated == _ITEM_NAMESPACE or not (stated or self.outline.per_namespace)
+        return group.for_each.namespace if is_beside_item else stated
 
     def _units(self, group: Group) -> tuple[str, ...]:
         names, known = fixed_names(group), self.outline.namespaces

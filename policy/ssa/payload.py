@@ -114,6 +114,12 @@ class Desired:
         return parts.part(self.unit, self.item) if self.item else self.unit
 
     @property
+    def places(self) -> tuple[str, ...]:
+        """`sources`, each with the item that it was rendered for."""
+        item = "several items" if self.item == parts.SEVERAL else self.item
+        return tuple(f"{source}, for {item}" for source in self.sources) if item else self.sources
+
+    @property
     def group_id(self) -> str:
         """The group for its record. A target of several groups has none, because no single group decides its removal."""
         return self.groups[0].id if len(self.groups) == 1 else ""

@@ -66,6 +66,11 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
         {f"all secrets[pull] {WRITE}"},
         "",
     ),
+    "items with a central target": (
+        {"forEach": SECRET, "targets": [ref("v1", "ConfigMap", "{{ item.metadata.name }}", "central")]},
+        {"all secrets[] list", f"central configmaps[] {WRITE}"},
+        "every Secret",
+    ),
     "copy with another name": (
         {"namespacedItems": [SECRET | {"namespace": "platform", "name": "pull", "as": "registry"}]},
         {f"all secrets[registry] {WRITE}", "platform secrets[pull] get"},

@@ -146,3 +146,19 @@ def test_render_errors_have_their_released_key_in_the_json_of_plan() -> None:
     result = call(NAMESPACE + PARENT.replace("metadata.name }}", "metadata.labels.team }}"), "plan", "-o", "json")
     [parent] = json.loads(result.stdout)["parents"]
     assert [(each["unit"], each["reason"]) for each in parent["troubles"]] == [("shop", "RenderFailed")]
+
+
+ITEMS = """    forEach: {apiVersion: v1, kind: Secret}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: db, namespace: shop}, data: {password: aHVudGVyMg==}}
+"""
+
+
+def test_an_item_is_named_and_the_values_of_a_secret_are_hidden() -> None:
+    text = NAMESPACE + PARENT.replace("namespace.metadata.name", "item.data.password") + ITEMS
+    assert "spec.resources[0].targets[0], for Secret shop/db" in call(text, "render").stdout
+    text += "---\n{apiVersion: v1, kind: Secret, metadata: {name: odd, namespace: shop}}"
+    for command in ("render", "plan"):
+        result = call(text, command)
+        assert "shop: Secret shop/odd: spec.resources[0].targets[0]" in result.output
+        assert "aHVudGVy" not in result.output

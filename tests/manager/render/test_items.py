@@ -70,8 +70,8 @@ async def test_a_failure_of_where_quotes_no_value(renderer, text):
 
 @pytest.mark.parametrize(("engine", "expression"), [("jinja", "item.data.v"), ("gotemplate", ".item.data.v | toJson")])
 async def test_a_value_of_an_item_adds_no_field(renderer, engine, expression):
-    template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y, namespace: central}\ndata:\n  v: {{ " + expression + " }}"
+    template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: out, namespace: central}\ndata:\n  v: {{ " + expression + " }}"
     variables = {"item": ITEM, "parent": ITEM, "namespace": ITEM, "context": {}}
     job = Job(group(forEach=SECRETS, template=template, engine=engine), variables)
     (documents,) = await renderer.render([job], datetime(2026, 1, 1, tzinfo=UTC))
-    assert documents[-1].manifest == config_map("y", ITEM["data"], "central")
+    assert documents[-1].manifest == config_map("out", ITEM["data"], "central")
