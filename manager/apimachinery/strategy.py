@@ -17,7 +17,6 @@ import orjson
 from apis.meta import Manifest
 from manager.apimachinery.crd import structural
 from manager.apimachinery.kinds import (
-    bytes64,
     codec,
     customs,
     defaults,
@@ -39,6 +38,7 @@ from manager.apimachinery.meta import causes
 from manager.apimachinery.meta.fields import FieldSet
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
+from policy.kube import go_base64
 
 IGNORE, WARN, STRICT = "Ignore", "Warn", "Strict"
 
@@ -139,7 +139,7 @@ class Strategy:
             return self.default(self.read(merged)[0])
         except Undecodable as error:
             said = str(error)
-            wrong = self._conversion_error(merged, said) if said.startswith(bytes64.WRONG) else self._decode_error(said)
+            wrong = self._conversion_error(merged, said) if said.startswith(go_base64.WRONG) else self._decode_error(said)
             raise wrong from None
 
     def _conversion_error(self, merged: Manifest, why: str) -> StatusError:

@@ -16,11 +16,11 @@ from functools import cache, lru_cache
 from typing import Any, Protocol
 
 from apis.meta import Manifest
-from manager.apimachinery.kinds import bytes64, times
+from manager.apimachinery.kinds import times
 from manager.apimachinery.kinds.reading import At, Undecodable, mismatch
 from manager.apimachinery.kinds.reading import Reading as Reading  # callers need both
 from manager.apimachinery.kinds.types import CUSTOM, Field, facts
-from policy.kube import quantity
+from policy.kube import go_base64, quantity
 
 
 class Codec(Protocol):
@@ -161,8 +161,8 @@ class Bytes:
             reading.wrong(value, self, at)
             return ""
         try:
-            return bytes64.canonical(value)
-        except bytes64.NotBase64 as error:
+            return go_base64.canonical(value)
+        except go_base64.NotBase64 as error:
             reading.mismatch = reading.mismatch or str(error)
             return ""
 

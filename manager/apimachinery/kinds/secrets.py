@@ -1,7 +1,6 @@
 """Merges `stringData` into `data`, and validates the keys that a Secret's type requires. No message shows a Secret's values."""
 
 import base64
-import json
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -9,6 +8,7 @@ from apis.meta import Manifest
 from manager.apimachinery.kinds import metadata, names
 from manager.apimachinery.meta import causes
 from manager.apimachinery.meta.status import Cause
+from policy.kube.go_json import fault
 
 MOST_DATA = 1024 * 1024
 """The maximum total bytes of the values of a Secret or ConfigMap."""
@@ -92,21 +92,11 @@ def _docker(key: str) -> Callable[[Mapping[str, str]], Iterator[Cause]]:
 
 def _json_object_error(text: bytes) -> str:
     """Return Go's error if the text is not a JSON object. As in Go, it quotes only the invalid character."""
-    try:
-        value = json.loads(text)
-    except json.JSONDecodeError as error:
-        if error.pos >= len(error.doc):
-            return "unexpected end of JSON input"
-        return f"invalid character {_character(error.doc[error.pos])} looking for beginning of value"
-    except UnicodeDecodeError:
-        return "invalid character 'ÿ' looking for beginning of value"
-    kinds = {str: "string", bool: "bool", int: "number", float: "number", list: "array"}
-    found = kinds.get(type(value))
+    if message := fault(text):
+        return message
+    kinds = {b"{": "", b"n": "", b'"': "string", b"t": "bool", b"f": "bool", b"[": "array"}
+    found = kinds.get(text.lstrip()[:1], "number")
     return f"json: cannot unmarshal {found} into Go value of type map[string]interface {{}}" if found else ""
-
-
-def _character(char: str) -> str:
-    return {"'": "'\\''", '"': "'\"'"}.get(char, f"'{char}'")
 
 
 def _basic(data: Mapping[str, str]) -> Iterator[Cause]:

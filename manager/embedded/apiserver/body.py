@@ -15,9 +15,9 @@ from manager.apimachinery.kinds.types import facts
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
 from manager.embedded.apiserver import protobuf
-from manager.embedded.meta.gojson import fault
 from manager.embedded.meta.request import JSON
 from manager.embedded.storage.target import APPLY
+from policy.kube.go_json import fault
 
 LIMIT = 3 * 1024 * 1024
 """The maximum size of a body in bytes, as on the real server."""

@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig import keys
-from manager.render.gotemplate.sprig.encoding import bytes64
 from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import INT, STRING
 from manager.render.gotemplate.value import LIST, encoded, string, text
+from policy.kube import go_base64
 
 if TYPE_CHECKING:
     from cryptography import x509
@@ -221,10 +221,10 @@ def signed(
 def custom(context: CallContext, cert: str, key: str) -> Certificate:
     """Build a Certificate from Base64-encoded PEM. It is not checked that the key belongs to the certificate."""
     context.budget.slow((len(cert) + len(key)) // 2)
-    certificate = bytes64(encoded(cert))
+    certificate = go_base64.decode(encoded(cert))
     if certificate is None:
         raise CallError("unable to decode base64 certificate")
-    private = bytes64(encoded(key))
+    private = go_base64.decode(encoded(key))
     if private is None:
         raise CallError("unable to decode base64 private key")
     _certificate(context, certificate)

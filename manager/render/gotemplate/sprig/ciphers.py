@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Final
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig.encoding import bytes64, decode64
+from manager.render.gotemplate.sprig.encoding import decode64
 from manager.render.gotemplate.sprig.table import STRING, UINT32, growing, plain
 from manager.render.gotemplate.value import encoded, string
+from policy.kube import go_base64
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.ciphers import Cipher, modes
@@ -62,7 +63,7 @@ def decrypted(password: str, text: str) -> str:
     """Decrypt the result of `encrypted`."""
     if not text:
         return ""
-    data = bytes64(encoded(text))
+    data = go_base64.decode(encoded(text))
     if data is None:
         raise CallError(decode64(text))  # the text of Go's error
     if len(data) < _BLOCK:

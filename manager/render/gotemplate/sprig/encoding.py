@@ -1,16 +1,14 @@
 """The Base64 and Base32 functions. As in sprig, invalid input decodes to the text of Go's error."""
 
 import base64
-import re
 from typing import Final
 
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.sprig.table import STRING, growing, plain
 from manager.render.gotemplate.value import encoded, string
+from policy.kube import go_base64
 
-_BASE64: Final = re.compile(rb"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
-_LETTERS64: Final = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/")
 _LETTERS32: Final = frozenset(b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
 _PAD: Final = ord("=")
 _NEWLINES: Final = b"\r\n"
@@ -23,41 +21,11 @@ def encode64(budget: ExecutionBudget, text: str) -> str:
     return base64.b64encode(data).decode()
 
 
-def bytes64(data: bytes) -> bytes | None:
-    """Decode Base64, ignoring newlines. Return None for invalid input."""
-    bare = data.translate(None, _NEWLINES)
-    return base64.b64decode(bare) if _BASE64.fullmatch(bare) else None
-
-
 def decode64(text: str) -> str:
     """Decode a Base64 string. Return the text of Go's error for invalid input."""
     data = encoded(text)
-    decoded = bytes64(data)
-    return f"illegal base64 data at input byte {_base64_error_offset(data)}" if decoded is None else string(decoded)
-
-
-def _base64_error_offset(data: bytes) -> int:
-    """Return the offset at which Go's decoder fails."""
-    at = next((at for at, byte in enumerate(data) if byte not in _LETTERS64 and byte not in _NEWLINES), len(data))
-    place = sum(byte not in _NEWLINES for byte in data[:at]) % 4  # the position in a group of four characters
-    if at == len(data):
-        return at - place
-    if data[at] != _PAD or place < 2:
-        return at
-    after = _skip_newlines(data, at + 1)
-    if place == 2:
-        if after == len(data):
-            return after
-        if data[after] != _PAD:
-            return after - 1
-        after = _skip_newlines(data, after + 1)
-    return after
-
-
-def _skip_newlines(data: bytes, at: int) -> int:
-    while at < len(data) and data[at] in _NEWLINES:
-        at += 1
-    return at
+    decoded = go_base64.decode(data)
+    return go_base64.fault(data) if decoded is None else string(decoded)
 
 
 def encode32(budget: ExecutionBudget, text: str) -> str:

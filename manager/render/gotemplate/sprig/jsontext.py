@@ -9,10 +9,10 @@ from typing import Any, Final, NoReturn
 from manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig.jsonfaults import fault
 from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import STRING, growing
 from manager.render.gotemplate.value import ANY, decoded, gotype, is_nil, shortest
+from policy.kube.go_json import fault
 
 _PLAIN: Final = re.compile(r'[\x00-\x1f"\\\u2028\u2029\udc80-\udcff]')
 _HTML: Final = re.compile(r'[\x00-\x1f"\\\u2028\u2029\udc80-\udcff<>&]')
@@ -102,7 +102,7 @@ def read(text: str, *, lenient: bool = False) -> Any:
     try:
         found = json.loads(text, parse_int=number, parse_float=number, parse_constant=_constant)
     except ValueError:
-        raise CallError(fault(text)) from None
+        raise CallError(fault(text) or "invalid JSON") from None
     except RecursionError:
         raise Exceeded("a JSON text is nested too deeply") from None
     if large and not lenient:

@@ -3,14 +3,14 @@
 import re
 from typing import Final
 
-from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.value import encoded
+DEEPEST: Final = 10_000
 
 _SPACE: Final = re.compile(r"[ \t\r\n]*")
 _PLAIN: Final = re.compile(r'[^"\\\x00-\x1f]*')
 _DIGITS: Final = re.compile(r"[0-9]*")
 _HEX: Final = frozenset("0123456789abcdefABCDEF")
 _LITERALS: Final = {literal[0]: literal for literal in ("true", "false", "null")}
+_ESCAPES: Final = dict(zip("\a\b\f\n\r\t\v\\'", "abfnrtv\\'", strict=True))
 _BEGINNING: Final = "looking for beginning of value"
 _KEY: Final = "looking for beginning of object key string"
 _ENDED: Final = {"": "after top-level value", "[": "after array element", "{": "after object key:value pair"}
@@ -20,13 +20,22 @@ class _Fault(Exception):
     """A JSON syntax error."""
 
 
-def fault(text: str) -> str:
-    """Return the message for the first syntax error in invalid JSON."""
+def fault(text: bytes | str) -> str:
+    """Return the message for the first syntax error, or "" for valid JSON."""
+    data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
     try:
-        _Reader(text).whole()
+        _Reader(data.decode("latin-1")).whole()  # Go reads one byte at a time
     except _Fault as found:
         return str(found)
-    return "invalid JSON"
+    return ""
+
+
+def _quote(char: str) -> str:
+    if char in _ESCAPES:
+        return f"'\\{_ESCAPES[char]}'"
+    if char.isprintable():
+        return f"'{char}'"
+    return f"'\\x{ord(char):02x}'" if char.isascii() else f"'\\u{ord(char):04x}'"
 
 
 class _Reader:
@@ -57,7 +66,7 @@ class _Reader:
 
     def wrong(self, place: str) -> _Fault:
         """Build the error for the current character."""
-        return _Fault(f"invalid character {quote(chr(encoded(self.text[self.at])[0]), chr(39))} {place}")
+        return _Fault(f"invalid character {_quote(self.text[self.at])} {place}")
 
     def after_value(self) -> bool:
         """Return True if another value follows in the enclosing array or object. Otherwise, close it."""
@@ -74,6 +83,8 @@ class _Reader:
 
     def value(self) -> None:
         while (char := self.need()) in "[{":
+            if len(self.open) >= DEEPEST:
+                raise self.wrong("exceeded max depth")
             self.at += 1
             self.open.append(char)
             if self.need() == ("]" if char == "[" else "}"):
@@ -123,7 +134,7 @@ class _Reader:
     def literal(self, word: str) -> None:
         for letter in word:
             if self.text[self.at] != letter:
-                raise self.wrong(f"in literal {word} (expecting {quote(letter, chr(39))})")
+                raise self.wrong(f"in literal {word} (expecting {_quote(letter)})")
             self.at += 1
 
     def number(self) -> None:

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.embedded.meta.gojson import DEEPEST, fault
+from policy.kube.go_json import DEEPEST, fault
 
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False, allow_infinity=False) | st.text(),
@@ -33,6 +33,11 @@ VALUES = st.recursive(
         (b"1.x", "invalid character 'x' after decimal point in numeric literal"),
         (b"1ex", "invalid character 'x' in exponent of numeric literal"),
         (b"-x", "invalid character 'x' in numeric literal"),
+        (b"tru", "invalid character ' ' in literal true (expecting 'e')"),
+        (b"-", "invalid character ' ' in numeric literal"),
+        (b"\x07", "invalid character '\\a' looking for beginning of value"),
+        (b"\x80", "invalid character '\\u0080' looking for beginning of value"),
+        (b"\xb2", "invalid character '\u00b2' looking for beginning of value"),
         (b"[" * (DEEPEST + 1), "invalid character '[' exceeded max depth"),
     ],
 )
