@@ -1,10 +1,11 @@
 """Parses durations such as `10m`, `1h30m` and `30d`."""
 
 import re
-from collections.abc import Mapping
 from typing import Annotated
 
 from pydantic import AfterValidator, Field
+
+from apis import go_duration
 
 PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$"
 """The syntax of Go's `time.ParseDuration` without a sign. It has no days or weeks."""
@@ -12,20 +13,8 @@ PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$"
 LONG_PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$"
 """A Go duration extended with days (24 hours) and weeks."""
 
-_LONGEST = 2**63 / 1e9  # Go counts nanoseconds in 64 bits
-_PART = re.compile(r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w)")
-_SECONDS: Mapping[str, float] = {
-    "ns": 1e-9,
-    "us": 1e-6,
-    "µs": 1e-6,
-    "μs": 1e-6,
-    "ms": 1e-3,
-    "s": 1.0,
-    "m": 60.0,
-    "h": 3600.0,
-    "d": 86400.0,
-    "w": 604800.0,
-}
+_DAY = 24 * go_duration.UNITS["h"]
+_UNITS = go_duration.UNITS | {"d": _DAY, "w": 7 * _DAY}
 
 
 def seconds(text: str) -> float:
@@ -55,10 +44,12 @@ def validate_extended(text: str) -> str:
 
 
 def _length(text: str, remedy: str) -> float:
-    length = sum(float(number) * _SECONDS[unit] for number, unit in _PART.findall(text))
-    if length > _LONGEST:
-        raise ValueError(f"must be shorter than 292 years, which is the longest Go duration: {remedy}")
-    return length
+    try:
+        nanos = go_duration.read(text, _UNITS)
+    except go_duration.OutOfRange:
+        raise ValueError(f"must be shorter than 292 years, which is the longest Go duration: {remedy}") from None
+    shortest = 1 if re.search("[1-9]", text) else 0  # Go rounds 0.1ns to 0, which means no end here
+    return max(nanos, shortest) / _UNITS["s"]
 
 
 GoDuration = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(validate_duration)]

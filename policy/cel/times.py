@@ -9,6 +9,7 @@ from functools import lru_cache, total_ordering
 from typing import Any, Self, cast
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
+from apis import go_duration
 from policy.cel.error import CelError
 
 SECOND = 1_000_000_000
@@ -164,36 +165,14 @@ def parse_timestamp(text: str) -> Timestamp:
     return timestamp(seconds * SECOND + (int(fraction[:9].ljust(9, "0")) if fraction else 0))
 
 
-UNITS = {
-    "ns": 1,
-    "us": 1000,
-    "\u00b5s": 1000,  # micro sign
-    "\u03bcs": 1000,  # Greek letter mu
-    "ms": 1_000_000,
-    "s": SECOND,
-    "m": 60 * SECOND,
-    "h": 3600 * SECOND,
-}
-_PART = re.compile(r"(\d*)(?:\.(\d*))?(ns|us|\u00b5s|\u03bcs|ms|s|m|h)", re.ASCII)
-_DIGITS = 40  # more digits than any duration in range has
-
-
 def parse_duration(text: str) -> Duration:
     """Parse a duration as Go does: `1h30m`, `-1.5s`, `0`. Raises CelError if it is malformed or out of range."""
-    body = text[1:] if text[:1] in ("-", "+") else text
-    if body == "0":
-        return Duration(0)
-    total, end = 0, 0
-    while end < len(body):
-        found = _PART.match(body, end)
-        if found is None or not (found[1] or found[2]) or len(found[1]) > _DIGITS:
-            raise CelError("the text is not a valid duration as in 1h30m")
-        unit, fraction = UNITS[found[3]], (found[2] or "")[:_DIGITS]
-        total += int(found[1] or 0) * unit + (int(fraction) * unit // 10 ** len(fraction) if fraction else 0)
-        end = found.end()
-    if not body:
-        raise CelError("the text is not a valid duration as in 1h30m")
-    return duration(-total if text[0] == "-" else total)
+    try:
+        return Duration(go_duration.read(text))
+    except go_duration.OutOfRange:
+        raise CelError("the duration is out of range") from None
+    except ValueError:
+        raise CelError("the text is not a valid duration as in 1h30m") from None
 
 
 _OFFSET = re.compile(r"([+-]?)([0-9]{1,4}):([0-9]{1,4})")

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.copyhold.duration import seconds
+from apis.copyhold.duration import extended_seconds, seconds
 
 
 @pytest.mark.parametrize(
@@ -48,3 +48,9 @@ def test_duration_beyond_64_bits_of_nanoseconds_is_refused() -> None:
 @given(st.integers(0, 1000), st.integers(0, 59), st.integers(0, 59))
 def test_duration_with_several_units_is_the_sum_of_its_parts(hours: int, minutes: int, rest: int) -> None:
     assert seconds(f"{hours}h{minutes}m{rest}s") == hours * 3600 + minutes * 60 + rest
+
+
+def test_a_fraction_of_a_nanosecond_is_not_zero() -> None:
+    """A permit with a duration of zero has no end."""
+    assert extended_seconds("0.1ns") > 0
+    assert extended_seconds("0.0ns") == 0

@@ -4,9 +4,10 @@ from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
+from apis import go_duration
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig import durations, layouts, readings
+from manager.render.gotemplate.sprig import layouts, readings
 from manager.render.gotemplate.sprig.moments import ZERO, Moment
 from manager.render.gotemplate.sprig.numbers import parsed, wrapped
 from manager.render.gotemplate.sprig.table import STRING, TIME, plain, slow
@@ -61,7 +62,7 @@ def _check_length(*texts: str) -> None:
 def _modify(span: str, time: Time) -> Time:
     _check_length(span)
     try:
-        return Time(time.moment.moved(durations.read(span)))
+        return Time(time.moment.moved(go_duration.read(span)))
     except ValueError as error:
         raise CallError(str(error)) from None
 
@@ -83,7 +84,7 @@ def ago(context: CallContext, value: Any) -> str:
     span = _since(context, _moment(context, value, Int64, int))
     seconds, rest = divmod(abs(span), _SECOND)
     whole = (seconds + (2 * rest >= _SECOND)) * _SECOND
-    return durations.written(whole if span >= 0 else -whole)
+    return go_duration.written(whole if span >= 0 else -whole)
 
 
 def duration(value: Any) -> str:
@@ -94,7 +95,7 @@ def duration(value: Any) -> str:
         seconds = min(max(number, -(1 << 63)), (1 << 63) - 1)
     elif isinstance(value, Int64):
         seconds = value
-    return durations.written(wrapped(seconds * _SECOND))
+    return go_duration.written(wrapped(seconds * _SECOND))
 
 
 _ROUND: Final = (("y", 365 * 86_400), ("mo", 30 * 86_400), ("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
@@ -118,7 +119,7 @@ def _span(context: CallContext, value: Any) -> int:
         return 0
     _check_length(value)
     try:
-        return durations.read(value)
+        return go_duration.read(value)
     except ValueError:
         return 0
 

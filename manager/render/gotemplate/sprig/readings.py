@@ -5,8 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
+from apis.go_duration import quoted
 from manager.render.gotemplate.sprig import moments
-from manager.render.gotemplate.sprig.durations import quoted
 from manager.render.gotemplate.sprig.layouts import Piece, pieces
 from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, Moment
 

@@ -4,8 +4,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final
 
+from apis import go_duration
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
-from manager.render.gotemplate.sprig import durations, layouts
+from manager.render.gotemplate.sprig import layouts
 from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, ZERO, Moment
 from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import INT, STRING, TIME, method
@@ -49,7 +50,7 @@ class GoDuration(NamedInt):
 
     def text(self) -> str:
         """As `1h2m3.5s`."""
-        return durations.written(self)
+        return go_duration.written(self)
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,10 +1,9 @@
 """Parses and formats durations as Go does, in nanoseconds."""
 
 import re
+from collections.abc import Mapping
 
-from manager.render.gotemplate.value import encoded
-
-_UNITS = {
+UNITS = {
     "ns": 1,
     "us": 1000,
     "\u00b5s": 1000,  # the micro sign
@@ -14,8 +13,12 @@ _UNITS = {
     "m": 60_000_000_000,
     "h": 3_600_000_000_000,
 }
-_PART = re.compile(r"([0-9]*)(?:\.([0-9]*))?([^.0-9]*)")
+_PART = re.compile(r"(?!\Z)([0-9]*)(?:\.([0-9]*))?([^.0-9]*)")
 _MOST = 1 << 63
+
+
+class OutOfRange(ValueError):
+    """A duration whose nanoseconds do not fit in 64 bits."""
 
 
 def written(nanos: int) -> str:
@@ -26,7 +29,7 @@ def written(nanos: int) -> str:
     for unit, factor in (("ns", 1), ("\u00b5s", 1000), ("ms", 1_000_000)):
         if size < factor * 1000 and size < 1_000_000_000:
             return f"{sign}{_decimal(size, factor)}{unit}"
-    minutes, rest = divmod(size, _UNITS["m"])
+    minutes, rest = divmod(size, UNITS["m"])
     text = _decimal(rest, 1_000_000_000) + "s"
     if minutes:
         text = f"{minutes % 60}m{text}"
@@ -38,35 +41,35 @@ def _decimal(size: int, unit: int) -> str:
     return f"{whole}.{rest:0{len(str(unit)) - 1}d}".rstrip("0") if rest else str(whole)
 
 
-def read(text: str) -> int:
-    """Parse a duration such as `-1h2.5m` to nanoseconds. Raises ValueError with Go's message."""
-    invalid = ValueError(f"time: invalid duration {quoted(text)}")
-    rest = text[1:] if text[:1] in ("+", "-") else text
-    if rest == "0":
+def read(text: str, units: Mapping[str, int] = UNITS) -> int:
+    """Parse a duration such as `-1h2.5m` to nanoseconds. Raises ValueError or OutOfRange, with Go's message."""
+    body = text[1:] if text[:1] in ("+", "-") else text
+    if body == "0":
         return 0
-    if not rest:
-        raise invalid
+    if not body:
+        raise ValueError(_invalid(text))
+
+    negative = text[0] == "-"
     total = 0
-    while rest:
-        found = _PART.match(rest)
-        whole, fraction, unit = found.groups() if found else ("", "", "")
+    for part in _PART.finditer(body):
+        whole, fraction, unit = part.groups("")
         if not whole and not fraction:
-            raise invalid
+            raise ValueError(_invalid(text))
+        count = int(whole.lstrip("0")[:20] or "0")  # 20 digits are already out of range
+        if count > _MOST:
+            raise OutOfRange(_invalid(text))
         if not unit:
             raise ValueError(f"time: missing unit in duration {quoted(text)}")
-        if unit not in _UNITS:
+        if unit not in units:
             raise ValueError(f"time: unknown unit {quoted(unit)} in duration {quoted(text)}")
-        if len(whole.lstrip("0")) > 19:
-            raise invalid
-        total += int(whole or "0") * _UNITS[unit] + _fraction_nanos(fraction or "", _UNITS[unit])
-        if total > _MOST:
-            raise invalid
-        rest = rest[len(found[0]) :] if found else ""
-    if text[0] == "-":
-        return -total
-    if total == _MOST:
-        raise invalid
-    return total
+        total += count * units[unit] + _fraction_nanos(fraction, units[unit])
+        if total > (_MOST if negative else _MOST - 1):
+            raise OutOfRange(_invalid(text))
+    return -total if negative else total
+
+
+def _invalid(text: str) -> str:
+    return f"time: invalid duration {quoted(text)}"
 
 
 def _fraction_nanos(digits: str, factor: int) -> int:
@@ -76,7 +79,7 @@ def _fraction_nanos(digits: str, factor: int) -> int:
 
 def quoted(text: str) -> str:
     """Quote the text as the errors of Go's time package do, with non-ASCII bytes escaped."""
-    return '"' + "".join(map(_escape_byte, encoded(text))) + '"'
+    return '"' + "".join(map(_escape_byte, text.encode("utf-8", "surrogateescape"))) + '"'
 
 
 def _escape_byte(byte: int) -> str:
