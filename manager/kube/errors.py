@@ -185,6 +185,7 @@ _WEBHOOK = re.compile(r'admission webhook "([^"]*)" denied the request')
 _TYPED = re.compile(r"failed to create typed patch object \([^)]*\): (?:errors:\s+)?")
 _FAULT = re.compile(r"(\..*?): (field not declared in schema|expected [a-z]+|[^\n]*)")
 _CONVERSIONS = {
+    "expected string": ": put quotes around a number or a boolean, or around the expression that renders it",
     "expected numeric": ": write a number without quotes; in Jinja2, convert a string with `value | int`",
     "expected boolean": ': write true or false without quotes; in Jinja2, convert a string with `value == "true"`',
 }

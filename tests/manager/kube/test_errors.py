@@ -141,7 +141,10 @@ def test_conflict_names_every_field_and_every_field_manager() -> None:
     [
         (".spec.foo: field not declared in schema", ".spec.foo: field not declared in schema"),
         ('.spec.c[name="a b"].x: field not declared in schema', '.spec.c[name="a b"].x: field not declared in schema'),
-        ('.data.n: expected string, got &value.valueUnstructured{Value:"x"}', ".data.n: expected string"),
+        (
+            '.data.n: expected string, got &value.valueUnstructured{Value:"x"}',
+            ".data.n: expected string: put quotes around a number or a boolean, or around the expression that renders it",
+        ),
         ("errors:\n  .a: field not declared in schema\n  .b: expected map, got &{1}", ".a: field not declared in schema"),
         (
             '.spec.ports: element 0: associative list with keys has an element that omits key field "protocol"',
@@ -380,7 +383,7 @@ def test_case_103_secret_value_is_hidden_in_any_surrounding_text(code: int, befo
         (
             500,
             status(f"{SECRET_TYPED}.data.a: expected string, got 1"),
-            ".data.a: expected string",
+            ".data.a: expected string: put quotes around a number or a boolean, or around the expression that renders it",
         ),
         (422, status(POLICY), "denied by the ValidatingAdmissionPolicy no-debug"),
         (400, status(WEBHOOK), "denied by the admission webhook images.example.org"),
