@@ -15,7 +15,7 @@ from functools import cached_property
 from typing import Any
 
 import orjson
-from yaml.events import MappingStartEvent, ScalarEvent, SequenceStartEvent
+from yaml.events import MappingEndEvent, MappingStartEvent, ScalarEvent, SequenceEndEvent, SequenceStartEvent
 
 from manager.render import text
 from manager.render.taint import Part, Slot, parts_of
@@ -30,6 +30,7 @@ _LINE_END = re.compile(r"[ \t]*[\r\n]|[ \t]+#|[ \t]*\Z")
 _LINE_BREAK = re.compile("\r\n|[\n\r\x85\u2028\u2029]")
 _KEEPING = re.compile(r"[|>]\d?\+")
 _WITHIN_A_WORD = re.compile(rf"(?:[\w/.@-]|\w:){MARK}(\d+)v|{MARK}(\d+)v[\w/.@-]")
+_BETWEEN_QUOTED = re.compile(r"""["'], *["']""")
 _BLOCK = ("|", ">")
 
 _MISPLACED = "the line after the result of `toyaml` is indented more than that result: indent it the same, or less"
@@ -39,10 +40,12 @@ class Draft:
     """The output of a template with placeholders. Parse `text`, and pass the parser's events through `events`.
 
     `quoted` then has the lines at which the quotes of `tojson` became part of a string that does not look like JSON or code.
+    `joined` has those at which one item in brackets looks like a whole list.
     """
 
     def __init__(self, rendered: str) -> None:
         self.quoted: list[int] = []
+        self.joined: list[int] = []
         self._slots: list[Slot] = []
         parts = parts_of(rendered)
         pieces: list[str] = []
@@ -72,7 +75,27 @@ class Draft:
 
     def events(self, events: Iterator[Any]) -> Iterator[Any]:
         """The events with the values in place of their placeholders. Raises Unreadable."""
-        return self._fill(events) if self._slots else events
+        return self._fill(self._find_joined(events)) if self._slots else events
+
+    def _find_joined(self, events: Iterator[Any]) -> Iterator[Any]:
+        in_brackets = [False]  # for each open map or list
+        for event in events:
+            kind = type(event)
+            if kind in (MappingStartEvent, SequenceStartEvent):
+                in_brackets.append(kind is SequenceStartEvent and event.flow_style)
+            elif kind in (MappingEndEvent, SequenceEndEvent):
+                in_brackets.pop()
+            elif in_brackets[-1] and kind is ScalarEvent and self._looks_joined(event):
+                self.joined.append(text.line(event))
+            yield event
+
+    def _looks_joined(self, event: Any) -> bool:
+        whole = _WHOLE.fullmatch(event.value)
+        if whole is None or (slot := self._slots[int(whole[1])]).json:
+            return False
+        if event.style:
+            return _BETWEEN_QUOTED.search(slot.text) is not None
+        return "," in slot.text or not slot.text
 
     def _fill(self, events: Iterator[Any]) -> Iterator[Any]:
         for event in events:

@@ -16,6 +16,10 @@ QUOTED = (
     "`tojson` puts quotes inside a string: remove the filter, because a value needs none there, "
     "and write the quotes in the template if you want them"
 )
+ONE_ITEM = (
+    "a value inside `[ ]` is one item, even if it has commas or is empty: replace the brackets and `join` with "
+    "`{{ list | tojson }}`, or put quotes around the value if you want one item"
+)
 
 _UNSET: Any = object()
 

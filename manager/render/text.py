@@ -61,13 +61,18 @@ def documents(
     `most` limits the characters of one document, and `limit` its number of values, with aliases expanded. `scalars` replaces
     kubectl's rules for scalars. `events` may change the parser's events before they are counted and read.
     """
-    for node in _roots(events(parse(text)), limit):
-        yield line(node), _Reader(most, scalars or AS_KUBECTL, limit).value(node, 0)
+    for node in nodes(text, limit, events):
+        yield line(node), value_of(node, most, scalars, limit)
 
 
-def nodes(text: str, limit: int = NODES) -> Iterator[Node]:
+def nodes(text: str, limit: int = NODES, events: Callable[[Iterator[Any]], Iterator[Any]] = iter) -> Iterator[Node]:
     """Yield the root node of each document, without converting it to values. Raises Unreadable."""
-    return _roots(parse(text), limit)
+    return _roots(events(parse(text)), limit)
+
+
+def value_of(root: Node, most: int, scalars: Scalars | None = None, limit: int = NODES) -> Any:
+    """The JSON value of one document. Raises Unreadable."""
+    return _Reader(most, scalars or AS_KUBECTL, limit).value(root, 0)
 
 
 def _roots(events: Iterator[Any], limit: int) -> Iterator[Node]:
