@@ -121,9 +121,8 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
         return 0
     if not confirm("Remove them?", yes=yes):
         return 2
-    staying = held.living.keys() - set(uids)
     endangered = await is_endangered(cluster, resource, Ref.of(found).key, held.dead)
-    await free(cluster, await whoami(cluster), resource, place, name, uids, staying.__contains__, labels_orphan=endangered)
+    await free(cluster, await whoami(cluster), resource, place, name, uids, lambda uid: uid not in uids, labels_orphan=endangered)
     click.echo(f"{title}: released")
     return 0
 

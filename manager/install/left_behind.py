@@ -94,4 +94,4 @@ async def _clean_up(cluster: ApiCluster, administrator: Administrator, target: L
     if target.cleanup is Cleanup.DELETE:
         await cluster.delete(*where, uid=metadata["uid"], resource_version=metadata["resourceVersion"], proof=owned.dead[0])
     endangered = target.cleanup.unlocks and await is_endangered(cluster, target.resource, target.ref.key, owned.dead)
-    await free(cluster, administrator, *where, owned.dead, owned.living.__contains__, labels_orphan=endangered)
+    await free(cluster, administrator, *where, owned.dead, lambda uid: uid not in owned.dead, labels_orphan=endangered)

@@ -160,6 +160,19 @@ def test_existing_parents_keep_their_metadata_unless_forced(bench: Bench, api: A
     assert ours(api.get(held).expect(200).body) == []
 
 
+@pytest.mark.parametrize("selection", ["cm/settings", "--all"])
+def test_a_parent_that_arrives_during_the_question_keeps_its_metadata(
+    bench: Bench, api: Api, kubeconfig: str, monkeypatch: pytest.MonkeyPatch, selection: str
+) -> None:
+    body = bench.object("settings", data={"a": "1"})
+    bench.held(body, parent="dead-1")
+    monkeypatch.setattr("manager.cli.release.confirm", lambda *_, **__: bool(bench.held(body, parent="new-1")))
+    result = call("release", selection, "-n", bench.namespace, "--kubeconfig", kubeconfig)
+    assert result.exit_code == 0, result.output
+    labels = api.get(body).expect(200).body["metadata"].get("labels")
+    assert labels == {MANAGED: "true", PROTECTED: "true", f"{PARENT_PREFIX}new-1": "created"}
+
+
 def test_missing_object_is_an_error(bench: Bench, kubeconfig: str) -> None:
     result = call("release", "cm", "absent", "-n", bench.namespace, "--kubeconfig", kubeconfig, "--yes")
     assert result.exit_code == 1
