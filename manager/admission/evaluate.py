@@ -17,7 +17,7 @@ from manager.apimachinery.policies.request import AdmissionRequest, Operation, V
 from manager.apimachinery.policies.variables import questions, values
 from manager.kube.interfaces import Cluster
 from manager.kube.interfaces import Resource as Served
-from manager.kube.permissions import REVIEWS
+from manager.kube.permissions import review_status
 from manager.kube.resources import CRDS
 
 QUESTIONS = 32
@@ -53,8 +53,7 @@ class KnownPermissions:
         """Send a SubjectAccessReview and store its result. Raises API errors, and Unavailable after `QUESTIONS` checks."""
         if len(self._known) >= QUESTIONS:
             raise Unavailable(f"the request needs more than {QUESTIONS} permission checks: change fewer labels at once")
-        review = {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": _spec(asked)}
-        status = (await self._cluster.create(REVIEWS, "", review)).get("status") or {}
+        status = await review_status(self._cluster, _spec(asked))
         self._known[_key(asked)] = AuthDecision(bool(status.get("allowed")), status.get("reason") or "")
 
 

@@ -7,7 +7,6 @@ if another writer removes it, as the releases up to 0.2.0 do. This module never 
 import asyncio
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from datetime import datetime, timedelta
 from time import monotonic
 
@@ -16,9 +15,10 @@ import structlog
 from apis.meta import Manifest
 from apis.problems import Problem, Stale
 from manager.admission.certificates import Certificates, split_bundle
-from manager.admission.policies import API_VERSION, LABELS
-from manager.admission.webhooks import ATTEMPTS
+from manager.admission.policies import API_VERSION, SELECTOR
+from manager.admission.webhooks import ATTEMPTS, address_of
 from manager.kube.interfaces import Cluster, Resource
+from manager.kube.retries import retry_on
 from manager.kube.watch import WatchState, follow
 from policy.plan import backoff
 
@@ -44,7 +44,7 @@ class Trust:
     ) -> None:
         self._cluster, self._certificates, self._now, self._settle = cluster, certificates, now, settle
         self._names = [(_resource(each["kind"]), each["metadata"]["name"]) for each in wanted]
-        self._addresses = [_address(hook["clientConfig"]) for each in wanted for hook in each["webhooks"]]
+        self._addresses = [address_of(hook["clientConfig"]) for each in wanted for hook in each["webhooks"]]
         self._others: dict[str, datetime] = {}  # when each CA of another replica was first seen
 
     async def bundle(self) -> str:
@@ -63,10 +63,7 @@ class Trust:
 
     async def add(self, bundle: str) -> bool:
         """Add these CAs to each webhook that lacks them. Returns True if a webhook was changed. Raises API errors."""
-        for _ in range(ATTEMPTS - 1):
-            with suppress(Stale):  # the next attempt reads the configurations again
-                return await self._add(split_bundle(bundle))
-        return await self._add(split_bundle(bundle))
+        return await retry_on(Stale, lambda: self._add(split_bundle(bundle)), ATTEMPTS)
 
     async def _add(self, cas: frozenset[str]) -> bool:
         added = False
@@ -83,10 +80,10 @@ class Trust:
 
     async def keep(self) -> None:
         """Until cancelled, add this replica's CAs after each change of a configuration."""
-        changed, mark, labels = asyncio.Event(), 0.0, ",".join(map("=".join, LABELS.items()))
+        changed, mark = asyncio.Event(), 0.0
         async with asyncio.TaskGroup() as tasks:
             for resource in {resource for resource, _ in self._names}:
-                tasks.create_task(follow(self._cluster, resource, lambda _: changed.set(), _log, labels=labels, metadata=True))
+                tasks.create_task(follow(self._cluster, resource, lambda _: changed.set(), _log, labels=SELECTOR, metadata=True))
             while True:
                 await changed.wait()
                 changed.clear()
@@ -99,16 +96,12 @@ class Trust:
 
     def _clients(self, configuration: Manifest | None) -> Iterator[Manifest]:
         clients = (hook["clientConfig"] for hook in (configuration or {}).get("webhooks") or ())
-        return (client for client in clients if _address(client) in self._addresses)
+        return (client for client in clients if address_of(client) in self._addresses)
 
 
 def _resource(kind: str) -> Resource:
     group, _, version = API_VERSION.partition("/")
     return Resource(group, version, kind, f"{kind.lower()}s", namespaced=False)
-
-
-def _address(client: Manifest) -> Manifest:
-    return {key: value for key, value in client.items() if key != "caBundle"}
 
 
 def _trusted(client: Manifest) -> frozenset[str]:

@@ -19,7 +19,6 @@ Ready cannot be used for a permit.
 Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
 """
 
-import contextlib
 from base64 import b64encode
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -34,6 +33,7 @@ from manager.admission.permits import is_manager
 from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy
 from manager.admission.sync import delete, put
 from manager.kube.interfaces import Cluster
+from manager.kube.retries import retry_on
 from manager.transport.proxy import authority
 
 NAME = "copyhold"
@@ -258,10 +258,7 @@ async def keep(
 
 
 async def _put(cluster: Cluster, manifest: Manifest) -> bool:
-    for _ in range(ATTEMPTS - 1):
-        with contextlib.suppress(Stale):  # the next attempt reads the object again
-            return await put(cluster, manifest)
-    return await put(cluster, manifest)
+    return await retry_on(Stale, lambda: put(cluster, manifest), ATTEMPTS)
 
 
 async def missing(cluster: Cluster, names: Sequence[str]) -> set[str]:
@@ -283,7 +280,12 @@ async def withdraw(cluster: Cluster, place: Place, reach: WebhookScope = EVERYWH
 
 def _addresses(configuration: Manifest) -> list[Manifest]:
     webhooks = configuration.get("webhooks") or ()
-    return [{key: value for key, value in webhook["clientConfig"].items() if key != "caBundle"} for webhook in webhooks]
+    return [address_of(webhook["clientConfig"]) for webhook in webhooks]
+
+
+def address_of(client: Manifest) -> Manifest:
+    """A `clientConfig` without its CAs."""
+    return {key: value for key, value in client.items() if key != "caBundle"}
 
 
 def webhook(place: Place, bundle: str, path: str, name: str, *, seconds: int, failure: str) -> Manifest:

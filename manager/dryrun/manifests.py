@@ -11,6 +11,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.dryrun.files import STDIN, name_of, parse, parse_one, read_text
 from manager.dryrun.syntax_errors import ODD_SPACE
+from policy.kube.strings import strings_in
 
 SUFFIXES = (".yaml", ".yml", ".json")
 KUSTOMIZATIONS = ("kustomization.yaml", "kustomization.yml", "Kustomization")
@@ -79,7 +80,7 @@ def _walk(folder: Path, above: frozenset[Path], patches: frozenset[Path]) -> Ite
     for file in [entry for entry in entries if entry.name in KUSTOMIZATIONS]:
         entries.remove(file)
         changes = _changes(file)
-        patches |= {folder / text for text in _strings(list(changes.values()))}
+        patches |= {folder / text for text in strings_in(list(changes.values()))}
         yield Skipped(file, f"{file}: has {', '.join(changes)}, but {_RUN_KUSTOMIZE}" if changes else "")
     above |= {folder.resolve()}
     for entry in entries:
@@ -106,18 +107,10 @@ def _changes(file: Path) -> Manifest:
     changes = {name: value for name, value in fields.items() if value}
     for name in ("apiVersion", "kind", "metadata", "sortOptions", "resources"):
         changes.pop(name, None)
-    listed = [file.parent / text for text in _strings(fields.get("resources"))]
+    listed = [file.parent / text for text in strings_in(fields.get("resources"))]
     if not all(path.exists() and path.resolve().is_relative_to(file.parent.resolve()) for path in listed):
         changes["resources that are not in its folder"] = None
     return changes
-
-
-def _strings(value: Any) -> Iterator[str]:
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, list | dict):
-        for item in value.values() if isinstance(value, dict) else value:
-            yield from _strings(item)
 
 
 def _file_in_folder(file: Path) -> Iterator[Found | Skipped]:

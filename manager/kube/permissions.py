@@ -18,5 +18,10 @@ async def is_allowed_for(cluster: Cluster, account: Identity, attributes: Manife
     """The same for a ServiceAccount, with a SubjectAccessReview."""
     groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account.namespace}"]
     spec = {"user": account.user, "groups": groups, "resourceAttributes": attributes}
+    return bool((await review_status(cluster, spec)).get("allowed"))
+
+
+async def review_status(cluster: Cluster, spec: Manifest) -> Manifest:
+    """The status of a SubjectAccessReview with this spec. Raises a Problem if the request fails."""
     review = await cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
-    return bool(review["status"].get("allowed"))
+    return review.get("status") or {}

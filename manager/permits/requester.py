@@ -8,7 +8,7 @@ import asyncio
 from apis.copyhold.resourcepermit import KIND
 from apis.meta import Manifest
 from manager.kube.interfaces import Cluster
-from manager.kube.permissions import REVIEWS
+from manager.kube.permissions import review_status
 from manager.kube.resources import RBAC_RESOURCES
 from policy.permits.requester import bindings_of, may_request
 from policy.permits.roles import Binding
@@ -37,8 +37,7 @@ async def access_review(cluster: Cluster, user: Manifest, attributes: Manifest) 
     """The status of a SubjectAccessReview for a `userInfo`."""
     identity = {field: user[field] for field in ("uid", "groups", "extra") if user.get(field)}
     spec = {"user": user["username"], **identity, "resourceAttributes": attributes}
-    answer = await cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
-    return answer.get("status") or {}
+    return await review_status(cluster, spec)
 
 
 async def _allowed_by_rbac(cluster: Cluster, permit: Manifest) -> bool:

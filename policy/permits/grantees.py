@@ -1,9 +1,7 @@
 """Decides whether a permit grants access to a user by name. Membership of a group does not count."""
 
-from collections.abc import Iterator
-from typing import Any
-
 from apis.meta import RBAC, Manifest, Ref
+from policy.kube.strings import strings_in
 from policy.permits.roles import BINDINGS, Binding, subject
 
 
@@ -24,12 +22,6 @@ def _names_user(target: Manifest, own: str, name: str) -> bool:
     if "." not in ref.group or ref.group.endswith(".k8s.io"):
         return False
     # Any field of a custom resource may name the user, as `users` does in an OpenShift Group.
-    return name in _strings({field: value for field, value in target.items() if field not in ("apiVersion", "kind", "metadata")})
-
-
-def _strings(value: Any) -> Iterator[str]:
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, dict | list):
-        for inner in value.values() if isinstance(value, dict) else value:
-            yield from _strings(inner)
+    return name in strings_in(
+        {field: value for field, value in target.items() if field not in ("apiVersion", "kind", "metadata")}
+    )

@@ -1,14 +1,9 @@
 """Reads the names that a permit's parameters may contain. Before the permit is rendered, they are the only sign of a grantee."""
 
-from typing import Any
-
 from apis.meta import Manifest
+from policy.kube.strings import strings_in
 
 
 def strings_in_params(permit: Manifest) -> set[str]:
     """The string values in `spec.params`, at any depth."""
-    values: list[Any] = [permit["spec"].get("params")]
-    for value in values:
-        if isinstance(value, dict | list):
-            values += value.values() if isinstance(value, dict) else value
-    return {value for value in values if isinstance(value, str)}
+    return set(strings_in(permit["spec"].get("params")))

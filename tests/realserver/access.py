@@ -2,7 +2,6 @@
 
 import json
 import os
-import ssl
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -10,6 +9,7 @@ from typing import Any, Protocol, Self
 
 import httpx
 
+from tests.support.exchange import trusting
 from tests.support.timeouts import scaled
 
 ADMIN = "admin"
@@ -104,7 +104,7 @@ class ControlPlane(Protocol):
 
 def client(ca: Path) -> httpx.Client:
     """Open an HTTP client that trusts `ca` and no proxy of the environment."""
-    return httpx.Client(verify=ssl.create_default_context(cafile=str(ca)), trust_env=False, timeout=scaled(30))
+    return httpx.Client(verify=trusting(ca), trust_env=False, timeout=scaled(30))
 
 
 def write_private(path: Path, text: str) -> None:

@@ -23,6 +23,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from tests.realserver.access import Access, ControlPlane
 from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.exchange import trusting
 from tests.support.names import fresh
 from tests.support.rbac import bind, in_force
 from tests.support.stage import GROUP, RBAC, VERSION
@@ -96,7 +97,7 @@ class Proxy:
     def __init__(self, access: Access) -> None:
         url = urlsplit(access.url)
         self._there = (url.hostname or "", url.port or 443)
-        self._trust = ssl.create_default_context(cafile=str(access.ca))
+        self._trust = trusting(access.ca)
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="proxy", daemon=True)
         self._busy: set[asyncio.Task[None]] = set()
