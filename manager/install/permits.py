@@ -6,7 +6,6 @@ revokes what is left with the administrator's permissions, and records that in t
 
 import asyncio
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
@@ -15,13 +14,14 @@ from time import monotonic
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Gone, Problem, Stale
+from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.install.release import MAX_ATTEMPTS, living
 from manager.install.search import search
 from manager.install.uninstall import POLL_INTERVAL, Tell, UninstallFailure, every, served_resource, targets_of
 from manager.kube.client import ApiCluster
+from manager.kube.retries import retry_on
 from manager.permits.controller.revoke import empty
 from manager.permits.signing.keys import Keyring
 from manager.reconcile.actions.outcome import ExecuteOptions
@@ -52,15 +52,18 @@ def grants(parent: Parent) -> bool:
 async def ask_controller(cluster: ApiCluster, tell: Tell) -> None:
     """Expire the permits as a user would, and wait a moment for their targets to be revoked."""
     patch = {"status": {"phase": str(Phase.EXPIRED), "review": {"message": MESSAGE}}}
+    refused: set[str] = set()
     for permit in await every(cluster, lambda parent: grants(parent) and parent.status.get("phase") != Phase.EXPIRED):
         tell(f"expiring {permit}")
         resource = await cluster.resource(permit.kind.api_version, permit.kind.kind)
         try:
             await cluster.merge_patch(resource, permit.namespace, permit.name, patch, subresource="status")
-        except Problem:
+        except Unavailable:
             return  # the webhook does not work; `end_access` does not need it
+        except Problem:
+            refused.add(permit.uid)  # `end_access` revokes it
     deadline = monotonic() + CONTROLLER_TIMEOUT
-    while (left := await every(cluster, grants)) and monotonic() < deadline:
+    while (left := await every(cluster, lambda one: grants(one) and one.uid not in refused)) and monotonic() < deadline:
         tell(f"waiting for the controller to revoke {left[0]}")
         await asyncio.sleep(POLL_INTERVAL)
 
@@ -90,8 +93,12 @@ async def end_access(cluster: ApiCluster, namespace: str, now: Callable[[], date
     return failures + [failure for failure in leftovers if failure.what not in reported]
 
 
+def _names_permit(manifest: Manifest) -> bool:
+    return any(permit_marks(Ref.of(manifest).key, manifest["metadata"]))
+
+
 async def _revoke_leftovers(cluster: ApiCluster, options: ExecuteOptions, namespace: str) -> list[UninstallFailure]:
-    found = await search(cluster)
+    found = await search(cluster, wanted=_names_permit)
     failures = [UninstallFailure(what, problem.reworded(f"{problem}; {NOT_SEARCHED}")) for what, problem in found.failures]
     for resource, manifest in found.objects:
         ref, metadata = Ref.of(manifest), manifest["metadata"]
@@ -112,11 +119,7 @@ async def _revoke(
 ) -> list[UninstallFailure]:
     """Revoke one target, and return the failure if there is one."""
     try:
-        for _ in range(MAX_ATTEMPTS - 1):
-            with suppress(Stale):  # the next attempt reads the object again
-                await _attempt(cluster, options, owner, record, rule)
-                return []
-        await _attempt(cluster, options, owner, record, rule)
+        await retry_on(Stale, partial(_attempt, cluster, options, owner, record, rule), MAX_ATTEMPTS)
     except Problem as problem:
         return [UninstallFailure(f"revoking {record.key}", problem)]
     return []

@@ -1,10 +1,15 @@
 """Finds the objects with Copyhold's labels in all kinds, for the commands that cannot rely on an inventory."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from apis.meta import MANAGED, Manifest
-from apis.problems import Gone, Problem
-from manager.kube.interfaces import Cluster, Resource
+from apis.problems import Expired, Gone, Problem
+from manager.kube.client import RESTARTS, ApiCluster
+from manager.kube.interfaces import Resource
+from manager.kube.retries import retry_on
+
+Filter = Callable[[Manifest], bool]
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,18 +20,28 @@ class Search:
     failures: list[tuple[str, Problem]] = field(default_factory=list)
 
 
-async def search(cluster: Cluster, labels: str = MANAGED, namespace: str = "") -> Search:
+async def search(cluster: ApiCluster, labels: str = MANAGED, namespace: str = "", wanted: Filter = lambda _: True) -> Search:
     """List every kind, in one namespace or in the whole cluster. A kind that fails does not hide the others."""
     found = Search()
     for resource in await cluster.served():
         if not {"list", "patch"} <= resource.verbs or (namespace and not resource.namespaced):
             continue
         try:
-            listing = await cluster.list(resource, namespace, labels=labels, metadata=True)
+            objects = await _list(cluster, resource, namespace, labels, wanted)
         except Gone:
             continue  # its CRD was deleted a moment ago
         except Problem as problem:
             found.failures.append((f"listing {resource.plural}", problem))
         else:
-            found.objects.extend((resource, manifest) for manifest in listing.items)
+            found.objects.extend((resource, manifest) for manifest in objects)
     return found
+
+
+async def _list(cluster: ApiCluster, resource: Resource, namespace: str, labels: str, wanted: Filter) -> list[Manifest]:
+    """Filter each page at once, so that the other objects of a large cluster take no memory."""
+
+    async def attempt() -> list[Manifest]:
+        pages = cluster.pages(resource, namespace, labels=labels, fields="", metadata=True)
+        return [manifest async for page in pages for manifest in page.items if wanted(manifest)]
+
+    return await retry_on(Expired, attempt, RESTARTS)
