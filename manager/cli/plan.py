@@ -170,7 +170,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
         else:
             progress("connecting")
             cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
-            reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw)
+            reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
             preview = no_preview if view.render_only else DryRun(cluster, confirms_data=view.confirm_data_deletion)
             capabilities = CapabilityReader(cluster)
             renderings = RenderingStore(cluster, view.accounts.manager_namespace)

@@ -100,7 +100,7 @@ async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> Rb
         capabilities = None
         if not sources.offline:
             cluster = await stack.enter_async_context(connect(sources.kubeconfig, sources.context, allow_as=True))
-            reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw)
+            reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=schemas)
             capabilities = CapabilityReader(cluster)
         renderer = Renderer(limits=WorkerLimits(template_steps=sources.max_template_steps))
         stack.push_async_callback(renderer.close)

@@ -39,9 +39,13 @@ Fetch = Callable[[str], Awaitable[bytes]]
 
 
 class Schemas:
-    """Loads the schemas of one API server on demand. `fetch` sends a GET for a path, and `clock` returns monotonic seconds."""
+    """Loads the schemas of one API server on demand. `fetch` sends a GET for a path, and `clock` returns monotonic seconds.
 
-    def __init__(self, fetch: Fetch, clock: Callable[[], float] = time.monotonic) -> None:
+    In a preview, `fallback` has the kinds whose CRDs are not applied yet.
+    """
+
+    def __init__(self, fetch: Fetch, clock: Callable[[], float] = time.monotonic, fallback: "Schemas | None" = None) -> None:
+        self._fallback = fallback
         self._fetch = fetch
         self._clock = clock
         self._index: dict[str, str] = {}  # "apis/apps/v1" -> its URL, which contains its hash
@@ -84,6 +88,8 @@ class Schemas:
                     self._read_at = float("-inf")  # the kind may be newer than the index
                     tree = await self._load(place)
         if kind not in tree["kinds"]:
+            if self._fallback and self._index:
+                return await self._fallback._tree(api_version, kind)
             self._wait_for_schema(api_version, kind)
         return tree
 

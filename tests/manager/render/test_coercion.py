@@ -183,6 +183,14 @@ async def test_new_kind_waits_for_its_schema_for_a_limited_time() -> None:
     assert await schemas.coerce(unknown, made(text=5), SCALARS) == made(text=5)
 
 
+async def test_a_preview_uses_the_schema_of_a_crd_that_is_not_applied_yet() -> None:
+    async def fetch(_path: str) -> bytes:
+        return b'{"paths": {"api/v1": {"serverRelativeURL": "/openapi/v3/api/v1"}}}'
+
+    schemas = Schemas(fetch, fallback=Server().schemas())
+    assert await schemas.coerce(CRONTAB, made(text=5), SCALARS) == made(text="5")
+
+
 async def test_a_server_without_schemas_coerces_nothing() -> None:
     server = Server()
     server.pages = {}
