@@ -10,6 +10,7 @@ import orjson
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.render import functions, jinja, template_warnings, text, unknown_names, wire
+from manager.render.computed import ComputedScalars
 from manager.render.insertion import Draft
 from manager.render.jinja import CompiledTemplate, Failed
 from manager.render.names import Names
@@ -163,9 +164,11 @@ def _manifests(
             draft = Draft(plan.template.value(marked, limits.inputs))
         except Failed as failure:
             raise invalid(f"{plan.prefix}template", failure) from None
-        yield from _documents(draft.text, plan.prefix, limits, draft.events)
+        yield from _documents(draft.text, plan.prefix, limits, draft.events, ComputedScalars(plan.template.source, draft.text))
         for line in draft.quoted:
             warnings.add(f"{line} of the rendered text", template_warnings.QUOTED)
+        for line in draft.joined:
+            warnings.add(f"{line} of the rendered text", template_warnings.ONE_ITEM)
     if plan.literal:
         yield from _documents(plan.literal, plan.prefix, limits)
     if job.get("gotext"):
@@ -190,16 +193,21 @@ def _go_documents(
 
 
 def _documents(
-    rendered: str, prefix: str, limits: wire.WorkerLimits, events: Callable[[Iterator[Any]], Iterator[Any]] = iter
+    rendered: str,
+    prefix: str,
+    limits: wire.WorkerLimits,
+    events: Callable[[Iterator[Any]], Iterator[Any]] = iter,
+    computed: ComputedScalars | None = None,
 ) -> Iterator[tuple[Any, str, list[Path]]]:
     try:
-        for line, value in text.documents(rendered, limits.document + limits.inputs, events=events):
+        for node in text.nodes(rendered, events=events):
+            line, value = text.line(node), text.value_of(node, limits.document + limits.inputs)
             if value is None:
                 continue
             if not isinstance(value, dict):
                 raise text.Unreadable(line, "the document is not a map: a manifest starts with apiVersion and kind")
             if "apiVersion" in value or "kind" in value:
-                yield value, f"template, line {line} of the rendered text", []
+                yield value, f"template, line {line} of the rendered text", list(computed.paths(node, value)) if computed else []
     except text.Unreadable as error:
         where = f", line {error.line} of the rendered text" if error.line else ""
         remedy = ": remove it, or start each manifest with a line `---`" if "duplicate key" in error.message else ""

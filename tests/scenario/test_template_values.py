@@ -72,3 +72,28 @@ def test_the_commands_print_the_warning(command: str) -> None:
     result = call(NAMESPACE + PARENT.replace("metadata.name }}", "metadata.name | int }}"), command)
     assert result.exit_code != 1, result.output
     assert "targets[0].data.a, line 1: in namespace shop, `int` returned 0" in " ".join(result.output.split())
+
+
+@pytest.mark.e2e
+def test_a_default_gets_the_type_of_its_field_or_a_remedy(stage: Stage) -> None:
+    space = stage.namespace("dev")
+    stage.manager(patience=0)
+    three = "{{ namespace.metadata.labels.absent | default('3') }}"
+
+    def spec(value: str) -> dict[str, Any]:
+        settings = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: text}}\ndata:\n  a: {value}\n---\n"
+        made = in_namespace(space, settings + SERVICE % (" | default('true')", " | default('80')"))
+        made["resources"][0]["targets"] = [config_map("target") | {"data": {"a": three}}]
+        return made
+
+    parent = stage.global_resource("defaults", **spec(three))
+    stage.ready(parent)
+    assert [stage.read(config_map(name, namespace=space))["data"] for name in ("text", "target")] == [{"a": "3"}] * 2
+    assert stage.read(ref("v1", "Service", "db", space))["spec"]["ports"][0]["port"] == 80
+
+    version = three.replace("3", "1.10")
+    stage.edit(parent, **spec(version))
+    assert ".data.a: expected string: put quotes around" in stage.ready(parent, "False")["message"]
+    stage.edit(parent, **spec(f'"{version}"'))
+    stage.ready(parent)
+    assert stage.read(config_map("text", namespace=space))["data"] == {"a": "1.10"}

@@ -68,3 +68,24 @@ def test_quotes_of_tojson_inside_a_string_are_reported(scalar: str, *, warns: bo
     place = f"{TEMPLATE}, line {5 if scalar[0] == '|' else 4} of the rendered text"
     found = warnings_of(template=HEAD + scalar.replace("<json>", "{{ params.v | tojson }}"))
     assert found == [(place, template_warnings.QUOTED)] * warns
+
+
+@pytest.mark.parametrize(
+    ("value", "warns"),
+    [
+        ("[{{ list | join(', ') }}]", True),
+        ("[{a: b}, {{ ','.join(list) | lower }}]", True),
+        ("[{{ params.v[:0].split() | join(', ') }}]", True),
+        ("""["{{ list | join('", "') }}"]""", True),
+        ("{{ list | tojson }}", False),
+        ("""["{{ list | join(', ') }}"]""", False),
+        ("[{{ list | map('tojson') | join(', ') }}]", False),
+        ("[--sizes={{ list | join(',') }}]", False),
+        ("[{a: {{ list | join(',') }} }]", False),
+        ("\n  - {{ list | join(',') }}", False),
+        ("[{{ params.v }}]", False),
+    ],
+)
+def test_a_joined_list_that_stays_one_item_is_reported(value: str, *, warns: bool) -> None:
+    found = warnings_of(template="{% set list = [params.v, params.v] %}" + HEAD + value)
+    assert found == [(f"{TEMPLATE}, line 4 of the rendered text", template_warnings.ONE_ITEM)] * warns
