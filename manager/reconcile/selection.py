@@ -10,6 +10,7 @@ from manager.reconcile.state import ParentState
 from policy.agenda.results import Selected, Units
 from policy.plan.batching import LANES, batch_size
 from policy.plan.changes import withdrawal
+from policy.plan.items import may_be_kept_elsewhere
 from policy.rollout.progress import Phase
 from policy.tenancy import select
 
@@ -17,9 +18,12 @@ MAX_PARTS = 200
 """Each part is read with a request of its own. More parts are planned as whole units."""
 
 
-def requested_units(state: ParentState, triggered: Units) -> Units:
+def requested_units(state: ParentState, intent: Intent, triggered: Units) -> Units:
     """The units to begin with. Single units are enough only after a full reconcile of this generation."""
     if triggered is None or not state.is_covered:
+        return None
+    has_failed_item = any(problem.item for problem in state.last_plan.all_problems())
+    if has_failed_item and any(may_be_kept_elsewhere(state.records[key], intent) for key in state.leaving):
         return None
     # After a change of spec.scope, a kept target belongs to none of the units that it waits for.
     kept = {record.unit for record in state.records.with_reason(Reason.REPLACEMENT_PENDING)}

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from apis.intent import Group, Intent
+from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, split_api_version
 from apis.parts import SEVERAL, is_single, item_key
 from apis.problems import Blocked, Invalid
@@ -30,7 +30,7 @@ class FailedItems:
         """Record a failure."""
         self._units.setdefault(item, {SHARED}).add(unit)
         if id(group) not in self._groups:
-            self._groups[id(group)] = group, Mentions(group), {SHARED, ""}
+            self._groups[id(group)] = group, Mentions(group), {SHARED}
         self._groups[id(group)][2].add(unit)
 
     def keep(self, record: Record) -> bool:
@@ -42,10 +42,20 @@ class FailedItems:
 
         least = Mention.POSSIBLE if has_data(record) or record.item else Mention.PATTERN
         for group, mentions, units in self._groups.values():
-            may_reach = record.unit in units or may_name_namespace(group, record.ref.namespace)
+            may_reach = _overlaps(units, record.unit) or (not record.item and may_name_namespace(group, record.ref.namespace))
             if may_reach and mentions(record.key) >= least:
                 return True
         return False
+
+
+def may_be_kept_elsewhere(record: Record, intent: Intent) -> bool:
+    """Whether a failed item of another unit could keep a target. Its record is then older than an edit."""
+    groups = [group for group in intent.groups if group.for_each]
+    if not record.unit:
+        return bool(groups) and intent.scope.kind is not ScopeKind.NONE
+    if record.item:
+        return intent.scope.kind is ScopeKind.NONE
+    return any(may_name_namespace(group, record.ref.namespace) for group in groups)
 
 
 def _overlaps(units: set[str], unit: str) -> bool:

@@ -1,0 +1,72 @@
+"""The model of one parent with `forEach`, written from docs/concepts/for-each.md. Every step is possible at any time."""
+
+from dataclasses import dataclass, field
+from random import Random
+
+SPACES = ("n1", "n2")
+CENTRAL = "central"
+COMMON = "common"
+
+FAILING = ("odd", "vague")
+"""The template fails for an `odd` item, and `where` for a `vague` one. `where` rejects an item that is `off`."""
+
+STEPS = {
+    "item": (SPACES, ("x", "y"), ("1", "2", "1", "2", "off", "deleted", *FAILING)),
+    "remove": (SPACES, ("x", "y")),  # a user deletes the targets of that item
+    "toggle": (("renamed", CENTRAL, COMMON, "unscoped", "rollout", *SPACES),),  # a namespace leaves the Tenant, or returns
+    "restart": (),
+}
+
+
+@dataclass
+class World:
+    """Items and targets by namespace and name. A target has its value and its items."""
+
+    flags: set = field(default_factory=set)
+    items: dict = field(default_factory=dict)
+    targets: dict = field(default_factory=dict)
+
+    def perform(self, kind, *words):
+        """Change what a user changes."""
+        if kind == "item":
+            self.items[words[:2]] = words[2]
+        elif kind == "toggle":
+            self.flags ^= set(words)
+        elif kind == "remove":
+            for key in self.targets_of(words):
+                del self.targets[key]
+
+    def targets_of(self, item):
+        """The existing targets of an item."""
+        return [key for key, (_, items) in self.targets.items() if item in items]
+
+    def having(self, *values):
+        """The items in the scope that have one of these values."""
+        left = () if "unscoped" in self.flags else self.flags
+        return {item for item, value in self.items.items() if value in values and item[0] not in left}
+
+    def reconcile(self):
+        """A failed item keeps its targets, and the others have exactly those that they render."""
+        failed = self.having(*FAILING)
+        self.targets = {key: (value, items & failed) for key, (value, items) in self.targets.items() if items & failed}
+        for item in self.having("1", "2"):
+            space = CENTRAL if CENTRAL in self.flags else item[0]
+            self.targets[space, "-".join((*item, self.suffix))] = self.items[item], {item}
+            if COMMON in self.flags:
+                self.targets.setdefault((space, COMMON), ("0", set()))[1].add(item)
+
+    @property
+    def suffix(self):
+        """The end of the targets' names."""
+        return "new" if "renamed" in self.flags else "old"
+
+
+def generate(seed):
+    """A history of 16 bursts."""
+    random = Random(seed)
+
+    def step():
+        (kind,) = random.choices(list(STEPS), weights=(12, 1, 6, 1))
+        return (kind, *map(random.choice, STEPS[kind]))
+
+    return [tuple(step() for _ in range(random.choice((1, 1, 1, 3)))) for _ in range(16)]

@@ -1,0 +1,96 @@
+"""Runs a history of items on a server, and compares the cluster with the model after each burst."""
+
+from tests.model.items.model import CENTRAL, COMMON, FAILING, SPACES, World
+from tests.model.runner import Failure
+from tests.model.settling import Settling
+from tests.support.api import ref
+from tests.support.stage import Stage, config_map, group
+
+
+def run(api, access, history, kills=0):
+    """The first Failure, or None. The controller is stopped during a burst of several steps, so it sees them together."""
+    stage, world = Stage(api, access), World()
+    try:
+        cluster = _Cluster(stage, world)
+        controller, uids = Settling(stage, lambda inner: inner, kills), {}
+        controller.settle()
+        for at, burst in enumerate(history):
+            if len(burst) > 1 or burst == (("restart",),):
+                controller.stop()
+            for step in burst:
+                cluster.perform(*step)
+            uids = {key: uid for key, uid in uids.items() if key in world.targets}
+            controller.settle()
+            world.reconcile()
+            if broken := list(cluster.differences(uids)):
+                return Failure(history[: at + 1], broken[0])
+        return None
+    finally:
+        stage.stack.close()
+        stage.close()
+
+
+class _Cluster:
+    def __init__(self, stage, world):
+        self.stage, self.api, self.world = stage, stage.api, world
+        stage.use_generated_roles()
+        self.tenant = stage.tenant(of=stage.mark)
+        self.spaces = {name: stage.namespace(name, self.tenant) for name in SPACES} | {CENTRAL: stage.namespace(CENTRAL)}
+        spec = self._spec()
+        self.parent = stage.global_resource("p", *spec.pop("resources"), **spec)
+
+    def _spec(self):
+        flags, selector = self.world.flags, {"matchLabels": {"of": self.stage.mark}}
+        space = self.spaces[CENTRAL] if CENTRAL in flags else None
+        targets = [config_map("{{ item.metadata.name }}-" + self.world.suffix, {"v": "{{ item.data.v }}"}, space)]
+        targets += [config_map(COMMON, {"v": "0"}, space)] if COMMON in flags else []
+        query = {"apiVersion": "v1", "kind": "ConfigMap", "selector": selector, "where": "item.data.state != 'off'"}
+        spec = {"resources": [group(*targets, forEach=query, policy={"protect": False})], "resyncPeriod": "0s"}
+        if "unscoped" in flags:
+            return spec | {"scope": "None", "tenantSelector": None, "rollout": None}
+        rollout = {"batchSize": 1, "maxFailures": len(SPACES)} if "rollout" in flags else None
+        return spec | {"scope": "Namespace", "tenantSelector": selector, "rollout": rollout}
+
+    def perform(self, kind, *words):
+        for space, name in self.world.targets_of(words) if kind == "remove" else ():
+            self.api.delete(config_map(name, None, self.spaces[space])).expect(200)
+        self.world.perform(kind, *words)
+        if kind == "item":
+            self._write_item(*words)
+        elif kind == "toggle" and words[0] in SPACES:
+            labels = {"copyhold.dev/tenant": None if words[0] in self.world.flags else self.tenant}
+            self.api.merge_patch(ref("v1", "Namespace", self.spaces[words[0]]), {"metadata": {"labels": labels}}).expect(200)
+        elif kind == "toggle":
+            self.stage.edit(self.parent, **self._spec())
+
+    def _write_item(self, space, name, value):
+        data = {"odd": {"state": value}, "vague": {"v": value}}.get(value, {"state": value, "v": value})
+        item = config_map(f"{space}-{name}", data, self.spaces[space], labels={"of": self.stage.mark})
+        (self.api.delete(item) if value == "deleted" else self.api.apply(item)).expect(200, 201, 404)
+
+    def differences(self, uids):
+        """The broken rules. It adds the UIDs of new targets to `uids`."""
+        expected, failed, found = self.world.targets, self.world.having(*FAILING), self._targets()
+        for key in sorted(expected.keys() - found.keys()):
+            yield f"{key} must exist"
+        for key, live in found.items():
+            if key not in expected:
+                if not (key[1] == COMMON and failed):  # the inventory does not list the items of a shared target
+                    yield f"{key} must not exist"
+            elif live["data"] != {"v": expected[key][0]}:
+                yield f"{key} must have {expected[key][0]}"
+            elif uids.setdefault(key, live["metadata"]["uid"]) != live["metadata"]["uid"]:
+                yield f"{key} must keep its UID"
+
+        entries = self.stage.read(self.parent)["status"].get("renderFailures", ())
+        named = {item.partition("/")[2] for entry in entries for item in entry["failedItems"]}
+        ready = self.stage.condition(self.parent)
+        if named != set(map("-".join, failed)) or (ready["status"] == "True") == bool(failed):
+            yield f"the status must name exactly {sorted(failed)}: {ready['message']}"
+
+    def _targets(self):
+        found = {}
+        for word, space in self.spaces.items():
+            items = self.api.request("GET", f"/api/v1/namespaces/{space}/configmaps").body["items"]
+            found |= {(word, each["metadata"]["name"]): each for each in items}
+        return {key: live for key, live in found.items() if key[1].endswith(("-old", "-new", COMMON))}
