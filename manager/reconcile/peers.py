@@ -180,7 +180,8 @@ class Peers:
         permissions = await gathered(self._may_create(other, owner, removals[key]) for key in keys)
         for key, permitted in zip(keys, permissions, strict=True):
             rendered = key in found.desired
-            claims[key] = Claim(other.uid, title, other.kind.namespaced, rendered, rendered or key in named, permitted)
+            via = found.desired[key].lineage.via if rendered else None
+            claims[key] = Claim(other.uid, title, other.kind.namespaced, rendered, rendered or key in named, permitted, via)
         return claims
 
     async def _is_needed(self, other: Parent, owner: Owner, removal: Decision, desired: Desired | None) -> bool:

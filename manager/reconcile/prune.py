@@ -184,11 +184,18 @@ class Pruning:
         facts = replace(self.facts, claims=await peers.claims(plan))
         if not facts.claims:
             return plan
-        plan = judge(plan, facts)
+        # The other parent is about to lose its source. Once both removals are due, it has no claim.
+        early = {key for key, claims in facts.claims.items() if any(self._is_delayed(claim.via) for claim in claims)}
+        plan = judge(self._without(plan, early.difference(facts.people)), facts)
         if any(needs_poll(decision, facts) for decision in plan.decisions):
             self.result.requeue_after(WHOLE, SHORT_WAIT)
         self.state.add_sources(peers.sources)
         return plan
+
+    def _is_delayed(self, key: Key | None) -> bool:
+        """Whether a removal waits for its delay, or for the reconcile after it. An overdue one must not hold back others."""
+        since = None if key is None else self.state.retries.unwanted.get(key)
+        return since is not None and self.ctx.clock.monotonic() < since + self.ctx.patience + SHORT_WAIT
 
 
 def _is_newly_confirmed(state: ParentState, removal: Decision) -> bool:

@@ -42,6 +42,7 @@ class Claim:
     rendered: bool = True  # False if its templates could not be rendered
     named: bool = True  # it renders the target, or its spec names the target
     permitted: bool = True  # False if it is a tenant's parent that could not create the object
+    via: Key | None = None  # its source for the target, if that is a copy too
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from manager.reconcile.retries import Retries
 from tests.support.api import eventually
 from tests.support.stage import config_map, group
 
@@ -137,7 +138,7 @@ def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, t
         stage.ready(parent)
 
     mark = manager.so_far()
-    homes = spaces if together else spaces * 4  # each parent stays within its delete budget
+    homes = spaces if together else spaces * 4
     originals = [stage.create(config_map(f"x{at}", {"v": "1"}, space)) for at, space in enumerate(homes)]
     copies = [config_map(f"x{at}", None, space) for at in range(len(homes)) for space in spaces]
     eventually(lambda: all(map(stage.read, copies)))
@@ -147,9 +148,12 @@ def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, t
     manager.idle()
     assert len([one for one in manager.since(mark) if one.method == "PATCH" and "/configmaps/" in one.path]) <= 12 * len(homes)
 
-    for original in originals:
+    # Of three parents, each has two copies of an own original. It has one of another original if it wins the race to create it.
+    # Six originals therefore cost it at most eight removals, and its delete budget is ten.
+    for original in originals[:6]:
         stage.api.delete(original).expect(200)
-    eventually(lambda: not any(names(stage, space) for space in spaces))
+    left = {original["metadata"]["name"] for original in originals[6:]}
+    eventually(lambda: all(names(stage, space) == left for space in spaces))
 
 
 def test_a_detour_takes_over_when_the_direct_copy_is_withdrawn(stage):
@@ -165,3 +169,22 @@ def test_a_detour_takes_over_when_the_direct_copy_is_withdrawn(stage):
     stage.api.merge_patch(original, {"data": {"v": "2"}}).expect(200)
     eventually(lambda: stage.read(copy)["data"] == {"v": "2"})
     assert stage.read(copy)["metadata"]["uid"] == copy["metadata"]["uid"]
+
+
+def test_a_copy_does_not_pass_to_a_detour_whose_source_is_pruned_a_moment_later(stage, monkeypatch):
+    a, b, c = (stage.namespace(word) for word in "abc")
+
+    def later_in_b(retries, decision, now, delay, wait=Retries.removal_wait):
+        return wait(retries, decision, now, delay + (decision.key.namespace == b))
+
+    monkeypatch.setattr(Retries, "removal_wait", later_in_b)
+    original = stage.create(config_map("x", {"v": "1"}, a))
+    manager = stage.manager()
+    stage.ready(*parents(stage, copying(a, b, c)))
+    stage.ready(stage.global_resource("on", copying(b, c), scope="AllNamespaces"))
+    manager.idle()
+
+    mark = manager.so_far()
+    stage.api.delete(original).expect(200)
+    eventually(lambda: not names(stage, b) | names(stage, c))
+    assert not [one for one in manager.since(mark) if one.method == "PATCH" and "/configmaps/" in one.path]
