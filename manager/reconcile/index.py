@@ -5,6 +5,7 @@ A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K],<linea
 numbers, because all targets of a parent have the same ones. An object with other writers has their JSON after a tab.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from string import digits
@@ -40,8 +41,10 @@ class TargetIndex:
         self._objects: dict[tuple[str, str], dict[str, dict[str, str]]] = {}
         self._synced: set[tuple[str, str]] = set()
         self._listed: dict[tuple[str, str], str] = {}  # the resourceVersion of the last list
-        self._names: list[str] = []  # field managers and finalizers
+        self._names: dict[int, str] = {}  # field managers and finalizers
         self._numbers: dict[str, int] = {}
+        self._uses = Counter[str]()
+        self._next_number = 0
         self._endings: dict[str, Ending] = {}  # by UID, the oldest first
 
     def synced(self, group: str, kind: str) -> bool:
@@ -58,7 +61,7 @@ class TargetIndex:
 
     def differing(self, records: Mapping[Key, Record], manager: str) -> Iterator[Key]:
         """The applied targets that may have drifted, or whose last result was not a success. For speed, it unpacks no entry."""
-        number = self._number(manager)
+        number = self._numbers.get(manager, -1)
         mine = f"{number}c", f"{number}a"
         for key, record in records.items():
             uid, _, flags, *rest = (self._line(key) or "  t").partition("\t")[0].split(" ")
@@ -95,6 +98,8 @@ class TargetIndex:
             return before, before
         space = self._objects.setdefault((key.group, key.kind), {}).setdefault(key.namespace, {})
         space[intern(key.name)] = self._pack(live)
+        if before is not None:
+            self._release_names(before)
         return before, live
 
     def remove(self, key: Key, uid: str = "") -> Live | None:
@@ -107,6 +112,7 @@ class TargetIndex:
             return None
 
         del space[key.name]
+        self._release_names(before)
         if not space:
             del self._objects[key.group, key.kind][key.namespace]
         return before
@@ -142,11 +148,11 @@ class TargetIndex:
         if live.controller:
             parts.append(f"={live.controller}")
         if live.finalizers:
-            parts += [f"/{self._number(name)}" for name in live.finalizers]
+            parts += [f"/{self._use_name(name)}" for name in live.finalizers]
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
             details = f"{hold.data_keys}{'K' if hold.keeps else ''},{hold.lineage}"
-            parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{details}")
+            parts.append(f"{self._use_name(hold.manager)}{flags}{hold.fields}:{details}")
         line = " ".join(parts)
         if live.taken_from or live.writers:
             line += "\t" + orjson.dumps([live.taken_from, *map(tuple, live.writers)]).decode()
@@ -183,12 +189,21 @@ class TargetIndex:
         rest = text.lstrip(digits)
         return _parse_holding(self._names[int(text[: -len(rest)])], rest)
 
-    def _number(self, name: str) -> int:
+    def _use_name(self, name: str) -> int:
         number = self._numbers.get(name)
         if number is None:
-            number = self._numbers[name] = len(self._names)
-            self._names.append(name)
+            number = self._numbers[name] = self._next_number
+            self._next_number += 1
+            self._names[number] = name
+        self._uses[name] += 1
         return number
+
+    def _release_names(self, live: Live) -> None:
+        for name in (*live.finalizers, *(hold.manager for hold in live.holdings)):
+            self._uses[name] -= 1
+            if not self._uses[name]:
+                del self._uses[name]
+                del self._names[self._numbers.pop(name)]
 
 
 @lru_cache(maxsize=256)  # the copies of a target mostly have equal holdings

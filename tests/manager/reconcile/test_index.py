@@ -193,3 +193,18 @@ def test_target_differs_unless_it_matches_its_record(found, differs: bool) -> No
     if found is not None:
         index.note(record.key, found)
     assert any(index.differing({record.key: record}, build.hold().manager)) == differs
+
+
+@given(st.lists(st.tuples(st.sampled_from("abc"), st.none() | LIVES), max_size=8))
+def test_only_the_names_of_stored_objects_are_kept(changes: list[tuple[str, Live | None]]) -> None:
+    index = TargetIndex()
+    for name, one in changes:
+        if one is None:
+            index.remove(KEY._replace(name=name))
+        else:
+            index.note(KEY._replace(name=name), one)
+    assert not any(index.differing({}, "a parent without targets"))
+
+    kept = list(filter(None, map(index.live, index.keys(*KEY[:2]))))
+    used = {each.manager for one in kept for each in one.holdings}.union(*(one.finalizers for one in kept))
+    assert set(index._numbers) == set(index._names.values()) == set(index._uses) == used
