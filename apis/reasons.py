@@ -21,7 +21,7 @@ class Reason(StrEnum):
     REPLACED = "Replaced"  # the object with this name is no longer managed by this parent
     ABSENT = "Absent"
     UNRESOLVED = "Unresolved"  # reading a source or evaluating the selection failed, so nothing is pruned
-    CONTESTED = "Contested"  # another client keeps changing or deleting the target
+    CONTESTED = "Contested"  # another client keeps changing or deleting the target, or its rendering does not settle
     PRUNE_BLOCKED = "PruneBlocked"  # the delete budget blocks the removal
     WAITING = "Waiting"  # not attempted yet
     RESTORED = "Restored"  # an earlier parent with the same kind, namespace and name managed the object

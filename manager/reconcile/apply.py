@@ -36,6 +36,7 @@ from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.prune_budget import deletes_data
 from policy.plan.records import announce
+from policy.plan.settling import is_rewrite, unsettled
 
 MAX_ATTEMPTS = 3
 """How many times one reconcile plans a target that keeps changing concurrently."""
@@ -204,6 +205,8 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
                 checks.add(outcome)
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(key, ctx.clock.monotonic())
+            if outcome.wrote and is_rewrite(decision):
+                state.retries.rewrote(key, state.parent.generation, ctx.clock.monotonic())
             tally.count(outcome, last=last)
             if key in tally.stale:  # no urgent batch may decide about it before it is planned again
                 state.in_flight.add(key)
@@ -268,7 +271,7 @@ def retry(state: ParentState, unit: str, problems: Iterable[Problem]) -> Result:
 
 
 def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
-    """Postpone the repair of targets that another client keeps changing or deleting."""
+    """Postpone the repair of targets that another client keeps changing or deleting, and the targets that do not settle."""
     now = ctx.clock.monotonic()
     result = Result()
     decisions = []
@@ -277,6 +280,9 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
         wait = repair_delay(repairs, now) if repairs else 0.0
         if wait > 0 and (postponed := contested(decision)) is not None:
             decision = postponed
+            result.requeue_after(unit_of(decision), wait)
+        elif wait := state.retries.rewrite_wait(decision, state.parent.generation, now):
+            decision = unsettled(decision)
             result.requeue_after(unit_of(decision), wait)
         decisions.append(decision)
     return plan.having(decisions), result

@@ -8,6 +8,7 @@ from apis.meta import Key
 from apis.reasons import Reason
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
+from policy.plan.settling import LONGEST_DELAY, SETTLED, Rewrites, is_rewrite
 
 TIMER_SLACK = 0.01
 """Seconds by which a timer may fire early."""
@@ -26,6 +27,7 @@ class Retries:
     repairs: dict[Key, list[float]] = field(default_factory=dict)
     unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
     polling_since: float | None = None
+    rewrites: dict[Key, Rewrites] = field(default_factory=dict)  # the oldest first
 
     def poll_delay(self, now: float, *, waiting: bool) -> float | None:
         """Seconds until the next check of a wait that no event ends. They double while the parent is `waiting`."""
@@ -71,6 +73,24 @@ class Retries:
     def repaired(self, key: Key, now: float) -> None:
         """Record a drift repair, and drop the repairs that no longer count."""
         self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
+
+    def rewrote(self, key: Key, generation: int, now: float) -> None:
+        """Count a write to a source. The count outlasts a removal, because a target may be rendered only while it is absent."""
+        earlier = self.rewrites.pop(key, None)
+        writes = earlier.writes if earlier is not None and earlier.generation == generation else 0
+        self.rewrites[key] = Rewrites(writes + 1, now, generation)
+        while now - self.rewrites[oldest := next(iter(self.rewrites))].last > 2 * LONGEST_DELAY:
+            del self.rewrites[oldest]
+
+    def rewrite_wait(self, decision: Decision, generation: int, now: float) -> float:
+        """Seconds until a decision may write to a source again. A target that has settled is forgotten."""
+        rewrites = self.rewrites.get(decision.key)
+        if rewrites is None:
+            return 0.0
+        if decision.reason in SETTLED:
+            del self.rewrites[decision.key]
+            return 0.0
+        return rewrites.wait(generation, now) if is_rewrite(decision) else 0.0
 
     def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
         """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""

@@ -40,7 +40,10 @@ _REASONS: Mapping[Reason, tuple[State, str]] = {
     Reason.ACCOUNT_MISSING: (State.FAILED, "Create the ServiceAccount, or set spec.serviceAccount."),
     Reason.REFUSED: (State.FAILED, "Change the target, or the admission rule or quota that refuses it."),
     Reason.KIND_UNKNOWN: (State.FAILED, "Correct kind or apiVersion, or install the CRD."),
-    Reason.CONTESTED: (State.FAILED, "Stop the other client. kubectl get --show-managed-fields shows who writes."),
+    Reason.CONTESTED: (
+        State.FAILED,
+        "Stop the other client, or fix the template. kubectl get --show-managed-fields shows who writes.",
+    ),
     Reason.CONDITION_FAILED: (State.FAILED, "Correct policy.condition. copyhold cel evaluates it for an object."),
     Reason.UNHEALTHY: (State.FAILED, "Run kubectl describe on the target, and correct the failure that it reports."),
     Reason.PRUNE_BLOCKED: (State.FAILED, f"Revert the change, or confirm the removal with the annotation {CONFIRM_PRUNE}."),
