@@ -61,6 +61,8 @@ class Kept:
     memory: PlanMemory
     turn: Turn
     size: int = 0
+    place: str = "spec.resources"
+    remedy: str = "copy large objects with namespacedItems, or divide the namespaces among several TenantResources"
 
 
 KEEPING: ContextVar[Kept | None] = ContextVar("keeping", default=None)
@@ -73,14 +75,18 @@ def keep(size: int) -> None:
         kept.size += size
 
 
+def advise(place: str, remedy: str) -> None:
+    """Set the field and the remedy that are reported if the current plan exceeds its limit."""
+    if (kept := KEEPING.get()) is not None:
+        kept.place = place
+        kept.remedy = remedy
+
+
 def check_limit() -> None:
     """Raise Invalid if the current plan has too many bytes."""
     if (kept := KEEPING.get()) is not None and kept.size > kept.memory.most:
-        message = (
-            f"spec.resources: the sources and the rendered manifests have more than {kept.memory.most // MIB} MiB: "
-            "copy large objects with namespacedItems, or divide the namespaces among several TenantResources"
-        )
-        raise Invalid(Reason.RENDER_FAILED, message)
+        excess = f"the sources and the rendered manifests have more than {kept.memory.most // MIB} MiB"
+        raise Invalid(Reason.RENDER_FAILED, f"{kept.place}: {excess}: {kept.remedy}")
 
 
 def check_kept() -> None:

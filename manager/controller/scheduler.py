@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterable, Set
 from dataclasses import dataclass, replace
 from functools import partial
 
-from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.kind import Parent
 from apis.meta import older
 from apis.reasons import Reason
@@ -73,7 +72,7 @@ class ReplicaScheduler:
             limit=self.limit.apply,
             keeps_roles=cache.has_deleted_binding,
             budget=self.budget,
-            memory=self.memory if parent is not None and parent.kind is TENANT_RESOURCE else None,
+            memory=self.memory if parent is not None and parent.kind.namespaced and not parent.traits.temporary else None,
             confirms_data=self.confirms_data,
         )
 

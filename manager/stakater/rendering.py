@@ -7,6 +7,7 @@ from apis.intent import Family, Group, Intent
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Problem
+from manager.common.plan_memory import advise
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
@@ -24,6 +25,7 @@ async def render_instances(
 ) -> list[RenderedInstance | Problem]:
     """Render the Template for each unit, in order. A unit gets a Problem if a whole stage failed."""
     api = v2 if intent.family is Family.V2 else v1
+    advise("spec.templateRef" if api is v2 else "spec.template", "divide the Template, or use smaller sources")
     rendered: list[RenderedInstance | Problem] = await api.render_instances(plan_ctx, inputs, intent, pairs, now) if pairs else []
     return rendered
 

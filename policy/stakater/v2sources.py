@@ -90,6 +90,8 @@ def source_failure(name: str, source: KeyRef | ObjectRef, problem: Problem) -> P
         if "cannot impersonate" in problem.message:  # the API server has no structured form of it
             return Forbidden(message, reason=Reason.IMPERSONATION_NOT_PERMITTED)
         return Forbidden(message, reason=Reason.PARAMETER_ACCESS_DENIED)
+    if problem.reason is Reason.RENDER_FAILED:  # the sources are too large, and a default would prune their targets
+        return BadSource(Reason.PARAMETER_RESOLUTION_FAILED, message)
     failure = problem.reworded(message) if isinstance(problem, Blocked | Invalid | Unavailable) else Unavailable(message)
     if failure.reason is not Reason.SELECTOR_MATCHED_ZERO:
         failure.reason = Reason.PARAMETER_RESOLUTION_FAILED

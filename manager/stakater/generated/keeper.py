@@ -9,10 +9,13 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from time import monotonic
 
+import orjson
+
 from apis.intent import WriteOptions
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
 from apis.record import SHARED
 from manager.common.pacing import gathered
+from manager.common.plan_memory import check_kept, keep
 from manager.kube.capabilities import CapabilityReader
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import GeneratedValues
@@ -77,6 +80,9 @@ class Keeper:
         slot = Slot(self.inputs.parent, unit.namespace, namespace_uid, "gotemplate" if isinstance(source, GoSource) else "helm")
         async with self._turns:
             stored, secret = await self.store.load(slot)
+            if stored is not None:
+                keep(sum(len(orjson.dumps(each.manifest)) for each in stored.objects))
+                check_kept()
             records = [self.records[key] for key in self.records.of((unit.key, SHARED))]
             own = OwnObjects(self.inputs, unit.namespace, records, stored.objects if stored else ())
             rendering = await self._update(source, stored, own)

@@ -4,7 +4,8 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from apis.problems import Problem
+from apis.meta import Manifest, Ref
+from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from apis.stakater.template import Mapping
 from manager.reconcile.rendered import MappedObject
@@ -13,6 +14,8 @@ from manager.stakater.errors import with_reason
 from manager.stakater.v1.request import RenderRequest
 from manager.stakater.v1.sources import SourceObjects
 from policy.copies import copy_of
+from policy.plan.feedback import is_ancestor, screen
+from policy.ssa.lineage import Lineage, query_id
 from policy.stakater.tenants import check_mapping
 
 PLACE = "resourceMappings"
@@ -61,7 +64,18 @@ async def _copy(originals: SourceObjects, one: RenderRequest, kind: str, place: 
         if inputs.parent.kind.namespaced:
             check_mapping(mapping.namespace, one.unit.namespace, inputs.tenancy)
         found = await originals.find(kind, mapping.namespace, mapping.name)
+        lineage = _lineage(found, inputs.parent.uid, one.unit.namespace)
     except Problem as problem:
         return with_reason(problem, Reason.MAPPING_FAILED, f"{one.chosen.at(place)}: {problem}")
     # An immutable source is updated by recreating it. Its copies must follow that update, so they are not immutable.
-    return Document({field: value for field, value in copy_of(found).items() if field != "immutable"}, place)
+    return Document({field: value for field, value in copy_of(found).items() if field != "immutable"}, place, lineage=lineage)
+
+
+def _lineage(source: Manifest, parent: str, namespace: str) -> Lineage:
+    """That of a copy in this namespace. Raises Blocked if the source descends from that copy."""
+    key = Ref.of(source).key
+    for _, lineage in screen([source], query_id(parent, *key), reads_own=False).copies:
+        if not is_ancestor(source, lineage, namespace, ""):
+            return lineage
+    message = f"{key} descends from the object that it would replace: remove this mapping, or the copy in the other direction"
+    raise Blocked(Reason.MAPPING_FAILED, message)

@@ -45,7 +45,8 @@ async def render_instances(
         await gotemplates(plan_ctx.renderer, asks, now, keeper),
         await render_releases(plan_ctx, originals, asks, keeper),
     )
-    mapped = await copies(originals, asks)
+    with inputs.step(plan_ctx.budget):
+        mapped = await copies(originals, asks)
     rendered = [_join_sources(parts) for parts in zip(*sources, strict=True)]
     wide = await _cluster_scoped(plan_ctx.reader, rendered)
     found = zip(asks, rendered, mapped, strict=True)

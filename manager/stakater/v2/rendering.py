@@ -57,7 +57,9 @@ async def _render_unit(
         reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved, nested=bool(v2_kept_for(inputs.parent, template)))
         check(spec.parameters, instance.parameters, f"{instance.template.namespace}/{instance.template.name}")
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
-        read = await own.values(instance.parameters)
+        with own.inputs.step(plan_ctx.budget):
+            read = await own.values(instance.parameters)
+        lineage = own.lineage()
         parameters = resolve(spec.parameters, instance.parameters, read)
         secrets = [parameters[one.name] for one in instance.parameters if _is_from_secret(one)]
         withheld = frozenset(_texts(secrets))
@@ -71,6 +73,7 @@ async def _render_unit(
         documents, hooks = await _documents(plan_ctx, engines, spec, inputs.parent, context)
     except Problem as problem:
         return problem.reworded(withhold(problem.message, withheld))  # an object's name may come from a Secret
+    documents = [replace(document, lineage=lineage) for document in documents]
     resolved = tuple(_resolved_parameters(inputs, instance, parameters, read))
     generated = keeper.results.get(unit.key) if keeper else None
     return RenderedInstance(

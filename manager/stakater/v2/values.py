@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Final, Self
 
 from apis.intent import Identity, KeyRef, ObjectRef, ParameterValue
@@ -14,6 +14,8 @@ from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
 from manager.reconcile.sources import Inputs, Source
 from manager.stakater.errors import with_reason
 from policy.account import Accounts, resolve_account
+from policy.plan.feedback import screen
+from policy.ssa.lineage import NO_LINEAGE, Lineage, query_id
 from policy.stakater.keys import text as text_of
 from policy.stakater.v2sources import (
     SourceNotFound,
@@ -39,6 +41,12 @@ class ValueReader:
     reserved: frozenset[str]
     named: bool = False  # it reads as the ServiceAccount that the instance names
     nested: bool = False  # see `value_of_list`
+    _found: list[Manifest] = field(default_factory=list)
+
+    def lineage(self) -> Lineage:
+        """That of the targets, after `values`. They need none unless a source descends from a query."""
+        lineage = screen(self._found, query_id(self.inputs.parent.uid), reads_own=True).lineage
+        return lineage if lineage.inherited else NO_LINEAGE
 
     async def as_account(self, name: str, accounts: Accounts) -> Self:
         """A reader that impersonates this ServiceAccount of the instance's namespace. Raises Problem."""
@@ -100,7 +108,9 @@ class ValueReader:
         watched = Source(resource, "", "", "")
         readable = [name for name in namespaces if not self._is_hidden(resource, name)]
         found = await asyncio.gather(*(self.inputs.read(replace(watched, namespace=name), name, watched) for name in readable))
-        return [item for items in found for item in items]
+        listed = [item for items in found for item in items]
+        self._found.extend(listed)
+        return listed
 
     async def _one(self, resource: Resource, namespace: str, name: str) -> Manifest:
         found = await self._read(resource, namespace, name)
@@ -113,6 +123,7 @@ class ValueReader:
         if self._is_hidden(resource, namespace):
             check_secrets(namespace, self.reserved)
         items = await self.inputs.read(Source(resource, namespace, name, ""))
+        self._found.extend(items)
         return [item for item in items if not self._is_hidden(resource, item["metadata"].get("namespace", ""))]
 
     def _is_hidden(self, resource: Resource, namespace: str) -> bool:
