@@ -1,6 +1,6 @@
 """Keeps a query from reading the objects that descend from its own output."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, reduce
 
@@ -9,8 +9,17 @@ from apis.meta import LINEAGE_PREFIX, MANAGED, Key, Manifest, Ref
 from policy.plan.decision import Item
 from policy.plan.groups import content_digest
 from policy.plan.hints import Finding
-from policy.ssa.lineage import NO_LINEAGE, Lineage, fingerprint, format_lineage, object_id, parse_lineage, queries_among
-from policy.ssa.ownership import summarize
+from policy.ssa.lineage import (
+    NO_LINEAGE,
+    Lineage,
+    as_merged,
+    fingerprint,
+    format_lineage,
+    object_id,
+    parse_lineage,
+    queries_among,
+)
+from policy.ssa.ownership import DATA_FIELDS, entry_of, summarize
 
 
 @dataclass(frozen=True)
@@ -21,6 +30,7 @@ class Screened:
     items: list[Manifest]
     ancestors: list[frozenset[str]]  # of each item
     looped: list[Key]  # left out, because they have returned through another query
+    keys: Collection[str] = ()  # the only keys that are copied
 
     @cached_property
     def lineage(self) -> Lineage:
@@ -35,11 +45,11 @@ class Screened:
             key = Ref.of(item).key
             direct = frozenset({self.query, object_id(key)})
             siblings = frozenset(fingerprint(format_lineage(each)) for each in _lineages(item) if each.is_copy)
-            copies.append((item, Lineage(direct, ancestors, siblings, key if siblings else None)))
+            copies.append((item, Lineage(direct, ancestors | _merged_into(item, self.keys), siblings, key if siblings else None)))
         return copies
 
 
-def screen(items: list[Manifest], query: str, *, reads_own: bool) -> Screened:
+def screen(items: list[Manifest], query: str, *, reads_own: bool, keys: Collection[str] = ()) -> Screened:
     """Leave out the items that descend from the query. With `reads_own`, its direct output stays."""
     kept = []
     ancestors: list[frozenset[str]] = []
@@ -52,7 +62,7 @@ def screen(items: list[Manifest], query: str, *, reads_own: bool) -> Screened:
         elif not is_own or reads_own:
             kept.append(item)
             ancestors.append(frozenset() if is_own else lineage.ancestors)
-    return Screened(query, items if len(kept) == len(items) else kept, ancestors, looped)
+    return Screened(query, items if len(kept) == len(items) else kept, ancestors, looped, keys)
 
 
 def reads_own_output(group: Group, query: Query) -> bool:
@@ -62,11 +72,25 @@ def reads_own_output(group: Group, query: Query) -> bool:
 
 def _lineages(manifest: Manifest) -> Iterator[Lineage]:
     """Those that the creators of an object have applied. An adopted object exists without its parent's sources."""
+    return (lineage for _, lineage in _stated(manifest, "created"))
+
+
+def _merged_into(manifest: Manifest, keys: Collection[str]) -> frozenset[str]:
+    """The objects that were copied onto an adopted object, or onto these keys of it."""
+    merged = frozenset[str]()
+    for manager, lineage in _stated(manifest, "adopted"):
+        owned = entry_of(manifest, manager) or {}
+        if not keys or any(f"f:{key}" in owned.get(f"f:{name}", ()) for name in DATA_FIELDS for key in keys):
+            merged |= as_merged(lineage.ancestors)
+    return merged
+
+
+def _stated(manifest: Manifest, mark: str) -> Iterator[tuple[str, Lineage]]:
     metadata = manifest["metadata"]
     if MANAGED in (metadata.get("labels") or ()) and "managedFields" in metadata:
         for hold in summarize(manifest).holdings:
-            if hold.lineage and hold.mark == "created":
-                yield parse_lineage(metadata["annotations"][f"{LINEAGE_PREFIX}{hold.parent}"])
+            if hold.lineage and hold.mark == mark:
+                yield hold.manager, parse_lineage(metadata["annotations"][f"{LINEAGE_PREFIX}{hold.parent}"])
 
 
 def is_ancestor(source: Manifest, lineage: Lineage, namespace: str, name: str) -> bool:

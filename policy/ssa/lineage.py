@@ -12,6 +12,7 @@ MAX_INHERITED = 200
 
 _QUERY = "q"
 _OBJECT = "o"
+_MERGED = "m"
 
 
 class Lineage(NamedTuple):
@@ -52,6 +53,11 @@ def query_id(*parts: str) -> str:
 def object_id(key: Key) -> str:
     """The ancestor that stands for a copied object. It has no UID, so it also covers a later object with that name."""
     return _OBJECT + fingerprint("\n".join(key))
+
+
+def as_merged(ancestors: Iterable[str]) -> frozenset[str]:
+    """The copied objects among the ancestors, as an adopted object passes them on: only some of its fields descend from them."""
+    return frozenset(_MERGED + ancestor[1:] for ancestor in ancestors if not ancestor.startswith(_QUERY))
 
 
 def queries_among(ancestors: Iterable[str]) -> frozenset[str]:

@@ -1,0 +1,46 @@
+"""Refuses a merge that would overwrite or lock a source. The target is not pruned, because a release could remove its data."""
+
+from dataclasses import replace
+
+from apis.intent import Creation, Intent
+from apis.problems import Blocked, Invalid, Problem
+from apis.reasons import Reason
+from policy.plan.decision import Item
+from policy.plan.remedies import foreign
+from policy.ssa.lineage import as_merged, object_id
+from policy.ssa.payload import Desired
+
+
+def guarded(item: Item, intent: Intent) -> Item:
+    """The item, with a problem if it must not be written."""
+    if item.desired is None or item.condition is not True:
+        return item
+    problem = _cycle(item.desired) or _lock(item, item.desired, intent)
+    return item if problem is None else replace(item, condition=problem)
+
+
+def _cycle(desired: Desired) -> Problem | None:
+    inherited = desired.lineage.inherited
+    if not inherited or inherited.isdisjoint(as_merged([object_id(desired.key)])):
+        return None
+    message = (
+        f"{desired.sources[0]}: the source has fields that were copied from this target, so the copy could undo an edit: "
+        "copy in one direction only, and first set deletion: Orphan on the other one to keep its fields"
+    )
+    return Invalid(Reason.INVALID, message)
+
+
+def _lock(item: Item, desired: Desired, intent: Intent) -> Problem | None:
+    """Only the first adoption is refused. A query that follows each namespace finds objects that are meant as targets."""
+    if desired.as_source is None or not desired.as_source.shared:
+        return None
+    if desired.policy.creation is not Creation.MERGE or not desired.policy.protect:
+        return None
+    live = item.live
+    if live is None or live.holdings or live.origins or live.replications:
+        return None
+    queries = (query for group in intent.groups for query in (*group.context, *group.copies))
+    if not any((query.kind, query.namespace) == (item.key.kind, item.key.namespace) for query in queries):
+        return None
+    remedy = "creation: Merge would lock it, unless you set policy.protect: false"
+    return Blocked(Reason.FOREIGN, f"{foreign(desired, disposable=False)}; {remedy}")
