@@ -34,6 +34,7 @@ from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.items import may_be_kept_elsewhere
 from policy.plan.mentions import has_unknown_unit
+from policy.plan.merge_guards import guarded
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
 from policy.plan.restore import await_restore, is_restored, origin_title
@@ -117,6 +118,7 @@ async def plan_units(
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
     items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
+    items = [guarded(item, intent) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),

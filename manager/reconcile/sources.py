@@ -188,7 +188,7 @@ class Inputs:
             self._distinctions[place] = distinction(self.all_groups or self.intent.groups, group, query)
         named = watched if purpose is Purpose.COPY else replace(watched, selector="")  # a context's index outlasts an edit
         own = query_id(self.parent.uid, watched.resource.group, str(named), query.index, self._distinctions[place])
-        return screen(items, own, reads_own=purpose is Purpose.CONTEXT and reads_own_output(group, query))
+        return screen(items, own, reads_own=purpose is Purpose.CONTEXT and reads_own_output(group, query), keys=query.keys)
 
     def _report_cycle(self, subject: Subject, query: Query, finding: Finding) -> None:
         """Raise Blocked for a required source."""

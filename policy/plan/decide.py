@@ -197,7 +197,7 @@ def _compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created:
     if _origin_differs(mine, desired, owner) or record.policy.protect != desired.policy.protect:
         return Reason.CHANGED
     # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
-    differs = mine.keeps != desired.states_keep or is_outdated(mine.lineage, desired.lineage)
+    differs = mine.keeps != desired.states_keep or (repairs and is_outdated(mine.lineage, desired.lineage))
     return Reason.DRIFTED if differs else Reason.UNCHANGED
 
 

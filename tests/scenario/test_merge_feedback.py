@@ -1,0 +1,117 @@
+"""Feedback through existing objects, which `creation: Merge` has adopted."""
+
+import pytest
+
+from policy.plan.settling import REWRITES
+from tests.support.api import eventually
+from tests.support.stage import config_map, group
+
+pytestmark = pytest.mark.essential
+
+CONFIG_MAPS = {"apiVersion": "v1", "kind": "ConfigMap"}
+MERGE = {"creation": "Merge", "protect": False}
+
+
+def merging(stage, word, source, space, **query):
+    items = [CONFIG_MAPS | {"namespace": source, "name": "x"} | query]
+    copying = group(namespacedItems=items, namespaceNames={"include": [space]}, policy=MERGE | {"force": True})
+    return stage.global_resource(word, copying, scope="AllNamespaces")
+
+
+def marking(space, value, where="true"):
+    template = (
+        f"{{% for each in context.found if each.metadata.name == 'x' and {where} %}}\n"
+        f'{{apiVersion: v1, kind: ConfigMap, metadata: {{name: x}}, data: {{mark: "{value}"}}}}\n'
+        "{% endfor %}"
+    )
+    context = {"resources": [CONFIG_MAPS | {"index": "found"}]}
+    return group(template=template, context=context, namespaceNames={"include": [space]}, policy=MERGE)
+
+
+@pytest.mark.parametrize("words", ["ab", "abc"])
+def test_the_copy_that_closes_a_cycle_of_merges_is_refused(stage, words):
+    spaces = [stage.namespace(word) for word in words]
+    objects = [stage.create(config_map("x", {"v": "1"}, space)) for space in spaces]
+    stage.manager()
+    for word, source, space in zip(words, spaces, spaces[1:], strict=False):
+        forward = merging(stage, word, source, space)
+        stage.ready(forward)
+    back = merging(stage, "back", spaces[-1], spaces[0])
+    assert "in one direction only" in stage.ready(back, "False")["message"]
+
+    stage.api.merge_patch(objects[0], {"data": {"v": "2"}}).expect(200)
+    eventually(lambda: all(stage.read(each)["data"] == {"v": "2"} for each in objects))
+    stage.delete(forward)
+    stage.ready(back)
+
+
+def test_merges_that_start_together_keep_an_edit(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    objects = [stage.create(config_map("x", {"v": "1"}, space)) for space in (a, b)]
+    writers = [merging(stage, "back", b, a), merging(stage, "there", a, b)]
+    manager = stage.manager()
+    pairs = list(zip(objects, writers, strict=True))
+    spared, *_ = eventually(lambda: [each for each, writer in pairs if "one direction" in stage.condition(writer)["message"]])
+
+    stage.api.merge_patch(spared, {"data": {"v": "2"}}).expect(200)
+    manager.idle()
+    assert stage.read(spared)["data"] == {"v": "2"}
+
+
+def test_two_objects_exchange_different_keys(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    objects = [stage.create(config_map("x", {space: "1"}, space)) for space in (a, b)]
+    stage.manager()
+    stage.ready(merging(stage, "there", a, b, keys=[a]))
+    stage.ready(merging(stage, "back", b, a, keys=[b]))
+    assert [stage.read(each)["data"] for each in objects] == [{a: "1", b: "1"}] * 2
+
+
+@pytest.mark.parametrize(
+    ("value", "where"), [("m{{ each.data.get('mark', '') }}", "true"), ("m", "'mark' not in each.data")], ids=["grows", "flaps"]
+)
+def test_a_target_that_does_not_settle_is_reported_until_its_template_is_fixed(stage, value, where):
+    space = stage.namespace("a")
+    found = stage.create(config_map("x", {"v": "1"}, space))
+    stage.manager(patience=0)
+    parent = stage.global_resource("mark", marking(space, value, where), scope="AllNamespaces")
+    eventually(lambda: "does not settle" in stage.ready(parent, "False")["message"])
+
+    stage.ready(stage.edit(parent, resources=[marking(space, "fixed")]))
+    assert stage.read(found)["data"] == {"v": "1", "mark": "fixed"}
+
+
+def test_a_listed_target_follows_any_number_of_edits(stage):
+    space = stage.namespace("a")
+    found = stage.create(config_map("x", {"v": "0"}, space))
+    manager = stage.manager()
+    parent = stage.global_resource("mark", marking(space, "m{{ each.data.v }}"), scope="AllNamespaces")
+
+    async def is_settled(controller):
+        return not controller.scheduler.triggers.states[parent["metadata"]["uid"]].retries.rewrites
+
+    for at in range(REWRITES + 1):
+        stage.api.merge_patch(found, {"data": {"v": str(at)}}).expect(200)
+        eventually(lambda at=at: stage.read(found)["data"]["mark"] == f"m{at}")
+        eventually(lambda: manager.call(is_settled))
+
+
+@pytest.mark.parametrize("remedy", ["exclude", "protect"])
+def test_a_parent_does_not_lock_the_source_of_its_namespaces(stage, remedy):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    source = stage.create(config_map("x", {"v": "1"}, a))
+    stage.manager()
+    spreading = group(
+        config_map("x", {"v": "{{ context.found[0].data.v }}"}),
+        context={"resources": [CONFIG_MAPS | {"index": "found", "namespace": a, "name": "x"}]},
+        namespaceNames={"include": [a, b]},
+        policy={"creation": "Merge"},
+    )
+    parent = stage.global_resource("spread", spreading, scope="AllNamespaces")
+    assert "would lock" in stage.ready(parent, "False")["message"]
+    assert "labels" not in stage.read(source)["metadata"]
+
+    edits = {"exclude": {"namespaceNames": {"include": [a, b], "exclude": [a]}}, "protect": {"policy": MERGE}}
+    stage.ready(stage.edit(parent, resources=[spreading | edits[remedy]]))
+    stage.api.merge_patch(source, {"data": {"v": "2"}}).expect(200)
+    eventually(lambda: stage.read(config_map("x", None, b))["data"] == {"v": "2"})
