@@ -15,7 +15,7 @@ def guarded(item: Item, intent: Intent) -> Item:
     """The item, with a problem if it must not be written."""
     if item.desired is None or item.condition is not True:
         return item
-    problem = _cycle(item.desired) or _lock(item, item.desired, intent)
+    problem = _cycle(item.desired) or _item_lock(item.desired) or _lock(item, item.desired, intent)
     return item if problem is None else replace(item, condition=problem)
 
 
@@ -28,6 +28,20 @@ def _cycle(desired: Desired) -> Problem | None:
         "copy in one direction only, and first set deletion: Orphan on the other one to keep its fields"
     )
     return Invalid(Reason.INVALID, message)
+
+
+def _item_lock(desired: Desired) -> Problem | None:
+    """The owner of a locked item could neither edit it nor opt out."""
+    if not desired.item or desired.item != str(desired.key):
+        return None
+    policy = desired.policy
+    if policy.creation is not Creation.MERGE:
+        remedy = "rename the target, or set creation: Merge and protect: false to add fields to the item"
+    elif policy.protect:
+        remedy = "set policy.protect: false, so that its owner can still edit and delete it"
+    else:
+        return None
+    return Invalid(Reason.INVALID, f"{desired.sources[0]}: the target is its own item: {remedy}")
 
 
 def _lock(item: Item, desired: Desired, intent: Intent) -> Problem | None:

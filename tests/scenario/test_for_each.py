@@ -233,6 +233,25 @@ def test_deleted_items_need_no_confirmation_but_an_edit_does(stage):
     fails_with(stage, parent, "11 of 11 targets would be removed")
 
 
+@pytest.mark.parametrize("creation", ["Merge", "TakeOver"])
+def test_an_item_is_neither_locked_nor_taken_over_by_its_own_target(stage, creation):
+    space = stage.namespace("a")
+    source = item(stage, "x", space)
+    one = each(stage, config_map("{{ item.metadata.name }}", {"w": "{{ item.data.v }}"})) | {
+        "namespaceNames": {"include": [space]}
+    }
+    stage.manager()
+    fails_with(stage, parent := distribute(stage, one | {"policy": {"creation": creation}}, space), "the target is its own item")
+    assert stage.read(source) == source
+
+    stage.ready(stage.edit(parent, resources=[one | {"policy": {"creation": "Merge", "protect": False}}]))
+    change(stage, source, v="2")
+    stage.becomes(source, lambda live: live["data"] == {"v": "2", "w": "2"})
+    stage.delete(source)
+    eventually(lambda: not stage.items(parent))
+    stage.gone(source)
+
+
 def test_a_target_does_not_become_an_item(stage):
     space = stage.namespace("a")
     item(stage, "x", space)
