@@ -40,7 +40,7 @@ def has_changed(record: Record) -> bool:
 
 def with_rosters(rosters: frozenset[str], units: Iterable[str], records: RecordIndex) -> frozenset[str]:
     """Add the rosters of these units. A unit keeps its first one, which is from before any removal."""
-    known = {roster.partition("/")[0] for roster in rosters}
+    known = _tags(rosters)
     baselines = {unit: _baselines(unit, records) for unit in units if _tag(unit) not in known}
     return rosters.union(_roster(unit, payloads) for unit, payloads in baselines.items() if payloads)
 
@@ -60,6 +60,36 @@ def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, rosters:
     if recreated:
         return _roster(unit, baselines | recreated) in rosters
     return bool(baselines) or unit == SHARED  # a unit that has joined has nothing to return to
+
+
+def newcomers(units: Iterable[str], records: RecordIndex, rosters: Set[str]) -> set[str]:
+    """Those of the units that have got their first targets during the rollout."""
+    with_roster = _tags(rosters)
+    return {
+        unit for unit in units if not _baselines(unit, records) and _payloads(unit, records) and _tag(unit) not in with_roster
+    }
+
+
+def all_return(units: Iterable[str], wanted: Mapping[str, Mapping[Key, str]], records: RecordIndex, rosters: Set[str]) -> bool:
+    """Whether these units have exactly their baselines once the waiting targets are written."""
+    with_roster = _tags(rosters)
+    for unit in units:
+        baselines = _baselines(unit, records)
+        after = {**_payloads(unit, records), **wanted.get(unit, {})}
+        compared = {key: payload for key, payload in after.items() if payload != ABSENT and baselines.get(key) != UNKNOWN}
+        expected = rosters if _tag(unit) in with_roster else {_roster(unit, baselines)}
+        if _roster(unit, compared) not in expected:
+            return False
+    return True
+
+
+def _payloads(unit: str, records: RecordIndex) -> dict[Key, str]:
+    found = (records[key] for key in records.of((unit,)))
+    return {each.key: each.payload for each in found if each.payload and not each.gone and each.policy.rollout is Pace.WAVES}
+
+
+def _tags(rosters: Set[str]) -> set[str]:
+    return {roster.partition("/")[0] for roster in rosters}
 
 
 def _baselines(unit: str, records: RecordIndex) -> dict[Key, str]:

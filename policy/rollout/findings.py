@@ -16,7 +16,7 @@ from policy.plan.decide import Decision
 from policy.plan.groups import CurrentGroups, digest_input, group_refs
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
-from policy.rollout.baseline import ABSENT, has_changed, returns
+from policy.rollout.baseline import ABSENT, all_return, has_changed, newcomers, returns
 from policy.rollout.halt import SAMPLE, Culprits, Failure, Halt, Rendered, Target, halt_of
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.revision import Revision
@@ -188,7 +188,19 @@ class Findings:
         if SHARED in wanted and SHARED not in reverted:
             return frozenset()
         unknown = {unit for unit, group in self.problems if group in groups}
+        if not unknown:
+            reverted |= self._followers(before, wanted)
         return self.fleet.units - (outdated - reverted) - unknown
+
+    def _followers(self, before: Progress, wanted: Mapping[str, Mapping[Key, str]]) -> set[str]:
+        """A newcomer has no baselines. It follows if all other units return to theirs, and they render each of its groups."""
+        rosters = before.digests.rosters
+        new = newcomers(self.fleet.units, self._records, rosters)
+        others = self.fleet.units - new - before.backlog.joined
+        if not (new and others and all_return(others, wanted, self._records, rosters)):
+            return set()
+        proven = {"", *(target.group for target in self._targets_of(others))}  # a withdrawn target has no group
+        return {unit for unit in new if all(target.group in proven for target in self._targets_of([unit]))}
 
     def _is_changing(self, path: str, before: Progress) -> bool:
         """Whether some unit may not have received this version of a group."""

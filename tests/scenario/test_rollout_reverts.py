@@ -112,6 +112,45 @@ def test_immediate_groups_and_false_conditions_do_not_delay_a_revert(stage):
     assert list(map(fleet.values, ("app", "token", "once"))) == ["1 1 1 1", "3 3 3 3", "1 1 1 2"]
 
 
+def join_at_the_gate(fleet):
+    """A new namespace in production gets version 2 at once."""
+    fleet.reaches(waitingFor="Promotion")
+    fleet.spaces.append(fleet.stage.namespace("new", fleet.tenant, stage="prod", late="yes"))
+    eventually(lambda: fleet.values().endswith(" 2"))
+    fleet.reaches(total=4)
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(
+    "change",
+    [version("2", NEW), version("{{ '2' if namespace.metadata.labels.stage == 'prod' else '1' }}", OLD)],
+    ids=["with the canary", "alone"],
+)
+def test_a_namespace_that_joined_at_a_gate_follows_the_revert(stage, change):
+    fleet, manager = gated(stage, version("1", OLD))
+    fleet.change(change)
+    join_at_the_gate(fleet)
+    manager.restart()
+    fleet.change(version("1", OLD))
+    fleet.reaches(phase="Complete")
+    assert list(map(fleet.values, ("app", "old", "new"))) == ["1 1 1 1", "1 1 1 1", "- - - -"]
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(
+    "edit",
+    [[version("3", OLD)], [version("1")], [version("1", OLD), group(NEW, namespaceSelector={"matchLabels": {"late": "yes"}})]],
+    ids=["another value", "a removal", "a group of its own"],
+)
+def test_a_namespace_that_joined_at_a_gate_waits_for_any_other_change(stage, edit):
+    fleet, _ = gated(stage, version("1", OLD))
+    fleet.change(version("2", OLD))
+    join_at_the_gate(fleet)
+    fleet.change(*edit)
+    assert fleet.spaces[3] in fleet.reaches(waitingFor="Promotion")["pending"]
+    assert fleet.values().endswith(" 2")
+
+
 @pytest.mark.e2e
 def test_the_revert_of_a_refused_change_needs_no_promotion(stage):
     def immutable(value):
