@@ -10,6 +10,7 @@ import re
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import aclosing, suppress
+from dataclasses import replace
 from functools import lru_cache, partial
 from itertools import count
 from typing import Any
@@ -189,7 +190,8 @@ class ApiCluster:
         self, resource: Resource, namespace: str, selected: dict[str, str], headers: str, size: int
     ) -> AsyncGenerator[Listing, None]:
         """The API server prepares the next page while the caller processes the previous one."""
-        request = request_info("GET", resource, namespace)
+        # Searches list the metadata of every kind. The user has not chosen the deprecated ones.
+        request = replace(request_info("GET", resource, namespace), quiet=_METADATA_LIST in headers)
         send = partial(self._send, request, collection_path(resource, namespace), headers=headers)
         step = READING.get()
         size = size if step is None else SOURCE_PAGE
@@ -523,7 +525,7 @@ class ApiCluster:
         # The HTML or text page of a proxy has the date of the proxy's clock.
         if self._heard is not None and (date := response.header("Date")) and response.body.startswith(b"{"):
             self._heard(date, started, self._clock())
-        if self._warnings is not None:
+        if self._warnings is not None and not request.quiet:
             self._warnings.read(request, response.headers)
 
     async def _fetch(self, path: str, accept: str, headers: str = "") -> bytes:

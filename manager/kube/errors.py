@@ -70,6 +70,7 @@ class RequestInfo:
     plural: str = ""
     sensitive: bool = False
     apply: bool = False
+    quiet: bool = False  # the API server's warnings are not reported
 
     @property
     def write(self) -> bool:

@@ -190,6 +190,15 @@ async def test_a_retry_is_not_sent_after_the_lease_has_expired(proxy: FaultProxy
     assert (len(proxy.sent), caught.value.maybe_done) == (1, True)
 
 
+async def test_a_search_by_metadata_reports_no_warning(proxied: Proxied) -> None:
+    proxied.proxy.rule = lambda _: Fault(headers='Warning: 299 - "deprecated"\r\n')
+    cluster = proxied.cluster()
+    await cluster.list(CONFIG_MAP, "default", metadata=True)
+    assert proxied.warned == []
+    await cluster.list(CONFIG_MAP, "default")
+    assert proxied.warned == ["deprecated"]
+
+
 async def test_each_warning_is_reported_once(proxied: Proxied) -> None:
     proxied.proxy.rule = lambda _: Fault(headers='Warning: 299 - "one"\r\nWarning: 299 - "two"\r\n')
     cluster = proxied.cluster()
