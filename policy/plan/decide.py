@@ -46,7 +46,7 @@ from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
 from policy.plan.provenance import has_lost_ownership, is_earlier_child, is_managed, is_taken_over, restored_origin, was_created
-from policy.plan.remedies import NOT_TAKEN, foreign
+from policy.plan.remedies import NOT_TAKEN, foreign, left_behind
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.lineage import is_outdated
 from policy.ssa.origin import Origin
@@ -272,8 +272,16 @@ def _decide_unmanaged(item: Item, desired: Desired, live: Live, owner: Owner) ->
         return conflict or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
     if desired.policy.creation is Creation.TAKE_OVER and not live.replications:
         return _take_over(item, desired, live, Verb.ADOPT, owner)
-    message = REPLICATED if live.replications else foreign(desired, disposable=not (item.held or owner.temporary))
+    if live.replications:
+        return Decision(item, Verb.CONFLICT, Reason.FOREIGN, REPLICATED)
+    message = foreign(desired, disposable=not (item.held or owner.temporary), deleted=_deleted_parents(item, live, owner))
     return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
+
+
+def _deleted_parents(item: Item, live: Live, owner: Owner) -> set[str]:
+    """The UIDs of the parents that the object names, except those that exist and manage it."""
+    named = {hold.parent for hold in live.holdings} | {origin.parent for origin in live.origins if origin.is_about(item.key)}
+    return named - {owner.parent, *(hold.parent for hold in item.held)}
 
 
 def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owner) -> Decision:
@@ -281,10 +289,11 @@ def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owne
 
     After a restore, only the object's origin annotation names that parent.
     """
-    known = {owner.parent, *(hold.parent for hold in item.held)}
-    others = (origin for origin in live.origins if origin.parent not in known and origin.title != owner.title)
-    if item.staying or any(origin.is_about(item.key) for origin in others):
+    if item.staying:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
+    deleted = _deleted_parents(item, live, owner)
+    if any(origin.parent in deleted and origin.title != owner.title and origin.is_about(item.key) for origin in live.origins):
+        return Decision(item, Verb.CONFLICT, Reason.FOREIGN, left_behind(deleted, "this parent takes it over"))
     if desired.as_source is not None and desired.as_source.shared:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, foreign(desired, disposable=False))
     return Decision(item, verb, Reason.TAKE_OVER, _TAKING, created=True)

@@ -16,11 +16,17 @@ NOT_TAKEN = (
 )
 
 
-def foreign(desired: Desired, *, disposable: bool) -> str:
+def left_behind(parents: Collection[str], then: str) -> str:
+    """The message for an object with the labels of these deleted parents. Their protection would refuse any other remedy."""
+    commands = " and ".join(f"`copyhold release --parent {uid}`" for uid in sorted(parents))
+    return f"a deleted parent left the object behind: unless you restore that parent, run {commands}, and then {then}"
+
+
+def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()) -> str:
     """The message for an existing object that the parent does not manage.
 
     The object is not `disposable` if another parent manages it, or if the parent is a permit. The object may then be a source,
-    because a permit's snapshot does not name its sources.
+    because a permit's snapshot does not name its sources. `deleted` has the UIDs of the parents that left it behind.
     """
     if (source := desired.as_source) is not None:
         what = f"the object is a source, which {source.place} reads"
@@ -30,7 +36,8 @@ def foreign(desired: Desired, *, disposable: bool) -> str:
         return f"{what}: {RENAME}, or set policy.creation: Merge if this parent is meant to change and protect its source"
     other = "delete it if you do not need it" if disposable and is_stateless(desired.key) else RENAME
     take = f", {TAKE}" if disposable and not desired.own_unit else ""
-    return f"the object exists and was not created by this parent: {ADOPT}{take}, or {other}"
+    remedies = f"{ADOPT}{take}, or {other}"
+    return left_behind(deleted, remedies) if deleted else f"the object exists and was not created by this parent: {remedies}"
 
 
 def field_taken(desired: Desired, managers: Collection[str], *, permit: bool) -> str:
