@@ -103,6 +103,12 @@ def test_the_applications_apply_and_compare_on_the_server() -> None:
         assert application["metadata"]["annotations"]["argocd.argoproj.io/compare-options"] == "ServerSideDiff=true"
 
 
+def test_argo_cd_prunes_a_renamed_parent_last_and_waits_for_no_other() -> None:
+    policy = documents("argocd/applications.yaml")[-1]["spec"]["syncPolicy"]
+    assert {"PruneLast=true", "ApplyOutOfSyncOnly=true"} <= set(policy["syncOptions"])
+    assert policy["retry"]["limit"] > 0
+
+
 def flux_result(check: Manifest, manifest: Manifest) -> str:
     """Flux compares the generations first, and then takes the first true expression."""
     status, generation = manifest["status"], manifest["metadata"]["generation"]

@@ -48,7 +48,11 @@ spec:
       prune: true
     syncOptions:
     - ServerSideApply=true
-    # The first sync can start before the CRDs exist.
+    # Without this option, a renamed parent is deleted with its targets before the new one exists.
+    - PruneLast=true
+    # Without this option, one unhealthy parent would block all pruning.
+    - ApplyOutOfSyncOnly=true
+    # The first sync can start before the CRDs exist. A renamed parent can be Degraded until the old one is pruned.
     retry:
       limit: 10
       backoff:
