@@ -45,6 +45,7 @@ class Stage:
     stack: ExitStack = field(default_factory=ExitStack)
     unseen: list[Manifest] = field(default_factory=list)  # new Namespaces and Tenants that a controller may not have cached
     _granted: list[Manifest] | None = None  # after `use_generated_roles`
+    _least: Sequence[Identity] = ()  # the ServiceAccounts with those rules
 
     def __post_init__(self) -> None:
         self.home = self.namespace("home")
@@ -122,16 +123,21 @@ class Stage:
         if self.access.programs is not None:  # the embedded authorizer reads the store, so it never lags
             in_force(self.api, stored)
 
-    def use_generated_roles(self) -> None:
-        """From now on, `account` has only the rules that `copyhold rbac` prints for the specs so far, in all namespaces."""
-        self.account = self.service_account("least")
+    def use_generated_roles(self, *namespaces: str) -> None:
+        """From now on, `account` has only the rules that `copyhold rbac` prints for the specs so far, in all namespaces.
+
+        A ServiceAccount with the same name in each of `namespaces` has the same rules.
+        """
+        self._least = [self.service_account("least", namespace) for namespace in (self.home, *namespaces)]
+        self.account = self._least[0]
         self._granted = []
 
     def grant_for(self, groups: Sequence[Manifest]) -> None:
         """Add the generated rules for these groups, if the stage uses such rules."""
         if self._granted is not None and (new := [rule for rule in least_rules(groups) if rule not in self._granted]):
             self._granted += new
-            self.grant(self.account, new)
+            for account in self._least:
+                self.grant(account, new)
 
     # Parents.
 

@@ -17,7 +17,7 @@ ANNOTATIONS = {"confirm": CONFIRM_PRUNE, "resume": RESUME_ROLLOUT}
 class Cluster:
     """The Tenant, the namespaces, the sources and the parents of one history."""
 
-    def __init__(self, stage):
+    def __init__(self, stage, *, generated_roles):
         self.stage = stage
         self.api = stage.api
         self._parents = {}  # by UID
@@ -27,7 +27,10 @@ class Cluster:
         for space in NAMESPACES:
             stage.namespace(space, tenant, blue=stage.mark)
         stage.made.append(reference(stage, BOX))
-        stage.service_account(stage.account.name, stage.name(HOME), cluster_admin=True)
+        if generated_roles:
+            stage.use_generated_roles(stage.name(HOME))
+        else:
+            stage.service_account(stage.account.name, stage.name(HOME), cluster_admin=True)
         self.api.create(self._reference("source")).expect(201)
         self.api.create(ref("v1", "Secret", SOURCE, stage.home) | {"stringData": {"v": "1"}}).expect(201)
 
@@ -113,7 +116,9 @@ class Cluster:
 
     def _apply(self, word, parent):
         self._kinds.update(KINDS[stem(name)] for name in parent.groups)
-        reply = self.api.apply(self._parent(word) | {"spec": spec(self.stage, word, parent)}).expect(200, 201)
+        fields = spec(self.stage, word, parent)
+        self.stage.grant_for(fields["resources"])
+        reply = self.api.apply(self._parent(word) | {"spec": fields}).expect(200, 201)
         if reply.status == 201:
             self._parents[reply.body["metadata"]["uid"]] = word
             self.stage.made.append(reply.body)

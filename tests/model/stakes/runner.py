@@ -24,12 +24,12 @@ ROUNDS = 25
 """How often the user follows the status. That takes less than the hour after which the delete budget is full again."""
 
 
-def run(api, access, history):
+def run(api, access, history, *, generated_roles=False):
     """Run a history on a new stage. Returns its first Failure, or None."""
     stage = Stage(api, access)
     played = []
     try:
-        play = Play(stage)
+        play = Play(stage, generated_roles=generated_roles)
         for burst in history:
             played.append(burst)
             play.perform(burst)
@@ -49,8 +49,8 @@ def run(api, access, history):
 class Play:
     """One history. A broken rule raises AssertionError."""
 
-    def __init__(self, stage):
-        self._cluster = Cluster(stage)
+    def __init__(self, stage, *, generated_roles):
+        self._cluster = Cluster(stage, generated_roles=generated_roles)
         stage.stack.callback(self._cluster.close)
         self._replica = Replica(stage)
         self._ledger = Ledger()

@@ -32,6 +32,13 @@ def test_a_replayed_history_keeps_the_rules(play, text):
 
 
 @pytest.mark.soak
+@pytest.mark.parametrize("text", REPLAYED.values(), ids=REPLAYED)
+def test_a_history_keeps_the_rules_under_generated_roles(play, text):
+    failure = play(parse(text), generated_roles=True)
+    assert not failure, f"{failure.rule}\nin the history: {text}"
+
+
+@pytest.mark.soak
 @pytest.mark.parametrize("chunk", range(CHUNKS))
 def test_generated_histories_keep_the_rules(play, server, chunk):
     """The real server is slower, and runs one history of each chunk."""
