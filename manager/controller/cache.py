@@ -13,7 +13,6 @@ from apis.problems import Invalid
 from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory import is_of_predecessor
-from policy.rbac.generated import parent_of_role
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of, terminating
 from policy.tenancy_index import TenancyIndex
 
@@ -29,6 +28,7 @@ class Cache:
     strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
     roles: dict[Key, Manifest] = field(default_factory=dict, kw_only=True)  # the output of `copyhold rbac`, as metadata
+    roles_by_parent: dict[Key, set[Key]] = field(default_factory=dict, kw_only=True)  # the keys of `roles`
     tenant_source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
     tenants_unknown: str = field(default="", kw_only=True)  # see `Tenancy.unknown`
     _intents: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
@@ -132,9 +132,9 @@ class Cache:
         return next(self._parents_referring_to(key), None)
 
     def has_deleted_binding(self, parent: Parent) -> bool:
-        """Whether a generated binding stays only for this parent. It loops over all of them, so it is not for each reconcile."""
-        deleted = (key for key, role in self.roles.items() if terminating(role) and key.kind.endswith("Binding"))
-        return any(parent_of_role(key.name) == parent.ref.key for key in deleted)
+        """Whether a generated binding stays only for this parent."""
+        keys = self.roles_by_parent.get(parent.ref.key, ())
+        return any(key.kind.endswith("Binding") and terminating(self.roles[key]) for key in keys)
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""

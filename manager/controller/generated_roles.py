@@ -11,6 +11,7 @@ from apis.problems import Forbidden, Gone
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
+from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Cluster, Event, Resource
 from manager.kube.resources import RBAC_RESOURCES
 from policy.kube.timestamps import parse_time
@@ -25,15 +26,6 @@ FORBIDDEN_DELAY = 300.0
 _KEPT = ("uid", "name", "namespace", "resourceVersion", "finalizers", "deletionTimestamp")
 
 
-async def set_finalizer(cluster: Cluster, resource: Resource, metadata: Manifest, *, present: bool) -> None:
-    """Add or remove the finalizer. RBAC needs neither `bind` nor `escalate` for that. Raises Stale."""
-    before = metadata.get("finalizers") or []
-    if (FINALIZER in before) != present:
-        after = [*before, FINALIZER] if present else [name for name in before if name != FINALIZER]
-        patch = {"metadata": {"resourceVersion": metadata["resourceVersion"], "finalizers": after}}
-        await cluster.merge_patch(resource, metadata.get("namespace", ""), metadata["name"], patch)
-
-
 class GeneratedRoleLoop(StatusLoop[Key]):
     """Reconciles the finalizer of each generated role and binding."""
 
@@ -43,7 +35,6 @@ class GeneratedRoleLoop(StatusLoop[Key]):
 
     def __init__(self, cluster: Cluster, cache: Cache, elector: Elector, now: Callable[[], datetime]) -> None:
         super().__init__(cluster, cache, elector, now)
-        self._by_parent: dict[Key, set[Key]] = {}
         self._noticed: dict[Key, tuple[str, datetime]] = {}  # the deleted ones, with their UIDs
 
     def take(self, kind: str, event: Event) -> None:
@@ -52,7 +43,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         key = Key(RBAC, kind, metadata.get("namespace", ""), metadata["name"])
         if (parent := parent_of_role(key.name)) is None:
             return
-        roles = self._by_parent.setdefault(parent, set())
+        roles = self._cache.roles_by_parent.setdefault(parent, set())
         if event.type == "DELETED":
             self._cache.roles.pop(key, None)
             self._noticed.pop(key, None)
@@ -61,12 +52,12 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             self._cache.roles[key] = {"metadata": {name: metadata[name] for name in _KEPT if name in metadata}}
             roles.add(key)
         if not roles:
-            del self._by_parent[parent]
+            del self._cache.roles_by_parent[parent]
         self.changed(key)
 
     def parent_changed(self, parent: Key | None) -> None:
         """Queue the roles of a created or deleted parent, or all roles."""
-        for key in self._cache.roles if parent is None else self._by_parent.get(parent, ()):
+        for key in self._cache.roles if parent is None else self._cache.roles_by_parent.get(parent, ()):
             self.changed(key)
 
     def _get(self, key: Key) -> Manifest | None:
@@ -85,8 +76,8 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             wanted = self._wants(key, metadata, await self._read(owner))
         if wanted and terminating(manifest):
             self.later(key, RECHECK_DELAY)
-        try:
-            await set_finalizer(self._cluster, RBAC_RESOURCES[key.kind], metadata, present=wanted)
+        try:  # RBAC needs neither `bind` nor `escalate` for a finalizer
+            await set_finalizers(self._cluster, RBAC_RESOURCES[key.kind], metadata, [FINALIZER], present=wanted)
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
             self.later(key, FORBIDDEN_DELAY)

@@ -27,6 +27,7 @@ from manager.election.group import served_by
 from manager.install.release import MAX_ATTEMPTS, Administrator, free, living, parents_of
 from manager.install.search import search
 from manager.kube.client import ApiCluster
+from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Resource
 from manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
 from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, is_of_library
@@ -336,13 +337,10 @@ async def unfinalize(cluster: ApiCluster, resource: Resource, key: Key, uid: str
     """Remove these finalizers from the object with this UID, if it exists. Raises Stale if it keeps changing."""
     for _ in range(MAX_ATTEMPTS):
         found = await cluster.get(resource, key.namespace, key.name, metadata=True)
-        present = found["metadata"].get("finalizers") or [] if found is not None and found["metadata"]["uid"] == uid else []
-        others = [name for name in present if name not in unwanted]
-        if found is None or others == present:
+        if found is None or found["metadata"]["uid"] != uid:
             return
-        metadata = {"resourceVersion": found["metadata"]["resourceVersion"], "uid": uid, "finalizers": others}
         with suppress(Stale):  # it changed or was deleted: read it again
-            await cluster.merge_patch(resource, key.namespace, key.name, {"metadata": metadata})
+            await set_finalizers(cluster, resource, found["metadata"], unwanted, present=False)
             return
     raise Stale(f"{key} changes faster than its finalizer can be removed: run this command again")
 
@@ -354,9 +352,7 @@ async def _drop_shards(cluster: ApiCluster, uid: str) -> None:
     for shard in await _list(cluster, resource, labels=f"{RECORD_OF}={uid}"):
         metadata = shard["metadata"]
         try:
-            others = [name for name in metadata.get("finalizers") or () if name != FINALIZER]
-            patch = {"metadata": {"resourceVersion": metadata["resourceVersion"], "finalizers": others}}
-            await cluster.merge_patch(resource, "", metadata["name"], patch)
+            await set_finalizers(cluster, resource, metadata, [FINALIZER], present=False)
             await cluster.delete(resource, "", metadata["name"], uid=metadata["uid"], resource_version="")
         except Gone:
             continue
