@@ -46,9 +46,13 @@ if TYPE_CHECKING:
         Unavailable,
         connect,
     )
+
+    __version__: str
 else:
     # The API is loaded on first use, because pytest imports this package at every start, and so does `python -m copyhold`.
     def __getattr__(name: str) -> object:
+        if name == "__version__":
+            return _version()
         if name not in __all__:
             raise AttributeError(f"module 'copyhold' has no attribute {name!r}")
         from copyhold._collisions import check_collisions
@@ -58,5 +62,13 @@ else:
 
         return getattr(api, name)
 
+    def _version() -> str:
+        from importlib.metadata import PackageNotFoundError, version
+
+        try:
+            return version("copyhold")
+        except PackageNotFoundError:
+            return "0+unknown"
+
     def __dir__() -> list[str]:
-        return [*__all__, *(name for name in globals() if name.startswith("__"))]
+        return [*__all__, "__version__", *(name for name in globals() if name.startswith("__"))]

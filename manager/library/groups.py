@@ -78,7 +78,8 @@ class Group:
         if not isinstance(self.policy, Policy):
             raise InvalidInput(f"Group {self.name}: policy is not a Policy: write policy=copyhold.Policy(...)")
         end_of(self.until, self.name)
-        object.__setattr__(self, "targets", listed(targets, f"Group {self.name}: targets"))
+        documents = listed(targets, f"Group {self.name}: targets")
+        object.__setattr__(self, "targets", tuple(each for each in documents if each is not None))  # an empty YAML document
 
 
 def lower(group: Group, index: int, namespace: str) -> intent.Group:

@@ -6,6 +6,7 @@ import tomllib
 import yaml
 from click.testing import CliRunner
 
+import copyhold
 from manager.cli.commands import main
 from manager.telemetry.metrics import Metrics
 from tests.compatibility.recordings import RELEASES, ROOT, numbers
@@ -21,6 +22,7 @@ def test_the_package_the_chart_and_the_image_have_one_version():
         "chart": chart["version"],
         "appVersion": chart["appVersion"],
         "kustomize": image["newTag"],
+        "__version__": copyhold.__version__,
         "--version": CliRunner().invoke(main, ["--version"]).output.split()[-1],
         "copyhold_build_info": re.search(r'copyhold_build_info\{.*version="(.*?)"', Metrics().text().decode())[1],
     }

@@ -143,3 +143,8 @@ async def test_connection_errors_are_exceptions_of_the_library(tmp_path: Path) -
             await manager.reconcile(OWNER, [])
     with pytest.raises(copyhold.InvalidInput, match="the connection is closed"):
         await manager.plan(OWNER, [])
+
+
+def test_a_group_leaves_out_empty_yaml_documents() -> None:
+    documents = yaml.safe_load_all("---\n# disabled\n---\nkind: ConfigMap\n---\n")
+    assert list(copyhold.Group("config", documents).targets) == [{"kind": "ConfigMap"}]
