@@ -6,6 +6,7 @@
 | `targetRecords` | `records`, a name that an owner may well use itself |
 | the condition of the type that the caller names | `Ready`, the only condition |
 | nothing | `size` |
+| `conditionType` in `targetRecords`, or else in each item | nothing |
 """
 
 from collections.abc import Mapping
@@ -13,10 +14,11 @@ from typing import Any
 
 from apis.meta import Manifest, Ref
 from apis.record import Record
-from policy.inventory import status_items
+from policy.inventory import REASONS, status_items
 
 ITEMS, INDEX, READY = "processedItems", "targetRecords", "Ready"
 _NAMES = {ITEMS: ITEMS, INDEX: "records"}
+_WRITER = "conditionType"
 
 SCHEMA = f"""\
 {ITEMS}:
@@ -40,7 +42,7 @@ def ready_in(status: Manifest, type_: str = READY) -> Manifest | None:
 def as_parent(owner: Manifest, generation: int, type_: str = READY) -> Manifest:
     """The owner as the reconciler sees it: without its spec, in the generation from which the caller built the targets."""
     stored, metadata = owner.get("status") or {}, owner["metadata"]
-    status = {inner: stored[outer] for outer, inner in _NAMES.items() if stored.get(outer) is not None}
+    status = {inner: _with_writer(stored[outer], None) for outer, inner in _NAMES.items() if stored.get(outer) is not None}
     if ITEMS in status:
         index, items = status.get("records"), status[ITEMS]
         status["size"] = index.get("count") if isinstance(index, dict) else len(items) if isinstance(items, list) else 0
@@ -61,6 +63,42 @@ def owner_patch(stored: Manifest, patch: Manifest, type_: str = READY) -> Manife
         others = stored.get("conditions") or []
         result["conditions"] = [wanted if each is known else each for each in others] if known else [*others, wanted]
     return result
+
+
+def with_writer(stored: Manifest, patch: Manifest, type_: str) -> Manifest:
+    """A patch from `owner_patch` that also stores the caller's condition type with the inventory."""
+    after = stored | patch
+    name = INDEX if after.get(INDEX) else ITEMS
+    if not after.get(name) or _writer(after) == type_:
+        return patch
+    return patch | {name: _with_writer(after[name], type_)}
+
+
+def other_writer(stored: Manifest, type_: str) -> str | None:
+    """The type of another condition that reports on the inventory, unless the program has removed or overwritten it.
+
+    Releases before 0.4.0 stored no type. Their inventory belongs to any caller that has a condition.
+    """
+    writer = _writer(stored)
+    if writer == type_ or (writer is None and ready_in(stored, type_)):
+        return None
+    conditions = (each for each in stored.get("conditions") or () if isinstance(each, dict))
+    types = (str(each.get("type")) for each in conditions if str(each.get("reason")) in REASONS)
+    return next((each for each in types if writer in (None, each)), None)
+
+
+def _writer(status: Manifest) -> str | None:
+    part = status.get(INDEX) or next(iter(status.get(ITEMS) or ()), None)
+    return part.get(_WRITER) if isinstance(part, dict) else None
+
+
+def _with_writer(part: Any, type_: str | None) -> Any:
+    """The index or the items, with this condition type or without any. A damaged value stays as it is."""
+    if isinstance(part, list):
+        return [_with_writer(item, type_) for item in part]
+    if not isinstance(part, dict):
+        return part
+    return part | {_WRITER: type_} if type_ else {name: value for name, value in part.items() if name != _WRITER}
 
 
 def sample(now: str, *, sharded: bool) -> Manifest:

@@ -133,6 +133,7 @@ class Call:
         parent, groups, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new}, now)
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent, groups)
+            cluster.claim_inventory(state.records, stated_keys(groups))
             ended = await note_ends(plan_ctx, state, groups, now)
             state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=self.given.orphaning))
             ended = await without_kept_data(plan_ctx, state, ended, now)
@@ -212,6 +213,7 @@ class Call:
         attempt = report.attempts(parent, start)
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent, groups)
+            cluster.claim_inventory(state.records, stated_keys(groups))
             ended = await note_ends(plan_ctx, state, groups, start)
             result = await self._reconcile(cluster, plan_ctx, state, ended, done, attempt)
         except (Blocked, Invalid) as problem:

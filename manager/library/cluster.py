@@ -1,7 +1,7 @@
 """The cluster as the reconciler sees it in one call: the owner looks like a parent, and requests use the caller's identity."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Set
 from datetime import UTC, datetime
 from textwrap import indent
 from typing import Any
@@ -10,6 +10,7 @@ from apis.intent import CALLER
 from apis.meta import FINALIZER, GROUP, Key, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Rejected, Stale
 from apis.reasons import Reason
+from apis.record import Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor, Applied, Resource
 from manager.library import errors
@@ -17,7 +18,7 @@ from manager.library.objects import GivenOwner
 from manager.library.protection import Protection
 from manager.reconcile.denials import LibraryReader
 from policy.kube.timestamps import format_time
-from policy.owner_status import SCHEMA, as_parent, owner_patch, pruned_fields, sample
+from policy.owner_status import SCHEMA, as_parent, other_writer, owner_patch, pruned_fields, sample, with_writer
 
 DATA_KEPT = "it may contain data, and the owner has a newer generation: read the owner again, and rebuild the groups"
 
@@ -41,6 +42,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
         self._knows_deletion = given.deleting
         self._checked: set[bool] = set()
         self._refreshed = False
+        self._claimed = False
         self.has_data: Callable[[Key], bool] = lambda _key: False  # until the call has loaded the inventory
         self._rereading = asyncio.Lock()
         self._reread: Manifest | None = None
@@ -84,6 +86,19 @@ class OwnerCluster(ApiCluster, LibraryReader):
     def parent(self) -> Manifest:
         """The latest known owner, as a parent."""
         return as_parent(self._owner, self._generation, self._type)
+
+    def claim_inventory(self, records: Mapping[Key, Record], stated: Set[Key]) -> None:
+        """Raise InvalidInput if the call would prune the targets of another handler. Any handler may finalize the owner."""
+        other = other_writer(self._owner.get("status") or {}, self._type)
+        if other and "deletionTimestamp" not in self._owner["metadata"]:
+            wanted = stated | {key._replace(namespace="") for key in stated}  # a cluster-scoped target may state a namespace
+            if dropped := [key for key, record in records.items() if key not in wanted and not record.gone]:
+                raise errors.InvalidInput(
+                    f"{self._given.ref}: the call with condition_type {self._type} would prune {min(dropped)}, which a call with "
+                    f"{other} has recorded: an owner has one inventory, so pass all groups in one call; if you have renamed the "
+                    f"condition, remove {other} from status.conditions"
+                )
+        self._claimed = True
 
     async def resource(self, api_version: str, kind: str) -> Resource:
         """The served kind. Raises Blocked (KindUnknown) and Unavailable."""
@@ -135,9 +150,11 @@ class OwnerCluster(ApiCluster, LibraryReader):
                 resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof, dry_run=dry_run
             )
         if subresource:
-            patch = patch | {"status": owner_patch(self._owner.get("status") or {}, patch["status"], self._type)}
-            if not patch["status"]:
+            stored = self._owner.get("status") or {}
+            status = owner_patch(stored, patch["status"], self._type)
+            if not status:
                 return self.parent
+            patch = patch | {"status": with_writer(stored, status, self._type) if self._claimed else status}
         if subresource or "deletionTimestamp" not in self._owner["metadata"]:
             await self._check_schema(sharded=False)
         self._owner = await self._patch_owner(patch, subresource)
