@@ -18,7 +18,7 @@ from tests.support.programs import Unavailable
 
 PARTS = {
     "wide": "the fan-out of one wide parent",
-    "peer": "wide, and the same ConfigMaps with Flux's ssa package",
+    "peer": "wide, and the same ConfigMaps with Flux's ssa package and in a cluster without admission policies",
     "day2": "wide, then a spec edit, a resync and the deletion",
     "secret": "a rotated Secret",
     "small": "the fan-out of small parents",
@@ -34,6 +34,7 @@ FAN_OUT = {"wide", "peer", "day2"}
 """The parts that start with the fan-out of the wide parent."""
 
 BARE = "bare loop"
+UNGUARDED = "bare loop, no policies"
 
 Measurement = Callable[[Version, Note, Lane], Awaitable[None]]
 """Measures one version, on a control plane that it starts itself."""
@@ -54,7 +55,10 @@ async def compare(arguments: argparse.Namespace) -> None:
                     _progress(f"that took {perf_counter() - started:.0f} s")
         finally:
             for title, figures in samples.items():
-                print(f"\n{table(title, figures, [*(version.name for version in versions), BARE, *peer.CALLS])}", flush=True)
+                print(
+                    f"\n{table(title, figures, [*(version.name for version in versions), BARE, UNGUARDED, *peer.CALLS])}",
+                    flush=True,
+                )
 
 
 def _parts(
@@ -77,6 +81,7 @@ def _parts(
     if only & {*FAN_OUT, "secret"}:
         calls = peer.CALLS if "peer" in only and _has_peer() else {}
         peers = [column(name, partial(peer.measure, wide, count)) for name, count in calls.items()]
+        peers += [column(UNGUARDED, partial(fanout.measure_unguarded, wide))] if "peer" in only else []
         yield "wide parent", [*each(partial(_wide, wide, only)), column(BARE, partial(_bare, wide, only)), *peers]
     with_rollouts = [version for version in versions if version.has_rollouts]
     further = [

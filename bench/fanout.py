@@ -66,6 +66,12 @@ async def measure_bare(shape: Shape, version: Version, note: Note, lane: Lane) -
             note(REPLAY, await run.bare(loop.applying(manifests), len(manifests), SMALL_SHARE))
 
 
+async def measure_unguarded(shape: Shape, version: Version, note: Note, lane: Lane) -> None:
+    """The bare loop in a cluster without Copyhold's admission policies."""
+    async with prepared(version, shape, lane) as run:
+        await bare_fan_out(run, note)
+
+
 def _is_replayed(shape: Shape) -> bool:
     return not shape.wide and not shape.protect
 
