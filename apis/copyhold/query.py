@@ -6,6 +6,7 @@ from typing import Annotated, ClassVar
 from pydantic import Field, Strict
 
 from apis.copyhold.labels import TemplateSelector, to_selector
+from apis.copyhold.policy import UNSTORED_DEFAULT
 from apis.intent import Query
 from apis.rule import Rule, Ruled
 
@@ -69,6 +70,9 @@ class _Lookup(Ruled):
 
 class ForEach(_Lookup):
     """Existing objects. The group is rendered once for each of them, and its templates can read that object as `item`."""
+
+    optional: Annotated[bool, Strict(), UNSTORED_DEFAULT] = True
+    """Whether the object in `name` may be missing. Defaults to true. If false, its targets stay while it is missing."""
 
 
 class Reference(_Lookup):

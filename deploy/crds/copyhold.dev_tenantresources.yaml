@@ -382,10 +382,9 @@ spec:
                                   rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                               maxItems: 32
                         optional:
-                          description: Whether the object in `name` may be missing. If false, a missing object blocks the
-                            targets rendered from it.
+                          description: Whether the object in `name` may be missing. Defaults to true. If false, its targets
+                            stay while it is missing.
                           type: boolean
-                          default: true
                         where:
                           description: A CEL expression that must be true for an object, such as `item.spec.replicas > 1`.
                             It can read the object as `item`, and `namespace` and `tenant`. In `forEach`, it can also read

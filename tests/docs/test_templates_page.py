@@ -21,6 +21,7 @@ VARIABLES = {
     "namespace": {"metadata": {"labels": {"kubernetes.io/metadata.name": "solar-dev", "example.com/stage": "dev"}}},
     "parent": {"metadata": {"name": "baseline"}},
     "context": {"settings": [{"data": {"level": "info"}}], "missing": []},
+    "item": {"metadata": {"name": "web"}},
     "params": {"user": "alice"},
     "request": {"username": "alice"},
     "now": "2030-01-31T12:00:00Z",
