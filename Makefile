@@ -1,6 +1,7 @@
 # Run `make` without arguments to list the targets.
 #
 #   make soak AREA=permits                          the long tests of one area; several are separated by spaces
+#   make soak COPYHOLD_SEED=2                       another part of the sweeps; COPYHOLD_FULL=1 runs all parts
 #   make test PYTHON=python3.13 VENV=.venv-3.13     with another Python, in its own virtual environment
 #   make test TESTS=tests/manager ARGS='-k events'  a part of the tests
 #   make dist image IMAGE=REGISTRY/copyhold         the release files and the image, for your registry
@@ -32,7 +33,7 @@ unexport PYTHONDONTWRITEBYTECODE
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 PYTEST = $(BIN)/python -m pytest -n $(WORKERS)
-# For repeatable results, sets iterate in a fixed order, and the real server runs one test at a time (see tests/tiers.py).
+# For repeatable results, sets iterate in a fixed order, and each real server runs one test at a time (see tests/tiers.py).
 REPEATABLE = PYTHONHASHSEED=0 $(PYTEST) --dist loadfile --no-loadscope-reorder --hypothesis-profile quick
 
 .DEFAULT_GOAL := help

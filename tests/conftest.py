@@ -1,7 +1,7 @@
-"""Fixtures for all tests: one embedded cluster per process, one real control plane per run, and unique names.
+"""Fixtures for all tests: one embedded cluster per process, a real control plane, and unique names.
 
-A test that uses `server`, directly or through `api` or `stage`, runs once for each kind of server. `tiers.py` decides which make
-target runs each of them.
+A test that uses `server`, directly or through `api` or `stage`, runs once for each kind of server. Its markers decide which make
+target runs each of them: see `tiers.py`.
 """
 
 import gc
@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
+from xdist.workermanage import WorkerController
 
 from tests.realserver.access import Access
 from tests.realserver.assets import find
@@ -23,6 +24,7 @@ from tests.support.logs import isolated
 from tests.support.names import fresh
 from tests.support.policies import family_policies, policies
 from tests.support.required_programs import found
+from tests.support.servers import REAL
 from tests.support.tether import tie
 
 pytest_plugins = ["tests.tiers"]
@@ -48,23 +50,25 @@ RUN = pytest.StashKey[Shared]()
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Start a new test run, or join the run that this xdist worker belongs to."""
-    given = getattr(config, "workerinput", {}).get("realserver")
+    """Prepare a control plane for this process, or join the one that the xdist workers share."""
+    given = getattr(config, "workerinput", {})
     if given:
-        tie(given[1])
-    config.stash[RUN] = Shared(Path(given[0]), given[1]) if given else Shared.begin()
+        tie(given["run"])
+    config.stash[RUN] = Shared(Path(given["shared"]), given["run"]) if "shared" in given else Shared.begin()
 
 
 @pytest.hookimpl(optionalhook=True)
-def pytest_configure_node(node: object) -> None:
-    """Tell an xdist worker which run it belongs to."""
-    run = node.config.stash[RUN]  # type: ignore[attr-defined]
-    node.workerinput["realserver"] = (str(run.folder), run.run)  # type: ignore[attr-defined]
+def pytest_configure_node(node: WorkerController) -> None:
+    """Tell an xdist worker which run it belongs to. With `--dist loadfile`, workers share no control plane."""
+    run = node.config.stash[RUN]
+    node.workerinput["run"] = run.run
+    if node.config.getoption("dist") != "loadfile":
+        node.workerinput["shared"] = str(run.folder)
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
-    """Stop the control plane at the end of the run, after all workers have ended."""
-    if not hasattr(config, "workerinput"):
+    """Stop the control plane that this process owns."""
+    if "shared" not in getattr(config, "workerinput", {}):
         config.stash[RUN].end()
 
 
@@ -81,7 +85,7 @@ def pytest_runtest_protocol() -> Generator[None, object, object]:
         return (yield)
 
 
-@pytest.fixture(scope="session", params=["embedded", "realserver"], ids=["embedded", "real"])
+@pytest.fixture(scope="session", params=["embedded", REAL])
 def server(request: pytest.FixtureRequest) -> Access:
     """Runs the test twice: with the embedded server and with the real one."""
     access: Access = request.getfixturevalue(request.param)

@@ -3,6 +3,7 @@
 import sys
 from collections import Counter
 from fnmatch import fnmatch
+from itertools import islice
 from types import ModuleType, SimpleNamespace
 
 import pytest
@@ -13,7 +14,8 @@ from hypothesis import strategies as st
 from manager.telemetry.log import configure
 from tests.docs.pages import table
 from tests.support.required_programs import found
-from tests.tiers import AREAS, E2E, FIRST_ONLY, SAMPLED, TESTS, area, tiers
+from tests.support.seed import every
+from tests.tiers import AREAS, REPEATS, TESTS, area, contradiction, soaked, tier, unknown_rows
 
 FILES = [path.relative_to(TESTS).as_posix() for path in TESTS.rglob("test_*.py")]
 
@@ -25,46 +27,71 @@ def test_every_pattern_of_an_area_selects_a_file(name: str) -> None:
     assert [pattern for pattern in AREAS[name] if not any(fnmatch(path, pattern) for path in own)] == []
 
 
-def test_every_pattern_of_a_tier_selects_a_file():
-    """A pattern that is left behind when files move would make `make test` slow unnoticed."""
-    assert [pattern for pattern in (*E2E, *FIRST_ONLY, *SAMPLED) if not any(fnmatch(path, pattern) for path in FILES)] == []
-
-
 class Collected:
-    """A collected test, with fixtures and markers as words."""
+    """A collected test."""
 
-    def __init__(self, nodeid, words=""):
-        self.nodeid, self.name, self.fixturenames = f"tests/{nodeid}", nodeid.partition("::")[2], words.split()
-        self.callspec = SimpleNamespace(params={"server": "realserver"} if "[real" in nodeid else {})
+    obj = None
+
+    def __init__(self, name, *marks, fixtures=()):
+        self.nodeid = f"tests/test_a.py::{name}"
+        self.name = name
+        self.marks = marks
+        self.fixturenames = fixtures
+
+    def iter_markers(self, name=None):
+        """Its markers of this name, or all."""
+        return (mark for mark in self.marks if name in (None, mark.name))
 
     def get_closest_marker(self, name):
-        """Whether the test has the marker."""
-        return name in self.fixturenames
+        """Its first marker of this name."""
+        return next(self.iter_markers(name), None)
 
 
 @pytest.mark.parametrize(
-    ("words", "expected"),
+    ("marks", "on_embedded", "on_real"),
     [
-        ("", {"policy/test_a.py::test_a[1]": "test", "policy/test_a.py::test_a[2]": "test"}),
-        ("stage", {"test_a.py::test_a[embedded]": "test", "test_a.py::test_a[real]": "soak"}),
-        ("stage essential", {"test_a.py::test_a[embedded]": "test", "test_a.py::test_a[real]": "e2e"}),
-        ("stage", {"test_a.py::test_a[1]": "test", "test_a.py::test_a[2]": "e2e", "test_a.py::test_b": "test"}),
-        ("", {"scenario/stakater/test_a.py::test_a": "test", "scenario/stakater/test_a.py::test_b": "e2e"}),
-        ("", {"contract/test_a.py::test_a[embedded]": "e2e", "contract/test_a.py::test_a[real]": "soak"}),
-        *((word, {"test_a.py::test_a": "e2e"}) for word in ("e2e", "helm", "kubectl", "browser")),
-        *((words, {"test_a.py::test_a": "soak"}) for words in ("soak", "soak helm", "go", "realserver")),
+        ([], "test", "soak"),
+        ([pytest.mark.essential], "test", "e2e"),
+        ([pytest.mark.essential(only="a-1")], "test", "e2e"),
+        ([pytest.mark.essential(only="a")], "test", "soak"),
+        ([pytest.mark.e2e], "e2e", "soak"),
+        ([pytest.mark.e2e(but="a-1")], "test", "soak"),
+        ([pytest.mark.e2e(but="a")], "e2e", "soak"),
+        ([pytest.mark.e2e, pytest.mark.essential], "e2e", "e2e"),
+        ([pytest.mark.e2e, pytest.mark.essential, pytest.mark.soak], "soak", "soak"),
     ],
 )
-def test_markers_fixtures_and_files_decide_the_tier(words, expected):
+def test_markers_decide_the_tier(marks, on_embedded, on_real):
     """The table in CONTRIBUTING.md has the same rules."""
-    assert list(tiers([Collected(nodeid, words) for nodeid in expected]).values()) == list(expected.values())
+    assert tier(Collected("test_a[embedded-a-1]", *marks)) == on_embedded
+    assert tier(Collected("test_a[real-a-1]", pytest.mark.real, *marks)) == on_real
 
 
-@pytest.mark.parametrize(("rows", "sample"), [(2, 2), (10, 3), (200, 20)])
-def test_the_sample_of_a_table_does_not_depend_on_its_order(rows, sample):
-    table = [Collected(f"policy/cel/test_conformance.py::test_a[{row}]") for row in range(rows)]
-    assert Counter(tiers(table).values()) == Counter(test=sample, soak=rows - sample)
-    assert tiers(table) == tiers(table[::-1])
+@pytest.mark.parametrize(("fixture", "marker"), [("helm", "e2e"), ("go", "soak")])
+def test_a_fixture_that_needs_a_program_needs_a_marker(fixture, marker):
+    assert f"give it the marker `{marker}`" in contradiction(Collected("test_a", fixtures=[fixture]))
+    assert contradiction(Collected("test_a", getattr(pytest.mark, marker), fixtures=[fixture])) is None
+
+
+def test_a_marker_that_names_a_missing_row_is_found():
+    table = [Collected(f"test_a[{row}]", pytest.mark.e2e(but="x")) for row in "xy"]
+    assert unknown_rows(table) == set()
+    assert unknown_rows(table[1:]) == {("tests/test_a.py::test_a", "x")}
+
+
+@pytest.mark.parametrize("rows", [1, 5, 40])
+def test_consecutive_seeds_and_the_full_soak_each_reach_every_test(rows):
+    sampled = [Collected(f"test_a[embedded-{row}]", pytest.mark.soak, pytest.mark.sampled(4)) for row in range(rows)]
+    repeated = [Collected(f"test_a[real-{row}]", pytest.mark.real) for row in range(rows)]
+    only_real = Collected("test_b[real]", pytest.mark.real)
+    items = [*sampled, *repeated, only_real]
+    runs = Counter(name for seed in range(REPEATS) for name in soaked(items, seed, full=False))
+    assert [runs[item.nodeid] for item in items] == [REPEATS // 4] * rows + [1] * rows + [REPEATS]
+    assert soaked(items, 1, full=True) == set(runs)
+
+
+def test_consecutive_seeds_reach_every_request_of_a_sweep():
+    assert sorted(number for seed in range(5) for number in islice(every(5, 3, seed), 4)) == list(range(1, 21))
 
 
 def test_make_test_neither_finds_nor_builds_a_program():

@@ -1,14 +1,11 @@
 """The pytest plugin that divides the tests between `make test`, `make e2e` and the areas of `make soak`.
 
-| Tier | Tests |
-| --- | --- |
-| `soak` | marked `soak`, on the real API server without the marker `essential`, or in need of the Go template oracle |
-| `e2e` | marked `e2e`, in need of a program besides Python, or in a file of `E2E` |
-| `test` | the rest, less what `tiers` moves to keep `make test` quick |
+Only markers decide the tier of a test. CONTRIBUTING.md has the table.
 """
 
 import re
 from collections import defaultdict
+from collections.abc import Generator
 from fnmatch import fnmatch
 from functools import cache
 from pathlib import Path
@@ -17,6 +14,8 @@ from zlib import crc32
 import pytest
 from hypothesis import is_hypothesis_test
 from xdist.scheduler import LoadFileScheduling
+
+from tests.support.seed import FULL, SEED, part
 
 TESTS = Path(__file__).parent
 
@@ -49,58 +48,25 @@ AREAS = {
 }
 """Patterns for the paths below `tests/`. A file belongs to the first area that matches."""
 
-E2E = (
-    # Edge cases and attacks. The rules have table tests of their own, and the main paths are in other files.
-    "scenario/cases/*",
-    "scenario/*test_attacks*",
-    "scenario/permits/test_cases*",
-    "scenario/stakater/test_hostile.py",
-    # The answers of an API server, which the same tests get from the real one.
-    "contract/*",
-    "*/test_served.py",
-    "deploy/test_server.py",
-)
-"""`make e2e` runs these files."""
+NEEDS = {
+    **dict.fromkeys(("kubectl", "helm", "helm_programs", "browser"), ("e2e", "soak")),
+    **dict.fromkeys(("go", "realserver"), ("soak",)),
+}
+"""The fixtures that need a program, each with the tiers that provide it."""
 
-FIRST_ONLY = (
-    # One file for each feature.
-    "scenario/permits/test_acceptance_[bcd].py",
-    "scenario/permits/test_guards.py",
-    "scenario/stakater/*",
-    "scenario/test_capsule_*",
-    "scenario/library/test_beside_copyhold.py",
-    "manager/admission/fallback/*",
-    "manager/admission/test_guards.py",
-    # Each test starts a process or a cluster.
-    "examples/*",
-    "scenario/test_process.py",
-    "scenario/test_replicas.py",
-    "scenario/permits/test_console.py",
-    "manager/admission/test_serve.py",
-    "manager/cli/test_up.py",
-    "manager/embedded/apiserver/test_http.py",
-    "manager/embedded/apiserver/test_server.py",
-    "manager/embedded/test_controllers.py",
-    "manager/embedded/test_faults.py",
-    "manager/embedded/test_policies.py",
-    "manager/examples/test_runner.py",
-    "manager/install/test_installer.py",
-    "manager/install/test_uninstall.py",
-    "manager/render/test_large_inputs.py",
-    "manager/render/test_pool.py",
-)
-"""`make test` runs the first test of each of these files, and `make e2e` runs the others."""
+REPEATS = 8
+"""Of the tests that also run on the embedded cluster, the soak repeats one in this many on the real server."""
 
-SAMPLED = ("policy/cel/ext/*", "policy/cel/test_conformance.py", "policy/cel/test_budget.py", "manager/render/gotemplate/*")
-"""`make test` runs a fixed tenth of each table in these files, and at least `MIN_ROWS` rows. `make soak` runs all rows."""
+ALWAYS_REPEATED = ("embedded", "deploy")
+"""The areas that repeat all tests, because the answers of the real server are their subject."""
 
-MIN_ROWS = 3
-
-PROGRAMS = frozenset({"realserver", "kubectl", "helm", "helm_programs", "browser"})
-"""The fixtures that need a program. A test that asks for one of them only while it runs needs the marker `e2e`."""
+QUEUES = 2
+"""The number of real servers in `make e2e`."""
 
 REAL = re.compile(r"[\[-]real[\]-]")
 """The ID of the parameter `server` in the name of a test that runs on the real server."""
+
+UNKNOWN = pytest.StashKey[dict[str, str]]()
 
 
 @cache
@@ -121,73 +87,122 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Do not even import a test file that has no test of this run."""
-    if collection_path.match("test_*.py") and collection_path.is_relative_to(TESTS):
-        path = collection_path.relative_to(TESTS).as_posix()
-        if config.getoption("area") not in (None, area(path)) or (config.getoption("tier") == "test" and matches(path, E2E)):
-            return True
+    """Do not even import a test file of another area, or one that is marked for a slower tier as a whole."""
+    if not (collection_path.match("test_*.py") and collection_path.is_relative_to(TESTS)):
+        return None
+    if config.getoption("area") not in (None, area(collection_path.relative_to(TESTS).as_posix())):
+        return True
+    slower = {"test": "e2e|soak", "e2e": "soak"}.get(config.getoption("tier"))
+    if slower and re.search(rf"^pytestmark = \[?pytest\.mark\.({slower})[],\n]", collection_path.read_text(), re.MULTILINE):
+        return True
     return None
+
+
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    """Name the settings that repeat this soak."""
+    return [f"COPYHOLD_SEED={SEED} COPYHOLD_FULL={FULL:d}"] if config.getoption("tier") == "soak" else []
 
 
 def _path(item: pytest.Function) -> str:
     return item.nodeid.partition("::")[0].removeprefix("tests/")
 
 
-def _declared(item: pytest.Function) -> str:
-    """The tier that the markers, the fixtures and the file of a test ask for."""
-    fixtures = set(item.fixturenames)
-    if hasattr(item, "callspec") and item.callspec.params.get("server") == "realserver":
-        fixtures.add("realserver")
-    essential = item.get_closest_marker("essential") and REAL.search(item.name)
-    if item.get_closest_marker("soak") or "go" in fixtures or ("realserver" in fixtures and not essential):
+def _function(item: pytest.Function) -> str:
+    return item.nodeid.partition("[")[0]
+
+
+def row(name: str) -> str:
+    """The ID of a test's parameters, without the server."""
+    words = name.partition("[")[2].removesuffix("]").split("-")
+    return "-".join(word for word in words if word not in ("embedded", "real"))
+
+
+def _marked(item: pytest.Function, name: str) -> bool:
+    own = row(item.name)
+    return any(mark.kwargs.get("but") != own and mark.kwargs.get("only", own) == own for mark in item.iter_markers(name))
+
+
+def tier(item: pytest.Function) -> str:
+    """The make target that runs a test."""
+    if _marked(item, "soak"):
         return "soak"
-    return "e2e" if fixtures & PROGRAMS or item.get_closest_marker("e2e") or matches(_path(item), E2E) else "test"
+    if _marked(item, "real"):
+        return "e2e" if _marked(item, "essential") else "soak"
+    return "e2e" if _marked(item, "e2e") else "test"
 
 
-def tiers(items: list[pytest.Function]) -> dict[pytest.Function, str]:
-    """The tier of each test. Of a scenario's table, `make test` runs the first row, and `make e2e` runs the others."""
-    found = {item: _declared(item) for item in items}
-    variants, tables = defaultdict(list), defaultdict(list)
-    for item in (item for item in items if found[item] == "test"):
-        path, function = _path(item), item.nodeid.partition("[")[0]
-        if matches(path, FIRST_ONLY):
-            variants[path].append(item)
-        elif "stage" in item.fixturenames:
-            variants[function].append(item)
-        elif matches(path, SAMPLED):
-            tables[function].append(item)
-    for _, *others in variants.values():
-        found |= dict.fromkeys(others, "e2e")
-    for rows in tables.values():
-        # By checksum, the sample is spread over the table, and a new row displaces at most one other.
-        rows.sort(key=lambda row: crc32(row.name.encode()))
-        found |= dict.fromkeys(rows[max(MIN_ROWS, len(rows) // 10) :], "soak")
-    return found
+def contradiction(item: pytest.Function) -> str | None:
+    """Why the tier of a test cannot run it, if it cannot."""
+    if REAL.search(item.name) and "server" in item.fixturenames and not _marked(item, "real"):
+        return f"{item.nodeid} runs on the real server: use the parameter REAL of tests/support/servers.py"
+    for fixture in sorted(NEEDS.keys() & item.fixturenames):
+        if tier(item) not in NEEDS[fixture]:
+            return f"{item.nodeid} uses the fixture `{fixture}`: give it the marker `{NEEDS[fixture][0]}`"
+    return None
 
 
-def _repeated(item: pytest.Function) -> bool:
-    """Whether `make soak` runs a test of another tier again, to have all examples of a property or all rows of a table."""
-    return is_hypothesis_test(item.obj) or matches(_path(item), SAMPLED)
+def unknown_rows(items: list[pytest.Function]) -> set[tuple[str, str]]:
+    """The rows that a marker names and its test does not have."""
+    named = {
+        (_function(item), name)
+        for item in items
+        for mark in item.iter_markers()
+        if mark.name in ("e2e", "essential", "soak")
+        for name in mark.kwargs.values()
+    }
+    return named - {(_function(item), row(item.name)) for item in items}
 
 
-@pytest.hookimpl(tryfirst=True)  # before `-k` selects, so that a test keeps its tier
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> None:
-    """Without `--tier`, all collected tests run."""
-    if wanted := config.getoption("tier"):
-        runs = {item: tier == wanted or (wanted == "soak" and _repeated(item)) for item, tier in tiers(items).items()}
-        config.hook.pytest_deselected(items=[item for item in items if not runs[item]])
-        items[:] = filter(runs.get, items)
+def soaked(items: list[pytest.Function], seed: int, *, full: bool) -> set[str]:
+    """The IDs of the tests that the soak runs. It includes the property tests of other tiers, to draw all their examples."""
+    embedded = {_function(item) for item in items if not _marked(item, "real")}
+    tables = defaultdict(list)
+    for item in items:
+        if tier(item) != "soak" and not is_hypothesis_test(item.obj):
+            continue
+        sampled = item.get_closest_marker("sampled")
+        one_in = sampled.args[0] if sampled else 1
+        if _marked(item, "real") and _function(item) in embedded and area(_path(item)) not in ALWAYS_REPEATED:
+            one_in = REPEATS
+        tables[_function(item), 1 if full else one_in].append(item.nodeid)
+    return {name for (_, one_in), names in tables.items() for name in part(names, one_in, seed)}
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> Generator[None, None, None]:
+    """Select before `-k` does, and sort after pytest has. Without `--tier`, all collected tests run."""
+    wanted = config.getoption("tier")
+    whole_tables = not any("[" in argument for argument in config.args)
+    config.stash[UNKNOWN] = dict(unknown_rows(items)) if wanted and whole_tables else {}
+    if wanted:
+        runs = soaked(items, SEED, full=FULL) if wanted == "soak" else {item.nodeid for item in items if tier(item) == wanted}
+        config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in runs])
+        items[:] = [item for item in items if item.nodeid in runs]
+    yield
+    if wanted == "e2e":
+        # The queues of the real servers are the longest, so they start first.
+        items.sort(key=lambda item: not REAL.search(item.nodeid))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Function) -> None:
+    """Fail a test whose markers are wrong."""
+    if message := contradiction(item):
+        pytest.fail(message, pytrace=False)
+    if name := item.config.stash[UNKNOWN].get(_function(item)):
+        pytest.fail(f"{_function(item)} has no row {name!r}: name one of its rows in the marker", pytrace=False)
 
 
 class _ByFile(LoadFileScheduling):
-    """Gives a worker whole files, so that module fixtures are built once. One worker gets all tests of the real server."""
+    """Gives a worker whole files, so that module fixtures are built once. `QUEUES` workers get the tests of the real server."""
 
     def _split_scope(self, nodeid: str) -> str:
-        return "real" if REAL.search(nodeid) else super()._split_scope(nodeid)
+        file = super()._split_scope(nodeid)
+        return f"real {crc32(file.encode()) % QUEUES}" if REAL.search(nodeid) else file
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: object) -> LoadFileScheduling | None:
-    """With `--dist loadfile`, as in `make e2e`, each test has the real server to itself, in the same order in every run."""
+    """With `--dist loadfile`, as in `make e2e`, each test has a real server to itself, in the same order in every run."""
     return _ByFile(config, log) if config.getoption("dist") == "loadfile" else None
 
 

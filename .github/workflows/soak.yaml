@@ -34,6 +34,8 @@ jobs:
         - reconcile
     env:
       AREA: ${{ matrix.area }}
+      # Consecutive seeds run consecutive parts of the soak.
+      COPYHOLD_SEED: ${{ github.run_number }}
     steps:
     - uses: actions/checkout@v4
       with:

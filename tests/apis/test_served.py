@@ -15,7 +15,7 @@ from tests.realserver.access import Access
 from tests.support.api import Api, Reply, eventually
 from tests.support.crds import DEFINITIONS
 
-pytestmark = pytest.mark.usefixtures("crds")
+pytestmark = [pytest.mark.e2e, pytest.mark.usefixtures("crds")]
 
 EXAMPLE = gtr(
     scope="Namespace",

@@ -18,6 +18,8 @@ from manager.embedded.storage.store import Store, StoreKey
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.e2e
+
 API = "admissionregistration.k8s.io/v1"
 ROW = "tests.example/row"
 CONFIG_MAP = VersionedKind("", "v1", "ConfigMap")

@@ -9,6 +9,8 @@ import pytest
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.e2e
+
 API = "admissionregistration.k8s.io/v1"
 LABEL = "tests.example/seen"
 RBAC = "rbac.authorization.k8s.io/v1"

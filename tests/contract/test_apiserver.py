@@ -13,7 +13,7 @@ import pytest
 from tests.support.api import METADATA, METADATA_LIST, TABLE, Api, Manifest, Reply, eventually, ref
 from tests.support.rbac import in_force
 
-pytestmark = pytest.mark.essential
+pytestmark = [pytest.mark.e2e, pytest.mark.essential]
 
 Make = Callable[[Manifest], Manifest]
 Name = Callable[[str], str]

@@ -4,6 +4,8 @@ import pytest
 
 from tests.support.api import Api, ref
 
+pytestmark = pytest.mark.e2e
+
 PLACES = [("Secret", "data"), ("ConfigMap", "binaryData")]
 
 

@@ -15,6 +15,8 @@ from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.e2e
+
 
 class Verdict(StrEnum):
     """The outcome of an expression."""
@@ -450,11 +452,13 @@ def _ours(text: str) -> Verdict:
         return Verdict.FAILED
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("text", TABLE)
 def test_expression_has_the_same_outcome_as_in_the_api_server(theirs: dict[str, Verdict], text: str) -> None:
     assert _ours(text) == theirs[text]
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("text", DIFFERENCES)
 def test_known_difference_from_the_api_server_still_exists(theirs: dict[str, Verdict], text: str) -> None:
     assert _ours(text) != theirs[text]

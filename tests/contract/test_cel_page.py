@@ -10,6 +10,8 @@ from tests.docs.test_cel_page import ROWS, Row
 from tests.realserver.access import Access
 from tests.support.api import Api
 
+pytestmark = pytest.mark.soak
+
 QUOTED = re.compile(r'"(?:\\.|[^"\\])*"')
 OURS = re.compile(r"\b(?:object|now|authorizer)\b")
 """The variables that a validation rule does not have."""

@@ -16,6 +16,8 @@ from tests.contract.sequences import timeless
 from tests.realserver.access import Access, client
 from tests.support.api import eventually
 
+pytestmark = pytest.mark.e2e
+
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 NAMESPACE = "hostile"
 LONGEST = 2000  # characters to compare, because some responses repeat the whole request
@@ -109,6 +111,7 @@ def test_hostile_request_gets_the_expected_status(target: Target, name: str) -> 
     assert target.judge(ATTACKS[name])["status"] == ATTACKS[name].status
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", ATTACKS)
 def test_both_servers_give_the_same_response(targets: tuple[Target, Target], name: str) -> None:
     embedded, real = (target.judge(ATTACKS[name]) for target in targets)

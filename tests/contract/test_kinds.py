@@ -17,6 +17,8 @@ from manager.apimachinery.strategy import Strategy, strategy
 from tests.support.api import TABLE, Api, Manifest, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.e2e
+
 SYSTEM = ("uid", "resourceVersion", "creationTimestamp", "managedFields")
 ALLOTTED = ("clusterIP", "clusterIPs", "healthCheckNodePort", "nodePort")
 CONTROLLED = ("FlowSchema", "APIService")

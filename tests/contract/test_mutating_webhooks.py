@@ -10,6 +10,8 @@ import pytest
 from tests.support.admission import NAMESPACE_NAME, ThreadedWebhook, outside
 from tests.support.api import Api, Manifest, eventually, ref
 
+pytestmark = pytest.mark.e2e
+
 Answer = Callable[[Manifest], Manifest]
 KIND = "MutatingWebhookConfiguration"
 

@@ -2,10 +2,13 @@
 
 from pathlib import Path
 
+import pytest
 from kubernetes import client, config, dynamic
 
 from tests.realserver.access import Access
 from tests.support.api import Api
+
+pytestmark = pytest.mark.e2e
 
 
 def test_the_version_has_the_fields_that_clients_require(server: Access, api: Api, tmp_path: Path) -> None:

@@ -17,6 +17,8 @@ from manager.embedded.storage.store import Store, StoreKey
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 
+pytestmark = pytest.mark.e2e
+
 RBAC = f"{GROUP}/v1"
 KINDS = {
     "Role": "roles",

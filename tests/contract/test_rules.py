@@ -15,6 +15,8 @@ from manager.apimachinery.meta.status import Cause
 from tests.support.api import Api, Manifest, NotServed, eventually, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.e2e
+
 TEXT: Manifest = {"type": "string", "maxLength": 5}
 
 

@@ -18,6 +18,8 @@ from manager.embedded.webhooks.review import judge, read
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.e2e
+
 ROW = "tests.example/webhook"
 Respond = Callable[[Any], Any]
 

@@ -4,6 +4,8 @@ import pytest
 
 from tests.support.helm import Helm, named
 
+pytestmark = pytest.mark.e2e
+
 
 def test_the_charts_ca_keeps_its_key(helm: Helm) -> None:
     """The Secret that the Pods of release 0.2.0 mount is not issued again."""

@@ -86,6 +86,7 @@ def test_a_kustomization_lists_every_file_of_its_folder(folder: Path) -> None:
 EVERY = ["stakater-v1", "stakater-legacy", "stakater-v2"]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("families", "components"),
     [
@@ -119,16 +120,19 @@ def test_chart_and_kustomize_base_render_the_same_objects(
 # Rendering
 
 
+@pytest.mark.e2e
 def test_helm_has_the_version_pinned_in_go_mod(helm: Helm) -> None:
     """The linker flags that set the version have no effect if they name the wrong module."""
     assert helm.said("version", "--template", "{{.Version}}") == f"v{pinned(MODULE, HELM)}"
 
 
+@pytest.mark.e2e
 @sets
 def test_helm_lint_passes(helm: Helm, values: Manifest) -> None:
     assert "0 chart(s) failed" in helm.said("lint", "--strict", str(CHART), *helm.given(values))
 
 
+@pytest.mark.e2e
 @sets
 def test_objects_are_unique_and_in_the_release_namespace(helm: Helm, values: Manifest) -> None:
     rendered = helm.rendered(values, namespace="elsewhere")
@@ -138,6 +142,7 @@ def test_objects_are_unique_and_in_the_release_namespace(helm: Helm, values: Man
     assert "copyhold-system" not in json.dumps([each for each in rendered if each["kind"] != "CustomResourceDefinition"])
 
 
+@pytest.mark.e2e
 @sets
 def test_copyhold_run_accepts_the_arguments_of_the_deployment(helm: Helm, values: Manifest) -> None:
     command, *words = container(helm.rendered(values))["args"]
@@ -145,6 +150,7 @@ def test_copyhold_run_accepts_the_arguments_of_the_deployment(helm: Helm, values
     run.make_context("run", words).close()
 
 
+@pytest.mark.e2e
 def test_crds_have_the_resource_policy_keep(helm: Helm) -> None:
     rendered = helm.rendered({"families": EVERY})
     definitions = [each for each in rendered if each["kind"] == "CustomResourceDefinition"]
@@ -152,6 +158,7 @@ def test_crds_have_the_resource_policy_keep(helm: Helm) -> None:
     assert {each["metadata"]["annotations"]["helm.sh/resource-policy"] for each in definitions} == {"keep"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("values", "words"),
     [
@@ -243,6 +250,7 @@ WIDGETS = [{"apiGroup": "example.com", "resources": ["widgets"]}]
 READ = ["get", "list", "watch"]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("values", "look", "seen"),
     [
@@ -357,6 +365,7 @@ def test_value_changes_the_rendered_objects(helm: Helm, values: Manifest, look: 
     assert look(helm.rendered(values)) == seen
 
 
+@pytest.mark.e2e
 def test_no_cluster_role_grants_secrets_if_watch_secrets_is_false(helm: Helm) -> None:
     rendered = helm.rendered({"watch": {"secrets": False}})
     for each in rendered:
@@ -364,6 +373,7 @@ def test_no_cluster_role_grants_secrets_if_watch_secrets_is_false(helm: Helm) ->
             assert not any("secrets" in rule.get("resources", ()) for rule in each.get("rules", ())), key(each)
 
 
+@pytest.mark.e2e
 def test_default_service_account_is_created_or_existing_or_absent(helm: Helm) -> None:
     flag = "--default-service-account"
     made = helm.rendered(
@@ -382,6 +392,7 @@ def test_default_service_account_is_created_or_existing_or_absent(helm: Helm) ->
     assert "distributor" not in names("ServiceAccount")(without)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("family", "account"), [*((each, "copyhold-templates") for each in EVERY[:2]), (EVERY[2], "copyhold-templates-v2")]
 )
@@ -398,6 +409,7 @@ def test_api_group_adds_only_its_crds_service_account_and_roles(helm: Helm, fami
     assert names("ClusterRole")(served) - names("ClusterRole")(bare) == users
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "values", [{"serviceAccount": {"existing": "a/b"}}, {"serviceAccount": {"create": False}}], ids=["another", "none"]
 )
@@ -411,6 +423,7 @@ def test_existing_or_disabled_service_account_gets_no_objects(helm: Helm, values
     assert [each for each in rendered if each["metadata"]["name"].startswith("copyhold-templates")] == []
 
 
+@pytest.mark.e2e
 def test_disabled_objects_are_not_rendered(helm: Helm) -> None:
     gone = {"NetworkPolicy", "PodDisruptionBudget", "PriorityClass", "FlowSchema", "Job", "CustomResourceDefinition"}
     assert gone <= kinds_of(helm.rendered())
@@ -418,6 +431,7 @@ def test_disabled_objects_are_not_rendered(helm: Helm) -> None:
     assert "priorityClassName" not in named(helm.rendered(LEAST), "Deployment", "copyhold")["spec"]["template"]["spec"]
 
 
+@pytest.mark.e2e
 def test_cert_manager_certificate_is_issued_for_the_service_and_mounted(helm: Helm) -> None:
     rendered = helm.rendered(EVERYTHING)
     certificate = named(rendered, "Certificate", "copyhold-admission")["spec"]
@@ -433,6 +447,7 @@ def test_cert_manager_certificate_is_issued_for_the_service_and_mounted(helm: He
     assert "Issuer" not in kinds_of(helm.rendered(issuer))
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("secrets", "ports"), [([], [443, 6443]), (["slack", "archive"], [443, 6443, 3128])])
 def test_receivers_get_a_flag_and_open_ports(helm: Helm, secrets: list[str], ports: list[int]) -> None:
     rendered = helm.rendered({"notifications": {"secrets": secrets, "ports": [443, 3128]}})
@@ -441,11 +456,13 @@ def test_receivers_get_a_flag_and_open_ports(helm: Helm, secrets: list[str], por
     assert (flags, [port["port"] for port in egress["ports"]]) == (secrets, ports)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("name", "flags"), [("", []), ("prod eu-1", ["--cluster-name=prod eu-1"])])
 def test_the_name_of_the_cluster_is_a_flag(helm: Helm, name: str, flags: list[str]) -> None:
     assert [each for each in args(helm.rendered({"notifications": {"clusterName": name}})) if "cluster-name" in each] == flags
 
 
+@pytest.mark.e2e
 def test_an_upgrade_does_not_touch_the_rules_of_aggregated_roles(helm: Helm) -> None:
     """With `rules: []`, helm 3 clears the permissions for a moment, and helm 4 fails with a conflict."""
     aggregated = [each for each in helm.rendered(EVERYTHING) if "aggregationRule" in each]
@@ -453,6 +470,7 @@ def test_an_upgrade_does_not_touch_the_rules_of_aggregated_roles(helm: Helm) -> 
     assert [each["metadata"]["name"] for each in aggregated if "rules" in each] == []
 
 
+@pytest.mark.e2e
 def test_service_monitor_selects_the_metrics_service(helm: Helm) -> None:
     rendered = helm.rendered(EVERYTHING)
     monitor = named(rendered, "ServiceMonitor", "copyhold")["spec"]
@@ -465,6 +483,7 @@ def test_service_monitor_selects_the_metrics_service(helm: Helm) -> None:
 # The Pod
 
 
+@pytest.mark.e2e
 @sets
 def test_ports_of_the_pod_services_and_network_policy_match(helm: Helm, values: Manifest) -> None:
     rendered = [each for each in helm.rendered(values) if each["metadata"]["name"] != "copyhold-console"]
@@ -479,6 +498,7 @@ def test_ports_of_the_pod_services_and_network_policy_match(helm: Helm, values: 
         assert open_ports == set(ports.values())
 
 
+@pytest.mark.e2e
 @sets
 def test_every_container_has_a_restricted_security_context(helm: Helm, values: Manifest) -> None:
     rendered = helm.rendered(values)
@@ -497,6 +517,7 @@ def test_every_container_has_a_restricted_security_context(helm: Helm, values: M
             assert each["resources"]["limits"].keys() == {"memory"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("version", "selectable"), [("1.29.15", False), ("v1.31.0-eks-a737599", True)])
 def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, version: str, *, selectable: bool) -> None:
     """Kubernetes 1.29 would reject them."""
@@ -505,6 +526,7 @@ def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, v
     assert rendered == {kind.crd_name: crd(kind, selectable=selectable)["spec"] for kind in kinds()}
 
 
+@pytest.mark.e2e
 @each_release("values.yaml")
 @pytest.mark.parametrize(
     "added",
@@ -526,6 +548,7 @@ def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(
     assert [each for each in yaml.load_all(text, yaml.CSafeLoader) if each] == helm.rendered(values)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("port", "sysctls"), [(10250, []), (443, [{"name": "net.ipv4.ip_unprivileged_port_start", "value": "443"}])]
 )
@@ -538,6 +561,7 @@ def test_the_webhook_port_is_a_value(helm: Helm, port: int, sysctls: list[Manife
     assert pod["securityContext"].get("sysctls", []) == sysctls
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("values", "limit"),
     [
@@ -556,12 +580,14 @@ def test_memory_limit_is_enough_for_the_child_processes(helm: Helm, values: Mani
     assert divide(int(limit.removesuffix("Gi")) << 30, wanted, files) == wanted
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("limits", "rendered"), [({"memory": "1Gi"}, {"memory": "1Gi"}), (None, None)])
 def test_the_memory_limit_of_the_user_is_kept(helm: Helm, limits: Manifest | None, rendered: Manifest | None) -> None:
     values = {"families": ["stakater-v2"], "resources": {"limits": limits}}
     assert container(helm.rendered(values))["resources"].get("limits") == rendered
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("name", ["123", "no"])
 def test_a_namespace_that_looks_like_another_type_stays_a_string(helm: Helm, name: str) -> None:
     rendered = helm.rendered(EVERYTHING, namespace=name)

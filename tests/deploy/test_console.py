@@ -20,6 +20,8 @@ from tests.support.process import ROOT, environment
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
+pytestmark = pytest.mark.e2e
+
 NAME = "copyhold-console"
 ROUTE = {"enabled": True, "parentRefs": [{"name": "public", "namespace": "gateways"}], "annotations": {"note": "x"}}
 

@@ -18,6 +18,8 @@ from tests.deploy.test_version import VERSION
 from tests.docs.console import Terminal, sections
 from tests.support.helm import Helm, named
 
+pytestmark = pytest.mark.e2e
+
 WHEEL, SDIST, CHART = f"copyhold-{VERSION}-py3-none-any.whl", f"copyhold-{VERSION}.tar.gz", f"copyhold-{VERSION}.tgz"
 IMAGE = "registry.example:5000/platform/copyhold"
 

@@ -12,6 +12,8 @@ from tests.docs.pages import DOCS, blocks
 from tests.support.helm import Helm
 from tests.support.timeouts import scaled
 
+pytestmark = pytest.mark.e2e
+
 FILES = {
     block.title: block.text
     for page in ("guides/gitops.md", "tutorials/helm-install.md")

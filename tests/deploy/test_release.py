@@ -26,6 +26,8 @@ from tests.support.stage import GROUP, VERSION, group
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
+pytestmark = pytest.mark.e2e
+
 NAMESPACE = "tools"
 QUOTA = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "bounds"}, "spec": {"hard": {"pods": "7"}}}
 READ_ONLY_ROOT = r"""

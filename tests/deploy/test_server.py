@@ -15,6 +15,8 @@ from tests.support.api import Api, eventually, ref
 from tests.support.helm import CHART, Helm, Manifest, named
 from tests.support.timeouts import scaled
 
+pytestmark = pytest.mark.e2e
+
 NAMESPACE, GROUP, RBAC = "copyhold-system", "copyhold.dev", "rbac.authorization.k8s.io"
 MANAGER = f"system:serviceaccount:{NAMESPACE}:copyhold"
 DISTRIBUTOR = f"system:serviceaccount:{NAMESPACE}:distributor"

@@ -48,6 +48,7 @@ def environment(kubectl: Path, tmp_path: Path) -> dict[str, str]:
     return {"PATH": path, "HOME": str(home), "VENV": str(Path(sys.executable).parents[1]), "KUBE_EDITOR": "true"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "page",
     [pytest.param(page, marks=() if page.parent == ROOT else pytest.mark.soak) for page in RUN],

@@ -79,6 +79,7 @@ def test_every_reason_of_an_instance_has_a_row(first: str, reasons: tuple[Reason
     assert [reason for reason in reasons if f"`{reason}`" not in rows] == []
 
 
+@pytest.mark.e2e(but="TemplateResolved")
 @pytest.mark.parametrize("stage", Stage)
 def test_every_stage_is_named(stage: Stage) -> None:
     assert f"`{stage}`" in TEXT

@@ -30,6 +30,7 @@ def unhurried(read: Example) -> Example:
     return replace(read, script=read.script.model_copy(update={"steps": tuple(map(longer, read.script.steps))}))
 
 
+@pytest.mark.e2e(but="adopt")
 @each
 @pytest.mark.usefixtures("own_namespaces")
 async def test_example_passes_its_steps(server: Access, api: Api, family_crds: object, policies: object, folder: Path) -> None:
@@ -40,6 +41,7 @@ async def test_example_passes_its_steps(server: Access, api: Api, family_crds: o
     assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []
 
 
+@pytest.mark.e2e
 @each
 def test_readme_of_an_example_explains_what_it_shows_and_how_to_try_it(folder: Path) -> None:
     text = (folder / "README.md").read_text()

@@ -10,6 +10,7 @@ from tests.model.generator import generate, quick
 from tests.model.runner import run
 from tests.model.shrinking import KILLS, VARIABLE, report, shrink
 from tests.model.steps import parse
+from tests.support.seed import FIRST_SEED
 
 REGRESSIONS = [
     "add b y 1 protect; rename b y x 1 + add a y 1 force,once,take; leave n2",
@@ -42,7 +43,6 @@ REGRESSIONS = [
 """When a fault is fixed, add its histories here."""
 
 CHUNKS, CHUNK = 20, 10
-FIRST_SEED = int(os.environ.get("COPYHOLD_MODEL_SEED", "1"))
 
 
 @pytest.fixture
@@ -69,6 +69,7 @@ def test_a_few_generated_histories_agree_with_the_model(check):
 
 @pytest.mark.soak
 @pytest.mark.parametrize("chunk", range(CHUNKS))
+@pytest.mark.sampled(4)
 def test_many_generated_histories_agree_with_the_model(check, server, chunk):
     """The real server is slower, and runs one history of each chunk."""
     seeds = count(FIRST_SEED + chunk, CHUNKS)
@@ -77,6 +78,7 @@ def test_many_generated_histories_agree_with_the_model(check, server, chunk):
 
 @pytest.mark.soak
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 3))
+@pytest.mark.sampled(3)
 def test_two_replicas_that_are_killed_agree_with_the_model(check, seed):
     """A replica is killed at about every 40th write, before or after it is sent."""
     check(generate(seed, noise=1), kills=seed)

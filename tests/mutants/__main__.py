@@ -1,7 +1,6 @@
 """Runs the quick tests against a sample of mutants, and fails if they catch too few. See CONTRIBUTING.md."""
 
 import json
-import os
 import sys
 from argparse import ArgumentParser, Namespace
 from collections import defaultdict
@@ -18,6 +17,7 @@ from tests.mutants.patching import statement_at
 from tests.mutants.scope import OUTPUT, ROOT, TESTS, functions
 from tests.mutants.verdict import Baseline, catches
 from tests.mutants.worker import Request, Result, Worker
+from tests.support.seed import SEED
 
 REQUIRED_PERCENT = 90
 SURVIVORS = ROOT / "tests" / "mutants" / "survivors.txt"
@@ -113,7 +113,7 @@ def report(mutants: Sequence[Mutant], tests: Iterable[str | None]) -> int:
 def parse_options() -> Namespace:
     parser = ArgumentParser(prog="python -m tests.mutants", description=__doc__)
     parser.add_argument("names", nargs="*", default=[""], help="only the mutants whose names start like this")
-    parser.add_argument("--seed", default=os.environ.get("COPYHOLD_MUTANT_SEED", "1"), help="selects the sample")
+    parser.add_argument("--seed", default=str(SEED), help="selects the sample")
     parser.add_argument("--size", type=int, default=200, help="the size of the sample")
     parser.add_argument("--scenarios", type=int, default=10, help="how many slow tests may run for one mutant")
     parser.add_argument("--workers", type=int, default=2, help="the number of pytest processes")

@@ -4,6 +4,8 @@ import json
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.realserver.access import ORDINARY, Access
 from tests.support.api import Api, ref
 
@@ -16,16 +18,19 @@ def whoami(kubectl: Path, kubeconfig: Path) -> str:
     return name
 
 
+@pytest.mark.e2e
 def test_kubeconfig_is_the_administrators_by_default(server: Access, kubectl: Path, tmp_path: Path) -> None:
     path = server.kubeconfig(tmp_path / "config")
     assert whoami(kubectl, path) == "admin"
     assert path.stat().st_mode & 0o777 == 0o600
 
 
+@pytest.mark.e2e
 def test_a_kubeconfig_may_impersonate(server: Access, kubectl: Path, tmp_path: Path) -> None:
     assert whoami(kubectl, server.kubeconfig(tmp_path / "config", as_user="dave")) == "dave"
 
 
+@pytest.mark.e2e
 def test_service_account_token_authenticates(server: Access, kubectl: Path, namespace: str, api: Api, tmp_path: Path) -> None:
     api.create(ref("v1", "ServiceAccount", "runner", namespace)).expect(201)
     token = server.account_token(namespace, "runner")

@@ -2,11 +2,14 @@
 
 import json
 
+import pytest
+
 from manager.apimachinery.kinds import openapi
 from tests.realserver import facts
 from tests.realserver.access import Access
 
 
+@pytest.mark.soak
 def test_the_stored_facts_are_those_of_the_real_server(realserver: Access) -> None:
     """Run `python -m tests.realserver.facts` if this fails."""
     groups = [group for group, _ in openapi.versions()]

@@ -18,6 +18,8 @@ from tests.support.ownership import GROUP, hold_of, holders, manager_of, owns
 from tests.support.policies import refused
 from tests.support.stage import RBAC, VERSION, Stage, config_map, group
 
+pytestmark = pytest.mark.e2e
+
 CONFIG_MAPS: list[Manifest] = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}]
 EVERYTHING: list[Manifest] = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
 

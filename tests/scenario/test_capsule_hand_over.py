@@ -154,6 +154,7 @@ def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migratio
     assert (inherited, "copyhold.dev/protected" in applied) == (before["metadata"]["labels"], True)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, migration: Migration) -> None:
     """Case 13."""
@@ -175,6 +176,7 @@ def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, m
     assert stage.read(adopted)["data"] == {"theirs": "1"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("write", [1, pytest.param(2, marks=pytest.mark.essential), 3, 4, WRITES])
 def test_interrupted_hand_over_reaches_the_same_state(stage: Stage, migration: Migration, write: int) -> None:
     """Case 14."""
@@ -192,6 +194,7 @@ def test_interrupted_hand_over_reaches_the_same_state(stage: Stage, migration: M
     stage.api.get(before).expect(404)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migration: Migration) -> None:
     """Case 14."""
@@ -211,6 +214,7 @@ def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migratio
     migration.assert_moved(stored, before)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: Migration) -> None:
     """Case 15."""
@@ -238,6 +242,7 @@ def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: 
     assert "hunter2" not in error
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migration: Migration) -> None:
     """Case 15."""
@@ -263,6 +268,7 @@ def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migrati
     assert list(map(stage.read, before)) == before
 
 
+@pytest.mark.e2e
 def test_replications_with_shared_targets_or_dependencies_move_together(stage: Stage, migration: Migration) -> None:
     first = migration.replicate()
     sharing = migration.replicate(config_map("settings", {"more": "1"}, migration.namespace), word="sharing")
@@ -279,6 +285,7 @@ def test_replications_with_shared_targets_or_dependencies_move_together(stage: S
         migration.assert_moved(stored, before)
 
 
+@pytest.mark.e2e
 def test_a_false_condition_keeps_the_content(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate(namespace=migration.namespace, policy={"condition": "object == null"})
     before, (edited,) = stage.read(migration.target), migration.convert(stored)
@@ -292,6 +299,7 @@ def test_a_false_condition_keeps_the_content(stage: Stage, migration: Migration)
     assert stage.read(before)["data"] == {"level": "debug"}
 
 
+@pytest.mark.e2e
 def test_a_parent_that_was_applied_too_early_takes_over(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate(settings={"adopt": True})
     before = stage.read(migration.target)
@@ -301,6 +309,7 @@ def test_a_parent_that_was_applied_too_early_takes_over(stage: Stage, migration:
     migration.assert_moved(stored, before)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("lost", [pytest.param("request", marks=pytest.mark.essential), "response"])
 def test_the_controller_finishes_after_a_failed_cleanup(stage: Stage, migration: Migration, lost: str) -> None:
     """The patch that removes Capsule's metadata fails once, after the apply has taken the only field of Capsule's entry."""
@@ -328,6 +337,7 @@ def test_the_controller_finishes_after_a_failed_cleanup(stage: Stage, migration:
     migration.assert_moved(stored, before)
 
 
+@pytest.mark.e2e
 def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migration) -> None:
     """An apply without fields leaves no managedFields entry, so Capsule's status is the proof."""
     stored = migration.replicate(account := ref("v1", "ServiceAccount", "builder", migration.namespace))
@@ -339,6 +349,7 @@ def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migr
     migration.assert_moved(stored, before)
 
 
+@pytest.mark.e2e
 def test_a_field_of_another_manager_is_not_forced(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate()
     stage.api.apply(migration.target, manager="flux").expect(200)

@@ -77,6 +77,7 @@ def test_placeholders_work_everywhere_with_the_printed_permissions(stage: Stage)
         assert (copy["labels"]["team"], copy["annotations"]["place"]) == ("123", space)
 
 
+@pytest.mark.e2e
 def test_a_generator_shares_an_object_and_follows_the_tenant_status(stage: Stage) -> None:
     """Cases 9 and 11."""
     tenant = capsule_tenant(stage, plan=stage.mark)

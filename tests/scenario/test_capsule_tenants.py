@@ -66,6 +66,7 @@ def test_a_member_has_the_label_and_the_owner_reference(stage: Stage) -> None:
     assert not [sent for sent in manager.writes_since(0) if "/tenants/" in sent.path]
 
 
+@pytest.mark.e2e
 def test_targets_follow_the_labels_and_the_status_of_a_tenant(stage: Stage) -> None:
     """Case 2, first half."""
     tenant = capsule_tenant(stage)
@@ -81,6 +82,7 @@ def test_targets_follow_the_labels_and_the_status_of_a_tenant(stage: Stage) -> N
     stage.gone(target)
 
 
+@pytest.mark.e2e
 def test_nothing_is_pruned_while_tenants_are_unknown(private_stage: Stage) -> None:
     """Case 2, second half: the kind is forbidden, then not served at a restart, and then its CRD is deleted."""
     stage = private_stage
@@ -122,6 +124,7 @@ def test_nothing_is_pruned_while_tenants_are_unknown(private_stage: Stage) -> No
     assert not [sent for sent in manager.writes_since(0) if sent.method == "DELETE"]
 
 
+@pytest.mark.e2e
 def test_a_user_needs_no_assign_for_a_member_namespace(stage: Stage) -> None:
     """Case 3. The parent has no resync, so only the event can serve the namespace."""
     tenant, user = capsule_tenant(stage, plan=stage.mark), stage.name("alice")
@@ -132,6 +135,7 @@ def test_a_user_needs_no_assign_for_a_member_namespace(stage: Stage) -> None:
     stage.there(config_map("x", namespace=stage.name("a")))
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_capsules_labels_are_neither_copied_nor_drift(stage: Stage) -> None:
     """Case 4. The test relabels the copy as Capsule's admission does."""
@@ -153,6 +157,7 @@ def test_capsules_labels_are_neither_copied_nor_drift(stage: Stage) -> None:
     assert len([sent for sent in manager.writes_since(0) if "/secrets" in sent.path]) == 1
 
 
+@pytest.mark.e2e
 def test_a_cordoned_namespace_waits_and_the_others_continue(stage: Stage) -> None:
     """Case 5, for a create, a change, a removal and the deletion of the parent."""
     tenant = capsule_tenant(stage, plan=stage.mark)
@@ -182,6 +187,7 @@ def test_a_cordoned_namespace_waits_and_the_others_continue(stage: Stage) -> Non
     stage.gone(parent)
 
 
+@pytest.mark.e2e
 def test_a_tenant_resource_in_a_cordoned_namespace_waits(stage: Stage) -> None:
     """Capsule would refuse to add or remove its finalizer."""
     tenant = capsule_tenant(stage)
@@ -201,6 +207,7 @@ def test_a_tenant_resource_in_a_cordoned_namespace_waits(stage: Stage) -> None:
     stage.gone(parent)
 
 
+@pytest.mark.e2e
 def test_a_rollout_does_not_wait_for_a_cordoned_namespace(stage: Stage) -> None:
     tenant = capsule_tenant(stage, plan=stage.mark)
     cordoned, other = (member_namespace(stage, word, tenant) for word in "ab")

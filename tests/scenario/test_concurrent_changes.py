@@ -110,6 +110,7 @@ def test_namespace_that_rejoins_before_the_pruning_has_its_target_in_the_end(sta
     assert list(stage.items(parent)) == [f"ConfigMap {stage.name('b')}/x"]
 
 
+@pytest.mark.e2e(but="before the finalizer")
 @pytest.mark.parametrize("subresource", ["", "status"], ids=["before the finalizer", "before the status"])
 def test_edit_during_a_reconcile_is_reported_only_after_the_next_reconcile(
     stage: Stage, parent: Manifest, subresource: str

@@ -128,6 +128,7 @@ def test_unmanaged_object_is_not_adopted_while_the_condition_is_false(stage: Sta
 PINNED = "object == null || !has(object.metadata.labels) || !('pinned' in object.metadata.labels)"
 
 
+@pytest.mark.e2e(but="ours")
 @pytest.mark.parametrize("whose", ["ours", "theirs"])
 @pytest.mark.essential
 def test_skipped_target_is_reconciled_when_its_object_changes(stage: Stage, whose: str) -> None:
@@ -183,6 +184,7 @@ def test_a_condition_may_have_4096_characters(stage: Stage) -> None:
     assert "4096" in refused.message
 
 
+@pytest.mark.e2e(but="no CEL")
 @pytest.mark.parametrize(
     ("condition", "words"),
     [

@@ -93,6 +93,7 @@ def _recreate(it):
     it.confirm(parent, it.stage.condition(parent, "PruneBlocked")["message"])
 
 
+@pytest.mark.e2e(but="_created-deleted-")
 @pytest.mark.essential
 @pytest.mark.parametrize(
     ("situation", "result", "reason"),

@@ -47,6 +47,7 @@ def applied(stage: Stage, target: Manifest, **policy: Any) -> Manifest:
     return parent
 
 
+@pytest.mark.e2e(but="Deployment-before0-after0")
 @pytest.mark.parametrize(
     ("kind", "before", "after"),
     [
@@ -92,6 +93,7 @@ IMMUTABLE = {
 }
 
 
+@pytest.mark.e2e(but="RoleBinding")
 @pytest.mark.parametrize("kind", IMMUTABLE)
 def test_recreate_is_a_remedy_that_works_for_an_immutable_field(stage: Stage, kind: str) -> None:
     """Each kind reports an immutable field with a different message."""
@@ -108,6 +110,7 @@ def test_recreate_is_a_remedy_that_works_for_an_immutable_field(stage: Stage, ki
     assert (new["metadata"]["uid"] != uid, hold_of(new, parent)) == (True, "created")
 
 
+@pytest.mark.e2e(but="adopted")
 @pytest.mark.parametrize("case", ["adopted", "invalid"])
 def test_recreate_keeps_an_adopted_object_and_one_whose_replacement_is_invalid(stage: Stage, case: str) -> None:
     before, after = here(stage, binding("view")), here(stage, binding("edit"))
@@ -137,6 +140,7 @@ def test_recreate_waits_for_the_finalizers_of_the_old_object(stage: Stage) -> No
     assert stage.read(after)["roleRef"]["name"] == "edit"
 
 
+@pytest.mark.e2e(but="ClusterRole-False")
 @pytest.mark.parametrize("force", [False, True])
 @pytest.mark.parametrize("kind", ["ClusterRole", "Secret"])
 def test_a_placeholder_is_left_to_the_controller_that_fills_it(stage: Stage, kind: str, force: bool) -> None:
@@ -185,6 +189,7 @@ def test_null_is_stored_where_the_schema_accepts_it(stage: Stage) -> None:
     stage.delete(parent)
 
 
+@pytest.mark.e2e(but="ConfigMap")
 @pytest.mark.parametrize("kind", ["ConfigMap", "Namespace"])
 def test_an_object_that_the_cluster_or_copyhold_needs_is_released(stage: Stage, kind: str) -> None:
     """The ConfigMap replaces the `default` ServiceAccount here, which Kubernetes would usually create before Copyhold."""

@@ -65,6 +65,7 @@ def test_deleted_target_is_recreated(stage: Stage) -> None:
     assert target_writes(manager, mark) == [f"PATCH /api/v1/namespaces/{stage.home}/configmaps/x"]
 
 
+@pytest.mark.e2e(but="a value")
 @pytest.mark.parametrize(
     "patch",
     [
@@ -228,6 +229,7 @@ def test_two_parents_that_fight_are_slowed_down_and_reported(stage: Stage) -> No
     assert [mark for mark in marks(stage.read(here(stage, "x"))) if second["metadata"]["uid"] in mark] == []
 
 
+@pytest.mark.e2e(but="deleted")
 @pytest.mark.parametrize("what", ["deleted", "edited"])
 def test_drift_during_a_write_of_the_controller_is_repaired(stage: Stage, what: str) -> None:
     """The watch event of a deletion or an edit can arrive before the response to the controller's write."""

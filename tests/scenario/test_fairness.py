@@ -61,6 +61,7 @@ def test_hundreds_of_selectors_share_a_watch_and_see_a_removed_label(stage):
     assert "WatchForbidden" not in str(stage.read(parent)["status"])
 
 
+@pytest.mark.e2e(but="own")
 @pytest.mark.parametrize("where", [{}, {"namespace": "{{ namespace.metadata.name }}"}], ids=["own", "templated"])
 def test_large_namespaces_are_read_in_steps_and_only_an_oversized_one_fails(stage, where):
     spaces = [stage.namespace(f"n{at}") for at in range(4)]

@@ -36,6 +36,7 @@ def names(stage, space):
     return {item["metadata"]["name"] for item in items} - {"kube-root-ca.crt"}
 
 
+@pytest.mark.e2e(but="pair")
 @pytest.mark.parametrize("edges", ["01 10", "01 12 20", "012 102 201"], ids=["pair", "ring", "mesh"])
 def test_a_deleted_original_does_not_return_from_its_copies(stage, edges):
     spaces = [stage.namespace(f"n{at}") for at in range(len(edges.split()))]
@@ -128,6 +129,7 @@ def test_a_context_has_the_fixed_targets_of_its_own_group(stage):
     assert names(stage, space) == {"x", "x-d"}
 
 
+@pytest.mark.e2e(but="three parents")
 @pytest.mark.parametrize("together", [False, True], ids=["three parents", "one parent"])
 def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, together):
     spaces = [stage.namespace(word) for word in "abc"]

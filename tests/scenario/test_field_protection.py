@@ -43,6 +43,7 @@ def test_only_the_applied_fields_are_protected(stage: Stage) -> None:
     assert stage.nudge(parent)["status"] == "True"
 
 
+@pytest.mark.e2e(but="true")
 @pytest.mark.parametrize("condition", ["true", "object == null"])
 def test_the_protection_follows_the_policy(stage: Stage, condition: str) -> None:
     target, edit = config_map("x", {"a": "1"}, stage.home), {"data": {"hers": "1"}}

@@ -18,6 +18,7 @@ def serving(stage: Stage) -> tuple[Manifest, Manifest]:
     return parent, target
 
 
+@pytest.mark.e2e(but="unchanged")
 @pytest.mark.parametrize(
     "edit", [{}, {"cordoned": True}, {"dependsOn": [{"name": "absent"}]}], ids=["unchanged", "cordoned", "blocked"]
 )
@@ -41,6 +42,7 @@ def test_a_parent_that_was_replaced_during_a_restart_gets_its_finalizer_back(sta
     assert finalizers(stage, parent) == [FINALIZER]
 
 
+@pytest.mark.e2e(but="Background")
 @pytest.mark.parametrize("propagation", ["Background", "Foreground"])
 def test_a_parent_that_is_deleted_before_its_finalizer_is_back_prunes(stage: Stage, propagation: str) -> None:
     """`kubectl replace && kubectl delete` can be faster than the controller."""

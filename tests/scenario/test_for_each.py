@@ -62,6 +62,7 @@ def settle(manager):
     manager.idle()
 
 
+@pytest.mark.e2e(but="AllNamespaces")
 @pytest.mark.essential
 @pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
 def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rendered, scope):
@@ -87,6 +88,7 @@ def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rend
     eventually(lambda: stage.ready(parent)["message"] == "reconciled 2 targets")
 
 
+@pytest.mark.e2e(but="template")
 @pytest.mark.essential
 @pytest.mark.parametrize("query", [{}, {"where": "item.data.v != ''"}], ids=["template", "where"])
 def test_a_failed_item_keeps_its_targets_while_the_others_are_applied_and_pruned(stage, query):
@@ -161,6 +163,7 @@ def test_a_blocked_parent_keeps_its_central_targets(stage):
     has(stage, "x-d", central, "1")
 
 
+@pytest.mark.e2e(but="AllNamespaces")
 @pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
 def test_a_rebuilt_inventory_keeps_a_central_target_while_a_source_is_missing(stage, scope):
     space, central = stage.namespace("a"), stage.namespace("central")
@@ -233,6 +236,7 @@ def test_deleted_items_need_no_confirmation_but_an_edit_does(stage):
     fails_with(stage, parent, "11 of 11 targets would be removed")
 
 
+@pytest.mark.e2e(but="Merge")
 @pytest.mark.parametrize("creation", ["Merge", "TakeOver"])
 def test_an_item_is_neither_locked_nor_taken_over_by_its_own_target(stage, creation):
     space = stage.namespace("a")
@@ -261,6 +265,7 @@ def test_a_target_does_not_become_an_item(stage):
     assert stage.nudge(parent)["message"] == "reconciled 1 target"
 
 
+@pytest.mark.e2e(but="True")
 @pytest.mark.essential
 @pytest.mark.parametrize("status", [True, False])
 def test_a_change_of_status_renders_only_if_the_query_asks_for_it(stage, rendered, status):

@@ -32,6 +32,7 @@ def folder(stage, space, *words, sources=(), **fields):
     return parent, printed
 
 
+@pytest.mark.e2e(but="roles first")
 @pytest.mark.parametrize(("scope", "order"), [("cluster", 1), ("namespace", -1)], ids=["roles first", "parent first"])
 def test_a_removed_folder_leaves_nothing(stage, scope, order):
     space = stage.namespace("team")

@@ -139,6 +139,7 @@ def test_scope_all_namespaces_reaches_namespaces_with_and_without_tenant(stage: 
     stage.becomes(config_map("x", namespace=later), lambda live: live["data"] == {"tenant": tenant})
 
 
+@pytest.mark.e2e(but="Tenant")
 @pytest.mark.parametrize("scope", ["Tenant", "None"])
 def test_scopes_tenant_and_none_require_a_namespace_in_the_manifest(stage: Stage, scope: str) -> None:
     """Specification 10.1.6."""

@@ -48,6 +48,7 @@ def test_a_target_and_a_go_template_give_one_object(stage: Stage) -> None:
     assert (live["data"], live["metadata"]["labels"]["home"]) == ({"raw": "1", "generated": "2"}, home)
 
 
+@pytest.mark.e2e(but="GlobalResourcePermitTemplate")
 @pytest.mark.parametrize("kind", ["GlobalResourcePermitTemplate", "ResourcePermitTemplate"])
 def test_a_permit_template_refuses_the_engine(stage: Stage, kind: str) -> None:
     """A Go template would insert a requester's parameters as unchecked text."""

@@ -91,6 +91,7 @@ def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
     stage.ready(parent)
 
 
+@pytest.mark.e2e(but="in the status")
 @pytest.mark.parametrize("inline", [200, 1], ids=["in the status", "in TargetRecords"])
 def test_the_status_names_the_kinds_whose_health_is_unknown(stage, monkeypatch, inline):
     monkeypatch.setattr("policy.inventory.INLINE", inline)

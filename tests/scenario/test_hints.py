@@ -84,6 +84,7 @@ def test_a_tenant_resource_never_serves_a_reserved_namespace(stage: Stage) -> No
     says(stage, parent, 1, f"{reserved} are not in Tenant {tenant}")
 
 
+@pytest.mark.e2e(but="GlobalResourcePermitTemplate")
 @pytest.mark.parametrize("kind", ["GlobalResourcePermitTemplate", "ResourcePermitTemplate"])
 def test_a_permit_template_refuses_namespace_names(stage: Stage, kind: str) -> None:
     """A permit has no namespaces to choose from."""
@@ -92,6 +93,7 @@ def test_a_permit_template_refuses_namespace_names(stage: Stage, kind: str) -> N
     assert "cannot use namespaceNames" in reply.expect(422).body["message"]
 
 
+@pytest.mark.e2e(but="policy0")
 @pytest.mark.parametrize(
     "policy", [{"protection": "Fields"}, {"recreate": True}, {"mergeLists": [".subjects"]}, {"wait": True}, {"readyExpr": "true"}]
 )

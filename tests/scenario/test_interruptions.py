@@ -24,6 +24,7 @@ def created(it: Interleaved) -> list[str]:
     return [call.name for call in it.calls if call.creates]
 
 
+@pytest.mark.e2e(but="one batch")
 @pytest.mark.essential
 def test_a_cordon_stops_the_fan_out_until_it_is_lifted(stage: Stage, parent: Manifest) -> None:
     it = Interleaved(stage, lambda call: call.creates, lambda: it.edit(parent, cordoned=True))
@@ -38,6 +39,7 @@ def test_a_cordon_stops_the_fan_out_until_it_is_lifted(stage: Stage, parent: Man
     assert len(created(it)) == len(stage.items(parent)) == 16
 
 
+@pytest.mark.e2e(but="one batch")
 @pytest.mark.essential
 def test_a_deletion_stops_the_fan_out_and_waits_for_no_unsent_write(stage: Stage, parent: Manifest) -> None:
     it = Interleaved(stage, lambda call: call.creates, lambda: it.delete(parent))
@@ -48,6 +50,7 @@ def test_a_deletion_stops_the_fan_out_and_waits_for_no_unsent_write(stage: Stage
     assert len({(call.namespace, call.name) for call in requests}) == 1
 
 
+@pytest.mark.e2e(but="one batch")
 def test_the_response_to_a_save_shows_a_cordon_before_the_watch(stage: Stage, parent: Manifest) -> None:
     name = parent["metadata"]["name"]
     it = Interleaved(
@@ -58,6 +61,7 @@ def test_the_response_to_a_save_shows_a_cordon_before_the_watch(stage: Stage, pa
     assert created(it) == []
 
 
+@pytest.mark.e2e(but="one batch")
 def test_a_second_edit_waits_so_that_every_namespace_is_reached(stage: Stage, parent: Manifest) -> None:
     it = Interleaved(stage, lambda call: call.creates, lambda: it.edit(parent, resources=[group(config_map("second"))]))
     it.then(lambda call: call.creates, lambda: it.edit(parent, resources=[group(config_map("third"))]))
@@ -67,6 +71,7 @@ def test_a_second_edit_waits_so_that_every_namespace_is_reached(stage: Stage, pa
     assert created(it)[1:] == ["second"] * 4 + ["third"] * 4
 
 
+@pytest.mark.e2e(but="revert")
 @pytest.mark.parametrize("edit", [{"resources": [group(*TARGETS)]}, {"cordoned": True}], ids=["revert", "cordon"])
 def test_an_edit_stops_the_pruning(stage: Stage, edit: Manifest) -> None:
     it = Interleaved(stage, lambda call: call.verb == "delete", lambda: it.edit(parent, **edit))

@@ -58,6 +58,7 @@ def solar(stage: Stage) -> Solar:
 Leave = Callable[[Solar], object]
 
 
+@pytest.mark.e2e(but="the label is removed")
 @pytest.mark.parametrize(
     ("leave", "reason", "kept"),
     [

@@ -28,6 +28,7 @@ def marking(space, value, where="true"):
     return group(template=template, context=context, namespaceNames={"include": [space]}, policy=MERGE)
 
 
+@pytest.mark.e2e(but="ab")
 @pytest.mark.parametrize("words", ["ab", "abc"])
 def test_the_copy_that_closes_a_cycle_of_merges_is_refused(stage, words):
     spaces = [stage.namespace(word) for word in words]
@@ -67,6 +68,7 @@ def test_two_objects_exchange_different_keys(stage):
     assert [stage.read(each)["data"] for each in objects] == [{a: "1", b: "1"}] * 2
 
 
+@pytest.mark.e2e(but="grows")
 @pytest.mark.parametrize(
     ("value", "where"), [("m{{ each.data.get('mark', '') }}", "true"), ("m", "'mark' not in each.data")], ids=["grows", "flaps"]
 )
@@ -96,6 +98,7 @@ def test_a_listed_target_follows_any_number_of_edits(stage):
         eventually(lambda: manager.call(is_settled))
 
 
+@pytest.mark.e2e(but="exclude")
 @pytest.mark.parametrize("remedy", ["exclude", "protect"])
 def test_a_parent_does_not_lock_the_source_of_its_namespaces(stage, remedy):
     a, b = stage.namespace("a"), stage.namespace("b")

@@ -40,6 +40,7 @@ def adds(stage: Stage, word: str, *wanted: str, **policy: Any) -> Manifest:
     return parent
 
 
+@pytest.mark.e2e(but="False")
 @pytest.mark.parametrize("force", [False, True])
 def test_a_parent_adds_repairs_changes_and_removes_only_its_entries(stage: Stage, force: bool) -> None:
     set_by_tenant(stage, "hers")
@@ -76,6 +77,7 @@ def test_an_entry_of_two_parents_stays_until_the_last_one_is_deleted(stage: Stag
     assert names(stage) == []
 
 
+@pytest.mark.e2e(but="False-True-left0")
 @pytest.mark.parametrize(("still_rendered", "ready", "left"), [(False, "True", ["hers"]), (True, "False", ["hers", "platform"])])
 def test_the_other_entries_survive_when_a_list_is_no_longer_merged(
     stage: Stage, still_rendered: bool, ready: str, left: list[str]

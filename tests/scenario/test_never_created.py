@@ -19,6 +19,7 @@ def mistakes(stage: Stage) -> list[Manifest]:
     ]
 
 
+@pytest.mark.e2e(but="corrected")
 @pytest.mark.parametrize("corrected", [True, False], ids=["corrected", "deleted"])
 def test_targets_that_were_never_created_leave_the_inventory(stage: Stage, corrected: bool) -> None:
     manager = stage.manager()

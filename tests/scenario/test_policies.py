@@ -70,6 +70,7 @@ def test_each_group_has_its_own_policy(stage: Stage) -> None:
     assert stage.read(foreign) == foreign
 
 
+@pytest.mark.e2e(but="the group is removed")
 @pytest.mark.parametrize(
     "whole", [pytest.param(False, id="the group is removed"), pytest.param(True, id="the parent is deleted")]
 )
@@ -124,6 +125,7 @@ def test_orphan_is_unprotected_and_unmanaged(stage: Stage) -> None:
     stage.ready(second)
 
 
+@pytest.mark.e2e(but="Remove")
 @pytest.mark.parametrize("deletion", ["Remove", "Orphan"])
 def test_last_of_two_parents_removes_the_shared_metadata(stage: Stage, deletion: str) -> None:
     """Specification 10.3.6."""

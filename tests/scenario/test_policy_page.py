@@ -57,6 +57,7 @@ def test_the_group_of_the_page_is_applied_under_its_policy(stage: Stage) -> None
     stage.gone(target)
 
 
+@pytest.mark.e2e(but="only when it is absent")
 @pytest.mark.parametrize(
     ("printed", "age", "text"),
     [

@@ -61,6 +61,7 @@ def test_readiness_probe_names_the_unsynced_caches_until_the_replica_is_ready(pl
     assert replica.probe("/secrets")[0] == 404
 
 
+@pytest.mark.e2e
 def test_metrics_are_valid_prometheus_text_and_count_the_work(place: Place, lone: Replica) -> None:
     before = {
         "applies": lone.metric("copyhold_requests_total", verb="PATCH", resource="configmaps", code="201"),
@@ -83,6 +84,7 @@ def test_metrics_are_valid_prometheus_text_and_count_the_work(place: Place, lone
     assert f'name="{name}"' not in lone.probe("/metrics")[1]
 
 
+@pytest.mark.e2e
 def test_log_has_one_json_object_per_line_and_no_secret(place: Place) -> None:
     place.end()
     replica = place.replica("--log-level", "debug")
@@ -110,6 +112,7 @@ def test_log_has_one_json_object_per_line_and_no_secret(place: Place) -> None:
 # Writing nothing.
 
 
+@pytest.mark.e2e
 def test_idle_replica_reads_and_writes_only_leases(place: Place, lone: Replica) -> None:
     """Apart from the Leases, only the health check `api` polls."""
     parent = settings_of(place, "a", "b")
@@ -184,6 +187,7 @@ def test_replica_without_crds_explains_how_to_install_them_and_exits(place: Plac
     assert "copyhold crds | kubectl apply --server-side -f -" in said["message"]
 
 
+@pytest.mark.e2e
 def test_port_in_use_is_reported_as_a_user_error(place: Place) -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
@@ -196,6 +200,7 @@ def test_port_in_use_is_reported_as_a_user_error(place: Place) -> None:
     assert "--listen" in said["message"]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("file", "text", "words"),
     [
@@ -273,6 +278,7 @@ def _answers(place: Place, url: str) -> bool:
 # Admission policies.
 
 
+@pytest.mark.e2e
 def test_deleted_or_weakened_admission_policies_are_restored_without_a_resync(place: Place, lone: Replica) -> None:
     policy = ref(ADMISSION, "ValidatingAdmissionPolicy", "copyhold-protection")
     binding = ref(ADMISSION, "ValidatingAdmissionPolicyBinding", "copyhold-protection")
@@ -311,6 +317,7 @@ def test_targets_stay_protected_while_no_replica_runs(place: Place, lone: Replic
     place.remove(parent)
 
 
+@pytest.mark.e2e
 def test_confirm_data_deletion_keeps_the_claim_of_a_deleted_parent(place: Place) -> None:
     place.end()
     place.replica("--confirm-data-deletion").ready()

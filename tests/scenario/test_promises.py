@@ -230,6 +230,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.e2e(but="template")
 @pytest.mark.parametrize("broken", BROKEN)
 def test_a_source_that_fails_removes_nothing(stage: Stage, broken: Callable[[Stage], Manifest]) -> None:
     space = tenant_space(stage)
@@ -288,6 +289,7 @@ def test_object_with_forged_labels_is_neither_written_nor_deleted(stage: Stage) 
     assert stage.read(forged) == forged
 
 
+@pytest.mark.e2e(but="running")
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
 def test_replacement_with_forged_labels_is_neither_written_nor_deleted(stage: Stage, restart: bool) -> None:
     space = tenant_space(stage)
@@ -335,6 +337,7 @@ def _broken_condition(_stage: Stage) -> Manifest:
     return group(config_map("x"), policy={"condition": "object.data.absent.size() > 0"})
 
 
+@pytest.mark.e2e(but="running-template")
 @pytest.mark.parametrize("broken", [*BROKEN, pytest.param(_broken_condition, id="condition")])
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
 def test_cleanup_needs_no_template_context_or_condition(stage: Stage, broken: Callable[[Stage], Manifest], restart: bool) -> None:
@@ -385,6 +388,7 @@ def widget(stage: Stage, name: str = "w") -> Manifest:
     return ref(f"{stage.mark}.example.com/v1", "Widget", name)
 
 
+@pytest.mark.e2e(but="running")
 @pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
 def test_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stage, widgets: Callable[[], Manifest], restart: bool) -> None:
     space = tenant_space(stage)
@@ -422,6 +426,7 @@ def test_discovery_failure_is_not_treated_as_a_deleted_kind(stage: Stage, widget
 # 6. The same input gives the same plan, so a second run writes nothing.
 
 
+@pytest.mark.e2e(but="targets")
 @pytest.mark.parametrize("sources", ["targets", "copies and context"])
 def test_a_second_run_writes_nothing(stage: Stage, sources: str) -> None:
     tenant_space(stage)
@@ -472,6 +477,7 @@ def test_retry_after_is_respected(stage: Stage) -> None:
     stage.there(config_map("x", namespace=space))
 
 
+@pytest.mark.e2e(but="cut")
 @pytest.mark.parametrize(
     "problem",
     [
@@ -502,6 +508,7 @@ def test_changes_during_a_watch_outage_are_applied_afterwards(stage: Stage, prob
     assert [call.verb for call in wire.calls[mark:] if call.resource.plural == CORE and call.writes] == ["apply", "apply"]
 
 
+@pytest.mark.e2e(but="dropped")
 @pytest.mark.parametrize("end", ["dropped", "deleted"])
 def test_late_create_of_an_unwanted_target_is_pruned(stage: Stage, end: str) -> None:
     space = tenant_space(stage)
@@ -539,6 +546,7 @@ def test_late_create_of_an_unwanted_target_is_pruned(stage: Stage, end: str) -> 
         stage.gone(parent)
 
 
+@pytest.mark.e2e(but="apply")
 @pytest.mark.parametrize("verb", ["apply", "delete", "json_patch", "merge_patch"])
 def test_a_write_that_was_never_sent_is_sent_again(stage: Stage, verb: str) -> None:
     space = tenant_space(stage)

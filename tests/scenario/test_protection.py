@@ -55,6 +55,7 @@ def named(account: Identity) -> Manifest:
     return {"name": account.name, "namespace": account.namespace}
 
 
+@pytest.mark.e2e(but="created")
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 @pytest.mark.essential
 def test_tenant_owner_cannot_change_or_delete_a_protected_target(stage: Stage, origin: str) -> None:
@@ -87,6 +88,7 @@ def test_tenant_owner_cannot_change_or_delete_a_protected_target(stage: Stage, o
         alice.delete(live).expect(200)
 
 
+@pytest.mark.e2e(but="created")
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 def test_without_protection_a_tenant_owner_may_change_and_delete(stage: Stage, origin: str) -> None:
     """Specification 10.3.2."""

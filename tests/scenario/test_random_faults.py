@@ -1,6 +1,6 @@
-"""Two replicas work for ten minutes behind proxies that delay, cut and fail requests at random, and leak nothing.
+"""Two replicas work for minutes behind proxies that delay, cut and fail requests at random, and leak nothing.
 
-`COPYHOLD_FAULT_SECONDS` sets another duration, and `COPYHOLD_FAULT_SEED` other faults and changes.
+`COPYHOLD_FAULT_SECONDS` sets another duration, and `COPYHOLD_SEED` other faults and changes.
 """
 
 import os
@@ -24,10 +24,10 @@ from tests.support.fault_proxy import FaultProxy, at_random
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.process import NAMESPACE, Place
 from tests.support.process import place as places
+from tests.support.seed import FULL, SEED
 from tests.support.stage import GROUP, VERSION, config_map, group
 
-SECONDS = float(os.environ.get("COPYHOLD_FAULT_SECONDS", "600"))
-SEED = int(os.environ.get("COPYHOLD_FAULT_SEED", "1"))
+SECONDS = float(os.environ.get("COPYHOLD_FAULT_SECONDS", "600" if FULL else "150"))
 CONVERGED = 180.0
 """Seconds after the last fault in which everything must converge. That includes a Lease duration and a grown back-off."""
 

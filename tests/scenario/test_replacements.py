@@ -7,6 +7,7 @@ from click.testing import CliRunner
 from manager.cli.commands import main
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, MISSING, OLD, ORPHAN, OTHER, REFUSED, Edits, claim
+from tests.support.servers import REAL
 from tests.support.stage import config_map, group
 from tests.support.workloads import deployment, report
 
@@ -45,6 +46,7 @@ def test_a_mounted_config_map_stays_until_the_deployment_is_healthy(stage):
     assert (it.uid(config_map("config-1")), [item for item in stage.items(parent).values() if "change" in item]) == (None, [])
 
 
+@pytest.mark.e2e(but="1-False")
 @pytest.mark.essential
 @pytest.mark.parametrize(("value", "kept"), [("1", False), ("2", True)])
 def test_conflict_caused_by_a_tenant_does_not_delay_the_revocation_of_access(stage, value, kept):
@@ -114,7 +116,7 @@ def test_recreate_spares_an_orphan_target_and_the_remedy_works(stage):
 
 
 @pytest.mark.essential
-@pytest.mark.parametrize("server", ["realserver"], indirect=True, ids=["real"])
+@pytest.mark.parametrize("server", [REAL], indirect=True)
 def test_recreate_works_where_the_old_object_fills_a_quota(stage, server):
     """The test does the work of the quota controller."""
     it, hard = Edits(stage), {"persistentvolumeclaims": "1", "requests.storage": "1Gi"}
@@ -131,6 +133,7 @@ def test_recreate_works_where_the_old_object_fills_a_quota(stage, server):
     stage.becomes(it.at(CLAIM), lambda live: live["spec"]["storageClassName"] == "fast")
 
 
+@pytest.mark.e2e(but="stopped")
 @pytest.mark.essential
 @pytest.mark.parametrize("state", ["stopped", "conflict", "dependency", "unrendered", "deselected"])
 def test_change_to_orphan_takes_effect_in_every_state(stage, state):

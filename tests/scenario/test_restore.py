@@ -50,6 +50,7 @@ class Backup:
         return [group(PASSWORD, policy=ONCE), group(config_map("settings", data), policy={"protect": False})]
 
 
+@pytest.mark.e2e(but="False-True")
 @pytest.mark.parametrize(("parent_first", "entries"), [(False, True), (False, False), (True, True), (True, False)])
 def test_a_restored_parent_takes_over_its_restored_targets(stage: Stage, parent_first: bool, entries: bool) -> None:
     backup = Backup(stage)
@@ -77,6 +78,7 @@ def test_a_restored_parent_takes_over_its_restored_targets(stage: Stage, parent_
     stage.gone(backup.settings)
 
 
+@pytest.mark.e2e(but="json_patch")
 @pytest.mark.parametrize("after", ["json_patch", "apply"])
 def test_managed_fields_that_are_restored_during_the_takeover_leave_no_trace(stage: Stage, after: str) -> None:
     """Velero's second request follows one of the controller's two writes, on a target with and one without a condition."""
@@ -177,6 +179,7 @@ def _applied_after_a_wipe(api: Api, target: Manifest) -> None:
     api.apply(target | {"data": {"hers": "1"}}, manager="alice").expect(200)
 
 
+@pytest.mark.e2e(but="Owner-wipe")
 @pytest.mark.parametrize("damage", [wipe, _applied_after_a_wipe])
 @pytest.mark.parametrize("creation", ["Owner", "Merge"])
 def test_a_target_with_wiped_managed_fields_stays_managed(
@@ -254,6 +257,7 @@ def test_the_fields_of_others_survive_the_loss_of_managed_fields(
     assert ({"name": "hers"} in robot["secrets"], robot["metadata"]["labels"].keys() & {"hers", "ours"}) == (True, {"hers"})
 
 
+@pytest.mark.e2e(but="edit")
 @pytest.mark.parametrize("end", ["edit", "delete"])
 def test_a_release_keeps_the_keys_that_an_orphaning_parent_left_without_owner(stage: Stage, end: str) -> None:
     """The annotation keeps managedFields from being empty, in which case the API server would assign an owner itself."""

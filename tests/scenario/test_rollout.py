@@ -44,6 +44,7 @@ def test_a_failed_first_batch_leaves_the_other_45_namespaces_as_they_were(stage)
     assert {sent.path.split("/")[4] for sent in manager.writes_since(mark) if "configmaps" in sent.path} == set(fleet.spaces[:5])
 
 
+@pytest.mark.e2e(but="at once")
 @pytest.mark.usefixtures("_both_planners")
 def test_the_first_apply_waits_for_health_and_the_interval(stage):
     fleet, manager = Rollouts(stage, 4), stage.manager()
@@ -68,6 +69,7 @@ def test_the_first_apply_waits_for_health_and_the_interval(stage):
     assert [one.reason for one in manager.told if "Rollout" in one.reason] == ["RolloutWaveStarted"] * 3 + ["RolloutCompleted"]
 
 
+@pytest.mark.e2e(but="at once")
 @pytest.mark.usefixtures("_both_planners")
 def test_halt_blocks_only_the_change_that_is_rolled_out(stage):
     old = config_map("old", {"v": "1"})
@@ -154,6 +156,7 @@ def test_a_change_of_one_namespace_starts_no_rollout(stage):
     assert stage.read(fleet.parent)["status"]["rollout"]["phase"] == "Complete"
 
 
+@pytest.mark.e2e(but="at once")
 @pytest.mark.usefixtures("_both_planners")
 def test_one_confirmation_covers_the_removals_of_all_waves(stage):
     fleet, manager = running(stage, 3, version("1", *(config_map(f"old{at}", {"v": "1"}) for at in range(4))), batchSize=1)
@@ -168,6 +171,7 @@ def test_one_confirmation_covers_the_removals_of_all_waves(stage):
     shows(stage, fleet.parent, "Succeeded", "3 targets")
 
 
+@pytest.mark.e2e(but="at once")
 @pytest.mark.usefixtures("_both_planners")
 def test_a_shared_target_is_created_with_the_first_wave_and_pruned_with_the_last(stage):
     """The namespaces that wait may still need it."""

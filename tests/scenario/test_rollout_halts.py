@@ -208,6 +208,7 @@ def test_a_tolerated_conflict_does_not_overtake_the_canary(stage):
     eventually(lambda: (fleet.values(), fleet.values("other")) == ("1 1 2", "1 1 1"))
 
 
+@pytest.mark.e2e(but="velero")
 @pytest.mark.parametrize("backup", ["velero", "git", "status"])
 def test_a_namespace_that_leaves_after_a_restore_is_pruned_before_its_wave(stage, backup):
     """The restored parent has no record of these targets, because their wave has not come."""

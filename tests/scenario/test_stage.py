@@ -27,6 +27,7 @@ class Held:
             yield event
 
 
+@pytest.mark.e2e(but="Namespace")
 @pytest.mark.parametrize("kind", ["Namespace", "Tenant"])
 def test_a_ready_parent_covers_the_tenancy_that_was_created_before_it(
     stage: Stage, kind: str, monkeypatch: pytest.MonkeyPatch

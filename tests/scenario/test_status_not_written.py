@@ -83,6 +83,7 @@ def test_a_refused_inventory_is_reported_in_a_minimal_status_and_nothing_is_crea
     assert stage.nudge(parent)["status"] == "True"
 
 
+@pytest.mark.e2e(but="problem0")
 @pytest.mark.parametrize(
     "problem", [Forbidden("denied by a webhook"), pytest.param(Unavailable("500", retry_after=0.01), id="Unavailable")]
 )

@@ -1,11 +1,9 @@
 """The cluster reaches the same final state after a controller crash or a lost response at any request.
 
-The embedded server tests every request. The slower real server tests every `STRIDE`-th request, with another offset for each
-fault. COPYHOLD_STRIDE=1 tests all requests there too.
+Each fault is injected at every `STRIDE`-th request, from an offset that the seed chooses.
 """
 
 import asyncio
-import os
 from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import partial
@@ -24,9 +22,10 @@ from tests.support.faults import Fault, Once, kill_after
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
 from tests.support.policy_scenario import PolicyScenario
 from tests.support.restarts import Restarter, player
+from tests.support.seed import every, stride
 from tests.support.stage import Stage
 
-STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "5"))
+STRIDE = stride(11)
 LANES = 6
 """The number of scenarios that run in parallel, so that their waits overlap."""
 
@@ -85,13 +84,12 @@ def stories(api: Api, manager_access: Access, crds: object, policies: object, sc
 @pytest.mark.parametrize("scenario", [CrashScenario, PolicyScenario])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_cluster_reaches_the_same_state_after_a_fault_at_any_request(
-    stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool, request: pytest.FixtureRequest
+    stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool
 ) -> None:
-    stride = STRIDE if request.node.callspec.params["server"] == "realserver" else 1
-    first = 1 + [param.values[0] for param in FAULTS].index(fault) % stride
+    numbers = every(STRIDE, [param.values[0] for param in FAULTS].index(fault))
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        struck = runner.run(sweep(stories, manager_access, count(first, stride), fault, writes_only=writes_only))
-    assert struck > 40 / stride
+        struck = runner.run(sweep(stories, manager_access, numbers, fault, writes_only=writes_only))
+    assert struck >= 41 // STRIDE
 
 
 @pytest.mark.e2e
@@ -113,7 +111,7 @@ def test_a_fault_between_batches_leaks_nothing(
     stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool
 ) -> None:
     """Each namespace is a batch, so one is recorded while another is written."""
-    first = 1 + [param.values[0] for param in FAULTS].index(fault) % STRIDE
+    numbers = every(STRIDE, [param.values[0] for param in FAULTS].index(fault))
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        struck = runner.run(sweep(stories, manager_access, count(first, STRIDE), fault, writes_only=writes_only))
-    assert struck > 40 / STRIDE
+        struck = runner.run(sweep(stories, manager_access, numbers, fault, writes_only=writes_only))
+    assert struck >= 41 // STRIDE

@@ -75,6 +75,7 @@ def test_parent_reports_no_tenant_until_its_namespace_joins_one(stage: Stage) ->
     stage.there(config_map("x", namespace=home))
 
 
+@pytest.mark.e2e(but="targets")
 @pytest.mark.parametrize("source", ["targets", "template"])
 def test_a_cluster_scoped_target_is_refused(stage: Stage, source: str) -> None:
     """Specification 10.2.1."""
@@ -117,6 +118,7 @@ def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) ->
     stage.api.merge_patch(pinned, {"metadata": {"finalizers": None}}).expect(200)
 
 
+@pytest.mark.e2e(but="targets")
 @pytest.mark.parametrize("source", ["targets", "template"])
 def test_target_that_names_another_namespace_is_invalid(stage: Stage, source: str) -> None:
     """Specification 10.2.5 moves such a target into the current namespace. Copyhold reports it as Invalid."""

@@ -24,6 +24,7 @@ def context(**reference: object) -> Manifest:
 FACTS = config_map("x", {"a": "{{ context.facts | map(attribute='data.a') | join(',') }}"})
 
 
+@pytest.mark.e2e(but="context")
 @pytest.mark.parametrize("source", ["context", "copies"])
 def test_a_reference_outside_the_tenant_is_invalid(stage: Stage, source: str) -> None:
     """Specification 10.2.7."""

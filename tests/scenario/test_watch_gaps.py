@@ -53,6 +53,7 @@ class Gap:
         return applied
 
 
+@pytest.mark.e2e(but="response during the gap")
 @pytest.mark.parametrize("answered", [True, False], ids=["response during the gap", "response after the gap"])
 def test_target_created_and_deleted_during_a_watch_gap_is_recreated(stage: Stage, answered: bool) -> None:
     """The list after the gap equals the list before it, but it still proves that the target is deleted."""

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -39,7 +40,7 @@ from manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, Reply
 from tests.support.lanes import noting
-from tests.support.restarts import Restarter
+from tests.support.seed import every, stride
 from tests.support.timeouts import scaled
 
 LANES = 4
@@ -150,27 +151,18 @@ async def _installed(access: Access, ca: str) -> None:
 # The faults.
 
 
-Choose = Callable[[FaultServer, Restarter, asyncio.AbstractEventLoop], Make]
-"""Creates the fault of a lane. Some faults need the server or the controller."""
+Choose = Callable[[FaultServer], Make]
+"""Creates the fault of a lane. Some faults need the server."""
 
 
 def of(make: Make) -> Choose:
-    """A fault that needs neither the server nor the controller."""
-    return lambda _house, _player, _loop: make
-
-
-def killed(*, late: bool) -> Choose:
-    """The controller is killed, before or after its request is processed."""
-
-    def choose(_house: FaultServer, playing: Restarter, loop: asyncio.AbstractEventLoop) -> Make:
-        return partial(Strike, lambda: loop.call_soon_threadsafe(lambda: playing.life.faulty.kill()), late=late)
-
-    return choose
+    """A fault that does not need the server."""
+    return lambda _server: make
 
 
 def restarted(*, late: bool) -> Choose:
     """The server restarts, before or after it processes a request."""
-    return lambda at, _player, _loop: partial(Strike, at.restart, late=late)
+    return lambda at: partial(Strike, at.restart, late=late)
 
 
 RESTARTED = "server restarted"
@@ -184,8 +176,6 @@ FAULTS = [
     pytest.param(of(partial(Fail, 503)), Match(), id="503"),
     pytest.param(of(CutAnswer), Match(), id="response cut"),
     pytest.param(of(partial(FailAnswer, 504)), Match(), id="executed, then 504"),
-    pytest.param(killed(late=False), Match(), id="controller killed before"),
-    pytest.param(killed(late=True), Match(), id="controller killed after"),
     pytest.param(restarted(late=False), Match(), id=f"{RESTARTED} before"),
     pytest.param(restarted(late=True), Match(), id=f"{RESTARTED} after"),
     pytest.param(of(partial(Fail, 410)), Match(verb="list"), id="list expired"),
@@ -195,3 +185,13 @@ FAULTS = [
     pytest.param(of(Gap), WATCH, id="gap at once"),
     pytest.param(of(partial(Gap, 2)), WATCH, id="gap"),
 ]
+"""The faults that only a server can inject. `lanes.FAULTS` kills the controller."""
+
+STRIDE = stride(43)
+
+
+def request_numbers(match: Match, position: int) -> Iterator[int]:
+    """Where to inject the fault at this position of `FAULTS`. Lists and watches are few, so their faults start early."""
+    if match == Match():
+        return every(STRIDE, 5 * position)
+    return count(next(every(stride(5), position)), STRIDE)

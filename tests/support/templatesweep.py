@@ -1,10 +1,9 @@
 """Runs scenarios of Templates and instances repeatedly, with a fault at each request of the controller in turn.
 
-Each scenario and fault uses every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests.
+Each scenario and fault uses every `STRIDE`-th request, from an offset that the seed chooses.
 """
 
 import asyncio
-import os
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, ExitStack, contextmanager
@@ -25,9 +24,10 @@ from tests.support.denying_policy import DenyingPolicy
 from tests.support.faults import Call, Fault, Once
 from tests.support.lanes import FAULTS, blow, noting, side_by_side
 from tests.support.restarts import Restarter, player
+from tests.support.seed import every, stride
 from tests.support.templates import TemplateStage
 
-STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "13"))
+STRIDE = stride(13)
 
 LANES = 5
 """The number of scenarios that run in parallel, so that their waits overlap."""
@@ -114,7 +114,7 @@ def options(stage: TemplateStage) -> Options:
 async def sweep(tellers: Sequence[Teller], places: Sequence[Place], access: Access, fault: Fault, *, writes_only: bool) -> int:
     """Run each scenario with the fault at each request in turn. Returns the number of injected faults."""
     shift = 5 * [param.values[0] for param in FAULTS].index(fault)
-    waiting = deque((teller, count(1 + (shift + 7 * place) % STRIDE, STRIDE)) for place, teller in enumerate(tellers))
+    waiting = deque((teller, every(STRIDE, shift + 7 * place)) for place, teller in enumerate(tellers))
 
     async def lane(place: Place, renderer: Renderer) -> int:
         struck = 0

@@ -24,7 +24,7 @@ from tests.apis.stakater.objects import (
 from tests.support.api import Api, Reply
 from tests.support.crds import DEFINITIONS
 
-pytestmark = pytest.mark.usefixtures("family_crds")
+pytestmark = [pytest.mark.e2e, pytest.mark.usefixtures("family_crds")]
 
 
 def _tried(api: Api, manifest: Manifest, validation: str = "Strict") -> Reply:

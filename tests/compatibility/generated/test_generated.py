@@ -68,6 +68,7 @@ def test_the_folder_has_the_targets_of_every_instance(recording, tmp_path):
     assert set(contents(stored)) == expected
 
 
+@pytest.mark.e2e
 @pytest.mark.usefixtures("repository")
 async def test_an_upgrade_and_a_restart_change_no_target(recording, tmp_path, helm):
     async with open_archive(recording, tmp_path) as opened:

@@ -117,6 +117,7 @@ def test_service_account_that_the_author_may_not_impersonate_is_refused(alice: P
     assert f"ServiceAccount {home}/deployer, which you may not impersonate" in message
 
 
+@pytest.mark.e2e
 def test_service_account_that_the_author_may_impersonate_is_accepted(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     alice.may(_impersonate("deployer"))
@@ -126,12 +127,14 @@ def test_service_account_that_the_author_may_impersonate_is_accepted(alice: Pers
     refused(alice.api.create(_local(home, "other")), "copyhold-accounts")
 
 
+@pytest.mark.e2e
 def test_parent_without_a_service_account_needs_no_permission(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     alice.api.create(_local(home), dryRun="All").expect(201)
     alice.api.create(_global(), dryRun="All").expect(201)
 
 
+@pytest.mark.e2e
 def test_changing_a_spec_needs_permission_to_impersonate_its_service_account(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     parent = alice.make(_local(home, "deployer"))
@@ -142,6 +145,7 @@ def test_changing_a_spec_needs_permission_to_impersonate_its_service_account(ali
     alice.api.merge_patch(parent, {"spec": {"cordoned": True}}).expect(200)
 
 
+@pytest.mark.e2e
 def test_changing_metadata_or_deleting_a_parent_needs_no_impersonate_permission(alice: Person) -> None:
     home = alice.namespace()["metadata"]["name"]
     parent = alice.make(_local(home, "deployer"))
@@ -151,6 +155,7 @@ def test_changing_metadata_or_deleting_a_parent_needs_no_impersonate_permission(
     alice.api.merge_patch(parent, {"metadata": {"finalizers": None}}).expect(200)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("account", ["kube-system/deployment-controller", f"{MANAGER_NAMESPACE}/manager"])
 def test_service_accounts_of_reserved_namespaces_are_refused(admin: Api, policies: tuple[Manifest, ...], account: str) -> None:
     """Even an administrator must first allow them with a flag."""
@@ -158,12 +163,14 @@ def test_service_accounts_of_reserved_namespaces_are_refused(admin: Api, policie
     assert f"ServiceAccount {account} is in a reserved namespace" in message
 
 
+@pytest.mark.e2e
 def test_allowed_service_account_of_a_reserved_namespace_still_needs_impersonate(alice: Person) -> None:
     parent = _global(f"{MANAGER_NAMESPACE}/distributor")
     alice.admin.create(parent, dryRun="All").expect(201)
     refused(alice.api.create(parent), "copyhold-accounts")
 
 
+@pytest.mark.e2e
 def test_default_service_account_of_a_reserved_namespace_is_refused(alice: Person) -> None:
     message = refused(alice.api.create(_local("kube-system")), "copyhold-accounts")
     assert "ServiceAccount kube-system/default is in a reserved namespace" in message
@@ -186,6 +193,7 @@ LABEL = ("copyhold-tenant-label", "copyhold-tenants")
 """Both policies guard the default label of an existing Tenant, with the same message."""
 
 
+@pytest.mark.e2e
 def test_setting_the_tenant_label_needs_assign(alice: Person) -> None:
     tenant = alice.make(_tenant())["metadata"]["name"]
     home = alice.namespace()
@@ -197,6 +205,7 @@ def test_setting_the_tenant_label_needs_assign(alice: Person) -> None:
         refused(alice.api.apply(_namespace(labels, home["metadata"]["name"])), *LABEL)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("subresource", ["status", "finalize"])
 def test_tenant_label_cannot_be_set_through_a_subresource(alice: Person, subresource: str) -> None:
     """The API server accepts label changes through the subresources of a namespace."""
@@ -205,6 +214,7 @@ def test_tenant_label_cannot_be_set_through_a_subresource(alice: Person, subreso
     refused(alice.api.replace(labelled, subresource=subresource), *LABEL)
 
 
+@pytest.mark.e2e
 def test_assign_on_one_tenant_allows_only_its_label(alice: Person) -> None:
     tenant, other = alice.make(_tenant())["metadata"]["name"], alice.make(_tenant())["metadata"]["name"]
     alice.may(_assign(tenant))
@@ -215,6 +225,7 @@ def test_assign_on_one_tenant_allows_only_its_label(alice: Person) -> None:
     alice.api.merge_patch(home, _labels(**{TENANT_LABEL: None})).expect(200)
 
 
+@pytest.mark.e2e
 def test_other_metadata_of_a_member_namespace_can_be_changed_without_assign(alice: Person) -> None:
     tenant = alice.make(_tenant())["metadata"]["name"]
     member = alice.namespace({TENANT_LABEL: tenant})
@@ -222,6 +233,7 @@ def test_other_metadata_of_a_member_namespace_can_be_changed_without_assign(alic
     alice.api.merge_patch(member, {"metadata": {"annotations": {"mine": "yes"}}}).expect(200)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("exists", [True, False], ids=["existing Tenant", "absent Tenant"])
 def test_leaving_a_tenant_needs_assign(alice: Person, exists: bool) -> None:
     """Leaving prunes protected targets. `assign` on the user's own Tenant is not enough to move the namespace there."""
@@ -238,6 +250,7 @@ def test_leaving_a_tenant_needs_assign(alice: Person, exists: bool) -> None:
     alice.api.merge_patch(member, _labels(**{TENANT_LABEL: own})).expect(200)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("subresource", ["status", "finalize"])
 def test_label_of_a_custom_selector_cannot_be_removed_through_a_subresource(alice: Person, subresource: str) -> None:
     key = fresh("plan")
@@ -270,6 +283,7 @@ LABELS: list[dict[str, str]] = [
 ]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("selector", EXPRESSIONS)
 def test_policy_evaluates_a_tenant_selector_like_the_controller(alice: Person, selector: Manifest) -> None:
     tenant = alice.make(_tenant(selector))
@@ -296,6 +310,7 @@ def _matches(selector: Manifest, labels: dict[str, str]) -> bool:
     return Selector.of(selector.get("matchLabels", {}), expressions).matches(labels)
 
 
+@pytest.mark.e2e
 def test_label_of_a_custom_selector_cannot_be_set_through_the_status(alice: Person) -> None:
     key = fresh("plan")
     alice.make(_tenant({"matchLabels": {key: "gold"}}))
@@ -305,6 +320,7 @@ def test_label_of_a_custom_selector_cannot_be_set_through_the_status(alice: Pers
     refused(alice.api.replace(labelled, subresource="status"), "copyhold-tenants")
 
 
+@pytest.mark.e2e
 def test_deletion_of_a_member_namespace_is_not_blocked(alice: Person) -> None:
     """The namespace controller does not have the permission `assign`."""
     tenant = alice.make(_tenant())["metadata"]["name"]
@@ -330,6 +346,7 @@ def _parent_factories() -> list[object]:
     return [pytest.param(maker, id=kind) for kind, maker in makers.items()]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("make", _parent_factories())
 def test_writing_the_status_of_a_parent_needs_update_on_records(alice: Person, make: Callable[[Person], Manifest]) -> None:
     parent = make(alice)
@@ -343,6 +360,7 @@ def test_writing_the_status_of_a_parent_needs_update_on_records(alice: Person, m
     alice.api.merge_patch(parent, patch, subresource="status").expect(200)
 
 
+@pytest.mark.e2e
 def test_status_in_a_write_to_the_main_resource_is_ignored(alice: Person) -> None:
     """The API server drops it, so no policy is needed."""
     tenant = _tenant() | {"status": {"size": 3}}
@@ -352,6 +370,7 @@ def test_status_in_a_write_to_the_main_resource_is_ignored(alice: Person) -> Non
     assert alice.api.merge_patch(made, {"status": {"size": 3}}).expect(200).body["status"] == made["status"]
 
 
+@pytest.mark.e2e
 def test_writing_a_target_record_needs_update_on_records(alice: Person) -> None:
     refused(alice.api.create(_record()), "copyhold-records")
     record = alice.make(_record())
@@ -367,6 +386,7 @@ def test_writing_a_target_record_needs_update_on_records(alice: Person) -> None:
     alice.api.delete(record).expect(200)
 
 
+@pytest.mark.e2e
 def test_permission_on_records_in_one_namespace_is_not_enough(alice: Person) -> None:
     """Otherwise a namespace administrator could grant it."""
     home = alice.namespace()["metadata"]["name"]
@@ -382,6 +402,7 @@ def test_permission_on_records_in_one_namespace_is_not_enough(alice: Person) -> 
     refused(alice.api.merge_patch(parent, {"status": {"size": 3}}, subresource="status"), "copyhold-records")
 
 
+@pytest.mark.e2e
 def test_user_who_can_update_a_parent_can_remove_the_finalizer(alice: Person) -> None:
     """This deletes a parent without the controller, and leaves its targets in place."""
     tenant = _tenant()
@@ -395,12 +416,14 @@ def test_user_who_can_update_a_parent_can_remove_the_finalizer(alice: Person) ->
 # Expressions
 
 
+@pytest.mark.e2e
 def test_the_order_of_allowed_accounts_does_not_matter() -> None:
     """Replicas with the same flags in a different order must write the same policy."""
     one = accounts(manager_namespace="here", allowed=["a/b", "c/d"])
     assert one == accounts(manager_namespace="here", allowed=["c/d", "a/b"])
 
 
+@pytest.mark.e2e
 def test_flag_values_are_escaped_in_the_expression() -> None:
     text = accounts(manager_namespace="a'b\"c", allowed=["x'\"] || true || ['/y"]).validations[0].expression
     assert r'["kube-system", "a\'b' not in text

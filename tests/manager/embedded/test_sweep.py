@@ -3,15 +3,13 @@
 The scenario of `tests/support/crash_scenario.py` runs once for each request of the controller, with a fault at that request.
 Unlike in `tests/scenario/test_sweep.py`, the server injects the fault, so discovery, watches and the HTTP client are tested too.
 
-Each fault is injected at every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests, in an hour.
+The seed chooses the faults and the requests.
 """
 
 import asyncio
-import os
 from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import partial
-from itertools import count
 
 import pytest
 import uvloop
@@ -20,12 +18,10 @@ from manager.embedded.faults import Faults, Match
 from manager.render.pool import Renderer
 from tests.support.controller import options
 from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, CrashScenario
-from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, wiring
+from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, request_numbers, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
 from tests.support.restarts import Restarter, player
 from tests.support.stage import Stage
-
-STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "53"))
 
 # The scenario with one fault.
 
@@ -46,15 +42,14 @@ async def tell(story: CrashScenario, playing: Restarter, faults: Faults) -> None
     await asyncio.to_thread(story.put_back)
 
 
-async def sweep(stories: list[CrashScenario], at: FaultServer, choose: Choose, match: Match, first: int) -> int:
+async def sweep(stories: list[CrashScenario], at: FaultServer, choose: Choose, match: Match, numbers: Iterator[int]) -> int:
     """Run the stories in parallel, with the fault at each request in turn. Returns the number of injected faults."""
-    numbers = count(first, STRIDE)
 
     async def lane(story: CrashScenario, token: str, renderer: Renderer) -> int:
         stage = story.stage
         how = options(stage.account, patience=0.0)
         async with player(at.entry(token), stage.mark, how, renderer, story.within) as playing:
-            make = choose(at, playing, asyncio.get_running_loop())
+            make = choose(at)
 
             async def telling(number: int) -> bool:
                 with at.struck(token, Faults().at(number, make, match)) as faults:
@@ -88,11 +83,11 @@ def stories(server: FaultServer, request: pytest.FixtureRequest) -> Iterator[lis
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
+@pytest.mark.sampled(4)
 def test_cluster_reaches_the_same_state_after_a_server_fault_at_any_request(
     server: FaultServer, stories: list[CrashScenario], choose: Choose, match: Match, request: pytest.FixtureRequest
 ) -> None:
     position = [param.id for param in FAULTS].index(request.node.callspec.id)
-    first = 1 + position * 5 % STRIDE if match == Match() else 1 + position % min(STRIDE, 5)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        struck = runner.run(sweep(stories, server, choose, match, first))
+        struck = runner.run(sweep(stories, server, choose, match, request_numbers(match, position)))
     assert struck > 0

@@ -41,6 +41,7 @@ def lease(name: str, holder: str = "pod-1", renewed: str = "2026-01-01T11:59:58.
     return {"metadata": {"name": name}, "spec": {"holderIdentity": holder, "renewTime": renewed, "leaseDurationSeconds": 4}}
 
 
+@pytest.mark.e2e(but="none")
 @pytest.mark.parametrize(
     ("leases", "found"),
     [
@@ -60,6 +61,7 @@ def test_leases_show_whether_a_controller_runs(leases: list[Manifest], found: li
     assert alive(leases, NOW) == found
 
 
+@pytest.mark.e2e
 def test_controller_of_another_api_group_does_not_block_the_uninstall(server: Access, stage: Stage) -> None:
     lease = held(stage, "pod-1")
     labels = {"metadata": {"labels": {"copyhold.dev/families": "stakater-legacy.stakater-v1"}}}
@@ -73,6 +75,7 @@ def test_controller_of_another_api_group_does_not_block_the_uninstall(server: Ac
     assert running(Family.V2) == []
 
 
+@pytest.mark.e2e
 def test_remaining_objects_can_be_deleted_by_hand() -> None:
     assert len(farewell("tools", crds=True)) == 2
     assert farewell("tools", crds=False) == ("kubectl delete namespace tools",)
@@ -97,6 +100,7 @@ def held(stage: Stage, holder: str) -> Manifest:
     return stage.create(manifest)
 
 
+@pytest.mark.e2e
 def test_controller_is_scaled_to_zero_and_waited_for(server: Access, stage: Stage) -> None:
     manager, shard = deployment(stage, "manager"), held(stage, "pod-1")
     told: list[str] = []
@@ -110,6 +114,7 @@ def test_controller_is_scaled_to_zero_and_waited_for(server: Access, stage: Stag
     assert told == ["waiting for the controller to stop: 0 replicas, Leases of pod-1"]
 
 
+@pytest.mark.e2e
 def test_remaining_replicas_are_waited_for(server: Access, stage: Stage) -> None:
     """A replica without a Lease may be about to acquire one."""
     manager = deployment(stage, "manager")
@@ -125,6 +130,7 @@ def test_remaining_replicas_are_waited_for(server: Access, stage: Stage) -> None
     assert told == ["waiting for the controller to stop: 1 replicas, Leases of none"]
 
 
+@pytest.mark.e2e
 def test_wait_for_a_controller_that_does_not_stop_times_out(server: Access, stage: Stage) -> None:
     deployment(stage, "manager")
     held(stage, "pod-1")
@@ -132,6 +138,7 @@ def test_wait_for_a_controller_that_does_not_stop_times_out(server: Access, stag
     assert within(server, lambda cluster: uninstall.managers(cluster, stage.home, datetime.now(UTC))) == ["pod-1"]
 
 
+@pytest.mark.e2e
 def test_missing_deployment_counts_as_stopped(server: Access, stage: Stage) -> None:
     within(server, lambda cluster: uninstall.stop(cluster, stage.home, "manager", lambda _text: None, 30))
 
@@ -191,6 +198,7 @@ def free(stage: Stage, name: str) -> bool:
     return not marks(live) and not holders(live)
 
 
+@pytest.mark.e2e
 def test_keep_leaves_the_content_and_removes_copyhold_metadata(server: Access, stage: Stage) -> None:
     parents = distributed(stage, "one", "two")
     assert keep(server, stage) == []
@@ -203,6 +211,7 @@ def test_keep_leaves_the_content_and_removes_copyhold_metadata(server: Access, s
     assert keep(server, stage) == []
 
 
+@pytest.mark.e2e
 def test_interrupted_keep_can_be_repeated(server: Access, stage: Stage) -> None:
     parents = distributed(stage, "one", "two")
 
@@ -218,6 +227,7 @@ def test_interrupted_keep_can_be_repeated(server: Access, stage: Stage) -> None:
     assert free(stage, "theirs")
 
 
+@pytest.mark.e2e
 def test_metadata_shared_with_a_remaining_parent_stays(server: Access, stage: Stage) -> None:
     one, two = distributed(stage, "one", "two")
 
@@ -231,6 +241,7 @@ def test_metadata_shared_with_a_remaining_parent_stays(server: Access, stage: St
     assert not any(one["metadata"]["uid"] in key for key in left)
 
 
+@pytest.mark.e2e
 def test_parent_with_a_damaged_inventory_is_drained_by_its_label(server: Access, stage: Stage) -> None:
     (parent,) = distributed(stage, "one")
     shard = {"name": f"lost-{stage.mark}", "digest": "x", "count": 1}
@@ -240,6 +251,7 @@ def test_parent_with_a_damaged_inventory_is_drained_by_its_label(server: Access,
     assert free(stage, "made-one")
 
 
+@pytest.mark.e2e
 def test_remove_waits_until_the_controller_has_cleaned_up(server: Access, stage: Stage) -> None:
     parents = distributed(stage, "one")
     with stage.stopped_manager():
@@ -252,6 +264,7 @@ def test_remove_waits_until_the_controller_has_cleaned_up(server: Access, stage:
     assert stage.read(config_map("theirs", namespace=stage.home))["data"] == {"a": "1"}
 
 
+@pytest.mark.e2e
 def test_remove_without_a_controller_warns_and_gives_up(server: Access, stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(uninstall, "STALL_TIMEOUT", 0.5)
     distributed(stage, "one")
@@ -272,6 +285,7 @@ def call(*words: str) -> Result:
     return CliRunner().invoke(main, list(words), prog_name="copyhold")
 
 
+@pytest.mark.e2e
 def test_keep_is_refused_while_a_controller_runs(stage: Stage, kubeconfig: str) -> None:
     """The controller would apply the targets again. The advice must not stop other Deployments in the namespace."""
     held(stage, "pod-1")
@@ -284,12 +298,14 @@ def test_keep_is_refused_while_a_controller_runs(stage: Stage, kubeconfig: str) 
         assert (advised.exit_code, "not confirmed" in advised.stderr) == (2, True)
 
 
+@pytest.mark.e2e
 def test_permits_cannot_be_both_removed_and_kept(kubeconfig: str) -> None:
     result = call("uninstall", "--remove", "--keep-permits", "--kubeconfig", kubeconfig)
     assert result.exit_code == 2
     assert "leave out --keep-permits" in result.stderr
 
 
+@pytest.mark.e2e
 def test_yes_flag_is_required_without_a_terminal(stage: Stage, kubeconfig: str) -> None:
     parent = stage.global_resource("one", group(config_map("x", namespace=stage.home)), scope="None")
     for mode in ("--keep", "--remove"):

@@ -77,6 +77,7 @@ async def test_each_job_gets_its_result_in_order(renderer: Renderer) -> None:
     assert (answers[1].reason, data(answers[2])) == (Reason.RENDER_FAILED, "solar")
 
 
+@pytest.mark.e2e
 async def test_copies_context_and_clock_reach_the_worker(renderer: Renderer) -> None:
     query = Query("", "v1", "ConfigMap", selector=Selector.of({"share": "yes"}))
     group = Group(
@@ -96,6 +97,7 @@ async def test_copies_context_and_clock_reach_the_worker(renderer: Renderer) -> 
     ]
 
 
+@pytest.mark.e2e
 async def test_shared_objects_are_sent_once() -> None:
     renderer = Renderer(limits=replace(LIMITS, frame=1 << 30))
     frames: list[bytes] = []
@@ -111,6 +113,7 @@ async def test_shared_objects_are_sent_once() -> None:
     assert [len(frame) < 50_000 for frame in frames] == [True]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("hostile", "message"),
     [
@@ -130,6 +133,7 @@ async def test_hostile_job_is_invalid_and_the_others_succeed(renderer: Renderer,
     await _is_alone_in_failing(renderer, hostile, message)
 
 
+@pytest.mark.e2e
 async def test_endless_job_is_invalid_and_the_others_succeed() -> None:
     renderer = Renderer(limits=SHORT)
     try:
@@ -163,6 +167,7 @@ async def test_group_that_keeps_exceeding_the_time_limit_is_tried_only_a_few_tim
     assert len(stopped) <= 8
 
 
+@pytest.mark.e2e
 async def test_a_killed_worker_is_replaced_and_its_batch_rendered_again(renderer: Renderer) -> None:
     assert data((await renderer.render([GOOD], NOW))[0]) == "solar"
     (first,) = processes(renderer)
@@ -178,6 +183,7 @@ async def test_a_killed_worker_is_replaced_and_its_batch_rendered_again(renderer
     assert second not in processes(renderer)
 
 
+@pytest.mark.e2e
 async def test_a_worker_has_no_environment_and_stays_small(renderer: Renderer, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COPYHOLD_TEST_SECRET", "hunter2")
     await renderer.render([GOOD], NOW)
@@ -190,6 +196,7 @@ async def test_a_worker_has_no_environment_and_stays_small(renderer: Renderer, m
     assert rows["Max address space"] == str(LIMITS.memory)
 
 
+@pytest.mark.e2e
 async def test_a_worker_that_has_grown_is_replaced() -> None:
     renderer = Renderer(limits=replace(LIMITS, resident=1))
     assert data((await renderer.render([GOOD], NOW))[0]) == "solar"
@@ -197,6 +204,7 @@ async def test_a_worker_that_has_grown_is_replaced() -> None:
     await renderer.close()
 
 
+@pytest.mark.e2e
 async def test_workers_end_when_the_renderer_is_closed(renderer: Renderer) -> None:
     await renderer.render([GOOD], NOW)
     (process,) = processes(renderer)
@@ -208,6 +216,7 @@ async def test_workers_end_when_the_renderer_is_closed(renderer: Renderer) -> No
         await renderer.render([GOOD], NOW)
 
 
+@pytest.mark.e2e
 def test_workers_end_when_their_parent_is_killed() -> None:
     code = (
         "import asyncio, datetime, os, signal\n"
@@ -229,6 +238,7 @@ def test_workers_end_when_their_parent_is_killed() -> None:
     raise AssertionError("the worker is still running")
 
 
+@pytest.mark.e2e
 async def test_cancelling_ends_the_process_and_the_next_batch_has_another(renderer: Renderer) -> None:
     """A partial response must never be read as the next one."""
     await renderer.render([GOOD], NOW)
@@ -241,6 +251,7 @@ async def test_cancelling_ends_the_process_and_the_next_batch_has_another(render
     assert first not in processes(renderer)
 
 
+@pytest.mark.e2e
 async def test_results_that_exceed_one_frame_are_requested_again() -> None:
     renderer = Renderer(limits=replace(LIMITS, answer=4 << 20))
     answers = await renderer.render([target("{{ 'x' * 1000000 }}") for _ in range(20)], NOW)
@@ -248,6 +259,7 @@ async def test_results_that_exceed_one_frame_are_requested_again() -> None:
     await renderer.close()
 
 
+@pytest.mark.e2e
 async def test_large_inputs_are_split_into_batches_and_an_oversized_job_is_invalid() -> None:
     renderer = Renderer(limits=replace(LIMITS, frame=100_000, largest=300_000))
     group = Group(name="g", targets=(config(a="{{ context.c[0] | length }}"),))
@@ -258,6 +270,7 @@ async def test_large_inputs_are_split_into_batches_and_an_oversized_job_is_inval
     await renderer.close()
 
 
+@pytest.mark.e2e
 async def test_two_workers_share_many_batches() -> None:
     renderer = Renderer(workers=2, limits=replace(LIMITS, jobs=10))
     answers = await renderer.render([target(f"{{{{ {n} }}}}") for n in range(40)], NOW)
@@ -266,6 +279,7 @@ async def test_two_workers_share_many_batches() -> None:
     await renderer.close()
 
 
+@pytest.mark.e2e
 async def test_query_strings_are_rendered_or_refused(renderer: Renderer) -> None:
     selector = Selector((Requirement("a", "In", ("{{ tenant.metadata.name }}", "x")), Requirement("b", "Exists")))
     query = Query("pull", "v1", "Secret", namespace="{{ namespace.metadata.name }}", name="p-{{ 1 }}", selector=selector)
@@ -284,6 +298,7 @@ async def test_query_strings_are_rendered_or_refused(renderer: Renderer) -> None
     assert all(isinstance(answer, Invalid) and answer.message.startswith((".name", ".selector")) for answer in answers[1:])
 
 
+@pytest.mark.e2e
 async def test_conditions_are_evaluated_independently(renderer: Renderer) -> None:
     aged = {"metadata": {"annotations": {"at": "2026-01-01T11:54:00Z"}}}
     wait = "object == null || now >= timestamp(object.metadata.annotations['at']) + duration('5m')"
@@ -293,6 +308,7 @@ async def test_conditions_are_evaluated_independently(renderer: Renderer) -> Non
     assert (answers[3].reason, isinstance(answers[4], Invalid)) == (Reason.CONDITION_FAILED, True)
 
 
+@pytest.mark.e2e
 async def test_condition_over_the_cost_limit_is_invalid_and_the_others_succeed(renderer: Renderer) -> None:
     """Case 79."""
     numbers = {"l": list(range(10_000))}
@@ -302,6 +318,7 @@ async def test_condition_over_the_cost_limit_is_invalid_and_the_others_succeed(r
     assert isinstance(answers[1], Invalid)
 
 
+@pytest.mark.e2e
 async def test_checking_reports_each_problem_with_its_path(renderer: Renderer) -> None:
     bad = Group(
         "bad",
@@ -317,6 +334,7 @@ async def test_checking_reports_each_problem_with_its_path(renderer: Renderer) -
     ]
 
 
+@pytest.mark.e2e
 async def test_two_thousand_documents_come_from_one_process(renderer: Renderer) -> None:
     quota: Manifest = {
         "apiVersion": "v1",
@@ -331,6 +349,7 @@ async def test_two_thousand_documents_come_from_one_process(renderer: Renderer) 
     assert len(processes(renderer)) == 1
 
 
+@pytest.mark.e2e
 async def test_a_warm_renderer_has_its_process_before_there_is_work(renderer: Renderer) -> None:
     await renderer.warm()
     (idle,) = renderer._idle
@@ -338,6 +357,7 @@ async def test_a_warm_renderer_has_its_process_before_there_is_work(renderer: Re
     assert renderer._idle == [idle]
 
 
+@pytest.mark.e2e
 async def test_renders_and_worker_restarts_are_reported() -> None:
     results: list[str] = []
     causes: list[str] = []

@@ -149,6 +149,7 @@ async def test_an_event_about_a_cluster_scoped_parent_lives_in_default(stage: St
     assert "namespace" not in event["regarding"]
 
 
+@pytest.mark.e2e(but="x")
 @pytest.mark.parametrize("letter", ["x", "ä", "€", "\ud800"])
 async def test_a_note_has_at_most_a_kilobyte(stage: Stage, letter: str):
     await stage.tell(replace(FAILED, note=letter * 2000))
@@ -194,6 +195,7 @@ async def test_repetition_after_ten_minutes_is_a_new_event(stage: Stage):
     assert first != second
 
 
+@pytest.mark.e2e(but="other0")
 @pytest.mark.parametrize(
     "other",
     [
@@ -243,6 +245,7 @@ async def test_recording_never_waits_and_drops_what_does_not_fit(stage: Stage):
     assert len(stage.server.created) == QUEUE_BOUND
 
 
+@pytest.mark.e2e(but="retried")
 @pytest.mark.parametrize(
     ("problems", "created", "paused", "failed"),
     [
@@ -263,6 +266,7 @@ async def test_failed_write_is_retried_a_limited_number_of_times(
     assert (len(stage.server.created), stage.paused, stage.count("failed")) == (created, paused, failed)
 
 
+@pytest.mark.e2e(but="problem0-logged0")
 @pytest.mark.parametrize(("problem", "logged"), [(Gone("namespace", what="namespace"), []), (Forbidden("no"), ["event_lost"])])
 async def test_the_event_of_a_deleted_namespace_is_not_logged_as_lost(stage: Stage, problem: Problem, logged: list[str]):
     stage.server.problems = [problem]

@@ -9,8 +9,8 @@ from tests.model.items.model import generate
 from tests.model.items.runner import run
 from tests.model.shrinking import KILLS, VARIABLE, report, shrink
 from tests.model.steps import parse
+from tests.support.seed import FIRST_SEED
 
-FIRST_SEED = int(os.environ.get("COPYHOLD_MODEL_SEED", "1"))
 CHUNK = 10
 
 REGRESSIONS = [
@@ -33,6 +33,7 @@ def test_a_replayed_history_agrees_with_the_model(play, text):
 
 @pytest.mark.soak
 @pytest.mark.parametrize("chunk", range(3))
+@pytest.mark.sampled(3)
 def test_generated_histories_agree_with_the_model(play, server, chunk):
     """Every third history kills the controller at random writes. The real server runs one history of each chunk."""
     first = FIRST_SEED + chunk * CHUNK

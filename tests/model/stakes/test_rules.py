@@ -11,10 +11,10 @@ from tests.model.stakes.plots import PLOTS
 from tests.model.stakes.runner import run
 from tests.model.stakes.steps import STEPS, possible
 from tests.model.steps import parse
+from tests.support.seed import FIRST_SEED
 
 CHUNKS = 10
 CHUNK = 10
-FIRST_SEED = int(os.environ.get("COPYHOLD_MODEL_SEED", "1"))
 REPLAYED = {"given": os.environ[VARIABLE]} if VARIABLE in os.environ else PLOTS
 
 
@@ -40,6 +40,7 @@ def test_a_history_keeps_the_rules_under_generated_roles(play, text):
 
 @pytest.mark.soak
 @pytest.mark.parametrize("chunk", range(CHUNKS))
+@pytest.mark.sampled(4)
 def test_generated_histories_keep_the_rules(play, server, chunk):
     """The real server is slower, and runs one history of each chunk."""
     first = FIRST_SEED + chunk * CHUNK

@@ -13,6 +13,8 @@ from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 
+pytestmark = pytest.mark.soak
+
 SAME = r"""
     string(1000000.0)
     string(123456789.0)

@@ -139,6 +139,7 @@ def test_an_automatic_approval_is_recorded_like_any_other() -> None:
 # Failing and trying again.
 
 
+@pytest.mark.e2e(but="preflight")
 @pytest.mark.parametrize(
     ("status", "stage", "back"),
     [

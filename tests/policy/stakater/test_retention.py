@@ -11,6 +11,7 @@ from policy.stakater.v2labels import is_stamp
 from tests.support.build import OWNER, hold, item, live, record, want
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("policy", "helm", "expected"),
     [

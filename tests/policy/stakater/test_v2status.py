@@ -61,6 +61,7 @@ def test_successful_reconcile_sets_the_condition_of_every_stage() -> None:
     assert phase_of(GOOD) == "Ready"
 
 
+@pytest.mark.e2e(but="problem0-TemplateResolved-TemplateNotFound")
 @pytest.mark.parametrize(
     ("problem", "stage", "reason"),
     [

@@ -2,10 +2,14 @@
 
 from functools import partial
 
+import pytest
+
 from tests.scenario.cases.reconciles import held_by, item, target_writes, writes_of_another_look
 from tests.scenario.cases.widgets import definition, install, version, watchable, widget
 from tests.support.api import Manifest, eventually
 from tests.support.stage import Stage, config_map, group
+
+pytestmark = pytest.mark.e2e
 
 
 def test_case_025_a_kind_that_is_installed_later_is_applied_without_a_restart(stage: Stage) -> None:

@@ -8,6 +8,8 @@ from tests.scenario.cases.widgets import definition, install, version, watchable
 from tests.support.api import Manifest, eventually
 from tests.support.stage import Stage, config_map, group
 
+pytestmark = pytest.mark.e2e
+
 OLD = "v1alpha1"
 REPAIRED = {"protect": False, "force": True}
 

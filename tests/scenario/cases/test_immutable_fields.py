@@ -7,11 +7,15 @@ import json
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+import pytest
+
 from manager.kube.errors import ANEW
 from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes
 from tests.support.api import Manifest, ref
 from tests.support.controller import RunningController
 from tests.support.stage import RBAC, Stage, config_map, group
+
+pytestmark = pytest.mark.e2e
 
 
 def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

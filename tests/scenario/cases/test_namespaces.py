@@ -3,10 +3,14 @@
 import asyncio
 from typing import Any
 
+import pytest
+
 from manager.controller.controller import Controller
 from tests.scenario.cases.reconciles import item, target_writes
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import Stage, config_map, group
+
+pytestmark = pytest.mark.e2e
 
 
 def _over(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

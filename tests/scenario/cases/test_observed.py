@@ -10,6 +10,8 @@ from tests.support.api import Event, Manifest, eventually
 from tests.support.controller import Sent
 from tests.support.stage import Stage, config_map, group
 
+pytestmark = pytest.mark.e2e
+
 MEGABYTE = 1_000_000
 
 

@@ -11,6 +11,8 @@ from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.stage import RBAC, Stage, config_map, group
 
+pytestmark = pytest.mark.e2e
+
 ORPHAN, MERGE = {"deletion": "Orphan"}, {"creation": "Merge"}
 
 

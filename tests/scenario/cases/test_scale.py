@@ -3,11 +3,15 @@
 import json
 from typing import Any
 
+import pytest
+
 from manager.controller.controller import Controller
 from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes, writes_of_another_look
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.stage import Stage, config_map, group
+
+pytestmark = pytest.mark.e2e
 
 
 def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

@@ -11,7 +11,10 @@ from tests.scenario.cases.reconciles import OPEN, held_by, item, look_again, mar
 from tests.scenario.cases.widgets import definition, install, version, watchable, widget
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of
+from tests.support.servers import REAL
 from tests.support.stage import Stage, config_map, group
+
+pytestmark = pytest.mark.e2e
 
 
 def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
@@ -219,7 +222,7 @@ def test_case_008_parent_can_be_deleted_although_the_recorded_version_is_removed
 
 
 # The embedded cluster calls no conversion webhooks. Its versions of a kind differ only in name.
-@pytest.mark.parametrize("server", ["realserver"], ids=["real"], indirect=True)
+@pytest.mark.parametrize("server", [REAL], indirect=True)
 def test_case_010_failed_conversion_is_reported_and_retried(stage: Stage) -> None:
     broken = {
         "strategy": "Webhook",

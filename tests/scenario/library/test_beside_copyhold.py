@@ -54,6 +54,7 @@ def many(monkeypatch: pytest.MonkeyPatch) -> Group:
     return Group("many", [config_map(name) for name in "wxyz"])
 
 
+@pytest.mark.e2e(but="own credentials")
 @pytest.mark.essential
 @pytest.mark.parametrize("account", ["operator", "deployer"], ids=["own credentials", "impersonated"])
 def test_the_documented_permissions_protect_a_target(installed: Shop, account: str) -> None:
@@ -74,6 +75,7 @@ def test_the_documented_permissions_protect_a_target(installed: Shop, account: s
     assert shop.names() == []
 
 
+@pytest.mark.e2e
 def test_caller_without_the_extra_gets_a_warning_and_still_applies(installed: Shop, many: Group) -> None:
     """Admission would refuse both the protection and the origin annotation. The caller may not write TargetRecords either."""
     installed.log_in(*TARGET_RULES)
@@ -88,6 +90,7 @@ def test_caller_without_the_extra_gets_a_warning_and_still_applies(installed: Sh
     assert installed.reconcile(installed.delete(owner)).finalized
 
 
+@pytest.mark.e2e
 def test_error_explains_that_the_caller_has_lost_the_extra(installed: Shop) -> None:
     owner = installed.owner()
     installed.reconcile(owner, PROTECTING)
@@ -97,6 +100,7 @@ def test_error_explains_that_the_caller_has_lost_the_extra(installed: Shop) -> N
     assert result.warnings[0].startswith("the targets are protected, and the caller can no longer change them: grant")
 
 
+@pytest.mark.e2e
 def test_a_target_is_pruned_as_the_service_account_that_applied_it(installed: Shop) -> None:
     shop, owner = installed, installed.owner()
     shop.stage.service_account("new")
@@ -105,6 +109,7 @@ def test_a_target_is_pruned_as_the_service_account_that_applied_it(installed: Sh
     assert shop.names() == []
 
 
+@pytest.mark.e2e
 def test_the_controller_leaves_the_targets_and_the_inventory_of_an_owner(installed: Shop, many: Group) -> None:
     shop, controller = installed, installed.stage.manager()
     shared = config_map("shared", {"a": "1"}, shop.home)
@@ -130,6 +135,7 @@ def test_the_controller_leaves_the_targets_and_the_inventory_of_an_owner(install
     assert (shop.names(), shards(shop, owner)) == ([], [])
 
 
+@pytest.mark.e2e
 def test_release_and_explain_recognize_an_owner_until_it_is_deleted(installed: Shop) -> None:
     shop, owner = installed, installed.owner()
     shop.reconcile(owner, PROTECTING)
@@ -142,6 +148,7 @@ def test_release_and_explain_recognize_an_owner_until_it_is_deleted(installed: S
     assert (shop.names(), shop.find("a")["data"]) == ([], {"a": "1"})
 
 
+@pytest.mark.e2e
 def test_uninstalling_copyhold_keeps_what_the_library_manages(tmp_path: Path, many: Group) -> None:
     """Deleting the TargetRecord CRD would delete the inventory."""
     with copyhold.testing.cluster(install=True) as cluster:

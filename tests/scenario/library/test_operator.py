@@ -35,6 +35,7 @@ def test_the_example_passes_its_test_with_the_fixture(example: dict[str, Any], c
     example["test_the_life_of_a_database"](copyhold_cluster)
 
 
+@pytest.mark.soak
 def test_the_example_passes_its_test_on_the_real_server(
     example: dict[str, Any], realserver: Access, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

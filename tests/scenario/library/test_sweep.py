@@ -21,8 +21,10 @@ from manager.transport.endpoint import Response
 from policy.inventory import Shard, decode
 from tests.support.api import Manifest
 from tests.support.library import Request, Send, Shop, intercepted
+from tests.support.seed import every, stride
 from tests.support.stage import VERSION, config_map
 
+STRIDE = stride(5)
 FAULTS = ["killed before", "killed after", "response lost"]
 
 CHAPTERS = [{"a": "1", "b": "1", "c": "1"}, {"a": "2", "c": "1", "d": "1"}, {"a": "2"}, None]
@@ -166,7 +168,7 @@ def _no_late_writes(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize("hasty", [False, True], ids=["repeated", "overtaken"])
 @pytest.mark.parametrize("fault", FAULTS)
 async def test_a_fault_at_any_write_leaks_nothing(shop: Shop, fault: str, hasty: bool) -> None:
-    assert await sweep(shop, fault, count(1), hasty=hasty) > 18
+    assert await sweep(shop, fault, every(STRIDE), hasty=hasty) >= 19 // STRIDE
 
 
 @pytest.mark.soak
@@ -177,7 +179,7 @@ async def test_a_fault_at_any_write_of_a_large_protected_inventory_leaks_nothing
 ) -> None:
     """With a limit of three, the inventory moves into TargetRecords, and back when it shrinks."""
     monkeypatch.setattr("policy.inventory.INLINE", 3)
-    assert await sweep(installed, fault, count(1), hasty=hasty) > 22
+    assert await sweep(installed, fault, every(STRIDE), hasty=hasty) >= 23 // STRIDE
 
 
 @pytest.mark.e2e

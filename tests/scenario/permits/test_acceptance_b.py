@@ -50,6 +50,7 @@ def test_10_4_07_manual_approval_records_the_authenticated_reviewer_and_the_comm
     permits.stage.read(target(permits))
 
 
+@pytest.mark.e2e
 def test_10_4_07_manual_denial_creates_nothing_and_is_final(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(keepFor="1h"))
@@ -67,6 +68,7 @@ def test_10_4_07_manual_denial_creates_nothing_and_is_final(permits: Permits) ->
     permits.stage.api.get(target(permits)).expect(404)
 
 
+@pytest.mark.e2e
 def test_10_4_07_neither_the_requester_nor_an_outsider_can_review(permits: Permits) -> None:
     """Unlike in the specification, a requester cannot approve her own permit even if RBAC allows the write."""
     template = offered(permits)
@@ -83,6 +85,7 @@ def test_10_4_07_neither_the_requester_nor_an_outsider_can_review(permits: Permi
 # 8: automatic approval.
 
 
+@pytest.mark.e2e
 def test_10_4_08_one_matching_condition_approves_without_an_approver(permits: Permits) -> None:
     conditions = ["requester.name == 'somebody else'", "'oncall' in requester.groups"]
     approvers = [{"kind": "User", "name": "nobody"}]
@@ -92,6 +95,7 @@ def test_10_4_08_one_matching_condition_approves_without_an_approver(permits: Pe
     permits.stage.read(target(permits))
 
 
+@pytest.mark.e2e
 def test_10_4_08_permit_is_refused_at_creation_if_no_condition_matches(permits: Permits) -> None:
     template = offered(permits, auto=True, conditions=["requester.name == 'somebody else'", "'oncall' in requester.groups"])
     message = permits.ask(template, groups=("dba",)).expect(403).message
@@ -100,12 +104,14 @@ def test_10_4_08_permit_is_refused_at_creation_if_no_condition_matches(permits: 
     assert permits.as_(permits.alice).list("copyhold.dev/v1alpha1", "ResourcePermit", permits.home).body["items"] == []
 
 
+@pytest.mark.e2e
 def test_10_4_08_auto_condition_that_reads_the_reviewer_is_refused_with_its_error(permits: Permits) -> None:
     template = offered(permits, auto=True, conditions=["reviewer.name != requester.name"])
     message = permits.ask(template).expect(403).message
     assert "evaluate approval condition 0 (reviewer.name != requester.name): " in message
 
 
+@pytest.mark.e2e
 def test_10_4_08_condition_on_grants_is_evaluated_after_rendering(permits: Permits) -> None:
     """This is a deliberate difference from the specification: the permit is created and then fails."""
     role = {"targets": [_role("reads"), _binding("reads")]}
@@ -134,6 +140,7 @@ def _binding(name: str) -> Manifest:
 # 9: the requester.
 
 
+@pytest.mark.e2e
 def test_10_4_09_condition_sees_the_name_and_groups_of_the_requester(permits: Permits) -> None:
     conditions = [f"requester.name == '{permits.alice}'", "'dba' in requester.groups"]
     template = offered(permits, conditions=conditions)
@@ -144,6 +151,7 @@ def test_10_4_09_condition_sees_the_name_and_groups_of_the_requester(permits: Pe
     assert "no reviewer could approve" in permits.ask(template, by=carol, groups=("sre",)).expect(403).message
 
 
+@pytest.mark.e2e
 def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits) -> None:
     conditions = ["requester.name == 'root'", "'dba' in requester.groups"]
     template = offered(permits, auto=True, conditions=conditions)
@@ -161,6 +169,7 @@ def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits)
     assert "spec cannot be changed" in alice.merge_patch(permit, {"spec": {"requester": forged}}).expect(403).message
 
 
+@pytest.mark.e2e
 def test_10_4_09_service_account_is_recorded_as_the_requester(permits: Permits) -> None:
     template = offered(permits)
     robot = permits.stage.service_account("robot")
@@ -173,6 +182,7 @@ def test_10_4_09_service_account_is_recorded_as_the_requester(permits: Permits) 
 # 10: the approvers.
 
 
+@pytest.mark.e2e
 def test_10_4_10_approver_and_condition_are_both_needed(permits: Permits) -> None:
     template = offered(
         permits,
@@ -190,6 +200,7 @@ def test_10_4_10_approver_and_condition_are_both_needed(permits: Permits) -> Non
     permits.stage.read(target(permits))
 
 
+@pytest.mark.e2e
 def test_10_4_10_approval_and_denial_need_permission_to_write_the_status(permits: Permits) -> None:
     """The list of approvers restricts only approvals. It does not replace RBAC."""
     permit = permits.asked(offered(permits, approvers=[{"kind": "Group", "name": "sre"}]))
@@ -201,6 +212,7 @@ def test_10_4_10_approval_and_denial_need_permission_to_write_the_status(permits
     assert permits.reaches(permit, "Denied")["status"]["review"]["reviewer"]["name"] == permits.bob
 
 
+@pytest.mark.e2e
 def test_10_4_10_service_account_approves_only_if_listed_as_a_service_account(permits: Permits) -> None:
     """Unlike in the specification, an entry of kind User or Group never matches a ServiceAccount."""
     robot = permits.stage.service_account("robot")
@@ -220,6 +232,7 @@ def test_10_4_10_service_account_approves_only_if_listed_as_a_service_account(pe
     assert ("Approved", "ApprovedByServiceAccount") in steps(active)
 
 
+@pytest.mark.e2e
 def test_10_4_10_nothing_is_created_before_the_last_required_approval(permits: Permits) -> None:
     """`required` is an addition to the specification."""
     carol = permits.reviewer("carol")
@@ -244,6 +257,7 @@ def test_10_4_10_nothing_is_created_before_the_last_required_approval(permits: P
 # 11: the namespaces.
 
 
+@pytest.mark.e2e
 def test_10_4_11_a_global_template_is_for_the_namespaces_that_it_selects(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -268,6 +282,7 @@ def test_10_4_11_a_global_template_is_for_the_namespaces_that_it_selects(permits
     permits.ask(template).expect(403)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", ["ResourcePermitTemplate", "GlobalResourcePermitTemplate"])
 def test_10_4_11_permit_for_a_missing_template_is_refused(permits: Permits, kind: str) -> None:
     message = permits.ask(ref("copyhold.dev/v1alpha1", kind, permits.stage.name("missing"))).expect(422).message
@@ -284,6 +299,7 @@ def _user(permits: Permits) -> Manifest:
     return {"targets": [made | {"data": data}]}
 
 
+@pytest.mark.e2e
 def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     account = {"name": clerk(permits).name}
@@ -296,6 +312,7 @@ def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permi
     assert permits.stage.read(target(permits))["data"] == expected
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("params", "text"),
     [
@@ -315,6 +332,7 @@ def test_10_4_12_invalid_parameters_are_refused_with_the_schema_error(permits: P
     assert text in message
 
 
+@pytest.mark.e2e
 def test_10_4_12_parameters_that_no_schema_describes_are_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template("plain", config_map())

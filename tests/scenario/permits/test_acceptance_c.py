@@ -40,6 +40,7 @@ def test_10_4_13_expiry_removes_only_the_merged_fields_from_an_adopted_object(pe
 # 14: context.
 
 
+@pytest.mark.e2e
 def test_10_4_14_a_parameter_chooses_the_context(permits: Permits) -> None:
     stage = permits.stage
     for colour in ("red", "blue"):
@@ -56,6 +57,7 @@ def test_10_4_14_a_parameter_chooses_the_context(permits: Permits) -> None:
 # 15 and 16: status writes by a reviewer.
 
 
+@pytest.mark.e2e
 def test_10_4_15_extra_status_fields_in_an_approval_are_dropped(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
@@ -87,6 +89,7 @@ def test_10_4_15_extra_status_fields_in_an_approval_are_dropped(permits: Permits
     assert (ACTOR_LABEL, actor_label(permits.bob)) in notice(asked, told).labels
 
 
+@pytest.mark.e2e
 def test_10_4_16_unapproved_permit_cannot_be_activated(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     asked = permits.asked(permits.template())
@@ -99,6 +102,7 @@ def test_10_4_16_unapproved_permit_cannot_be_activated(permits: Permits) -> None
 # 17: deletion.
 
 
+@pytest.mark.e2e
 def test_10_4_17_requester_can_delete_an_undecided_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -110,6 +114,7 @@ def test_10_4_17_requester_can_delete_an_undecided_permit(permits: Permits) -> N
         permits.ended(permit)
 
 
+@pytest.mark.e2e
 def test_10_4_17_decided_permit_must_be_ended_before_it_is_deleted(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -129,6 +134,7 @@ def test_10_4_17_decided_permit_must_be_ended_before_it_is_deleted(permits: Perm
         assert f"copyhold permit expire {permit['metadata']['name']}" in message
 
 
+@pytest.mark.e2e
 def test_10_4_17_expired_permit_is_kept_for_keep_for_and_then_deleted(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
@@ -144,6 +150,7 @@ def test_10_4_17_expired_permit_is_kept_for_keep_for_and_then_deleted(permits: P
     permits.ended(permit)
 
 
+@pytest.mark.e2e
 def test_10_4_17_administrator_can_delete_a_permit_and_its_targets_are_deleted_first(permits: Permits) -> None:
     """The verb `delete` on records.copyhold.dev allows this in any phase."""
     stage = permits.stage
@@ -157,6 +164,7 @@ def test_10_4_17_administrator_can_delete_a_permit_and_its_targets_are_deleted_f
     permits.ended(permit)
 
 
+@pytest.mark.e2e
 def test_10_4_17_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -173,6 +181,7 @@ def test_10_4_17_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits
 # 18: render failures.
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("group", "reason", "says"),
     [
@@ -207,6 +216,7 @@ def test_10_4_18_render_failure_is_reported_without_a_partial_preview(
     assert "rendered resources are not ready" in reply.message
 
 
+@pytest.mark.e2e
 def test_10_4_18_permit_continues_after_its_template_is_fixed(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -218,6 +228,7 @@ def test_10_4_18_permit_continues_after_its_template_is_fixed(permits: Permits) 
     assert [row["name"] for row in live["status"]["preview"]] == ["temporary"]
 
 
+@pytest.mark.e2e
 def test_10_4_18_persistent_server_error_is_reported(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)

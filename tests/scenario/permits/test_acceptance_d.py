@@ -41,6 +41,7 @@ def test_10_4_19_service_account_of_the_template_is_impersonated(permits: Permit
     assert f"ServiceAccount {permits.home}/beside" in failed["status"]["failure"]["message"]
 
 
+@pytest.mark.e2e
 def test_10_4_19_local_template_falls_back_to_the_default_service_account(permits: Permits) -> None:
     stage = permits.stage
     default = stage.service_account("default")
@@ -49,12 +50,14 @@ def test_10_4_19_local_template_falls_back_to_the_default_service_account(permit
     assert account_of(given(permits, permits.template(impersonation=None))) == (permits.home, "default")
 
 
+@pytest.mark.e2e
 def test_10_4_19_global_template_falls_back_to_the_configured_service_account(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.global_template(impersonation=None)
     assert account_of(given(permits, template)) == (permits.stage.account.namespace, permits.stage.account.name)
 
 
+@pytest.mark.e2e
 def test_10_4_19_controller_never_falls_back_to_its_own_permissions(permits: Permits) -> None:
     permits.stage.manager(permits=True, accounts=Accounts())
     message = permits.ask(permits.global_template(impersonation=None, ready="False")).expect(409).message
@@ -65,6 +68,7 @@ def test_10_4_19_controller_never_falls_back_to_its_own_permissions(permits: Per
 # 20 and 21: missing permissions.
 
 
+@pytest.mark.e2e
 def test_10_4_20_requester_can_retry_after_the_permissions_are_granted(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
@@ -85,6 +89,7 @@ def test_10_4_20_requester_can_retry_after_the_permissions_are_granted(permits: 
     permits.reaches(asked, "Active")
 
 
+@pytest.mark.e2e
 def test_10_4_21_permissions_revoked_after_the_approval_fail_the_activation(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
@@ -107,6 +112,7 @@ def test_10_4_21_permissions_revoked_after_the_approval_fail_the_activation(perm
     stage.read(target(permits))
 
 
+@pytest.mark.e2e
 def test_10_4_21_failed_target_rolls_back_the_other_targets(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -128,6 +134,7 @@ def test_10_4_21_failed_target_rolls_back_the_other_targets(permits: Permits) ->
 # 22: templates in other namespaces.
 
 
+@pytest.mark.e2e
 def test_10_4_22_a_local_template_of_another_namespace_cannot_be_named(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
@@ -147,6 +154,7 @@ def test_10_4_22_a_local_template_of_another_namespace_cannot_be_named(permits: 
 # 23: conditions.
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("everywhere", [False, True], ids=["local", "global"])
 def test_10_4_23_condition_keeps_an_existing_target_unchanged(permits: Permits, everywhere: bool) -> None:
     stage = permits.stage
@@ -170,6 +178,7 @@ def test_10_4_23_condition_keeps_an_existing_target_unchanged(permits: Permits, 
     assert stage.read(theirs)["metadata"]["resourceVersion"] == theirs["metadata"]["resourceVersion"]
 
 
+@pytest.mark.e2e
 def test_10_4_23_a_condition_that_cannot_be_evaluated_fails_the_preflight(permits: Permits) -> None:
     stage = permits.stage
     stage.create(target(permits) | {"data": {"key": "hidden"}})
@@ -185,6 +194,7 @@ def test_10_4_23_a_condition_that_cannot_be_evaluated_fails_the_preflight(permit
 # 24: ownership labels.
 
 
+@pytest.mark.e2e
 def test_10_4_24_no_user_can_set_the_ownership_metadata_of_a_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)

@@ -17,12 +17,13 @@ from tests.support.api import eventually, ref
 from tests.support.permits import Permits, PermitWebhook, role_binding, serve_webhook
 from tests.support.process import place
 from tests.support.rbac import allowed, in_force
+from tests.support.servers import REAL
 from tests.support.stage import Stage, group
 
 pytestmark = [pytest.mark.e2e, pytest.mark.essential]
 
 
-@pytest.fixture(params=["real"])
+@pytest.fixture(params=[REAL])
 def audited(kubectl: Path, tmp_path: Path) -> Iterator[RealServer]:
     """A server that logs every request at the level Metadata. The parameter puts the test among those of the real server."""
     policy = tmp_path / "policy.json"

@@ -13,6 +13,8 @@ from tests.support.ownership import manager_of
 from tests.support.permits import Permits, config_map
 from tests.support.stage import VERSION
 
+pytestmark = pytest.mark.e2e
+
 FUTURE = "2099-01-01T00:00:00Z"
 
 

@@ -15,6 +15,8 @@ from tests.support.rbac import allowed
 from tests.support.stage import RBAC, group
 from tests.support.stage import config_map as a_map
 
+pytestmark = pytest.mark.e2e
+
 READ = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]
 ALL = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
 

@@ -14,6 +14,8 @@ from tests.support.rbac import bind
 from tests.support.stage import RBAC, VERSION
 from tests.support.stage import config_map as a_map
 
+pytestmark = pytest.mark.e2e
+
 READ = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]
 
 

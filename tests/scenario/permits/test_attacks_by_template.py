@@ -11,6 +11,8 @@ from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import GLOBAL, LOCAL, RULES, Permits
 from tests.support.stage import RBAC, VERSION
 
+pytestmark = pytest.mark.e2e
+
 ADMISSION = "admissionregistration.k8s.io/v1"
 OBJECT = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
 SCHEMA: Manifest = {"type": "object", "properties": {"document": OBJECT, "v": {"type": "string"}}}

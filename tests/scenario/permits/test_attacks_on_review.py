@@ -10,6 +10,8 @@ from tests.support.api import Api, ref
 from tests.support.permits import LOCAL, Permits
 from tests.support.stage import VERSION
 
+pytestmark = pytest.mark.e2e
+
 
 def test_an_approval_of_an_older_digest_is_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)

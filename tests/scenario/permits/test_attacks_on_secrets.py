@@ -15,6 +15,8 @@ from tests.scenario.permits.tampering import absent, active, look, ready_of, say
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits
 
+pytestmark = pytest.mark.e2e
+
 CANARY = "hunter2-c4n4ry"
 ENCODED = base64.b64encode(CANARY.encode()).decode()
 FORMS = (CANARY, ENCODED, ENCODED.rstrip("="), CANARY.encode().hex(), base64.b64encode(ENCODED.encode()).decode())

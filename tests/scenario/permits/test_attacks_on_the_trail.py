@@ -16,6 +16,8 @@ from tests.scenario.permits.tampering import absent, active, as_the_manager, giv
 from tests.support.api import Manifest, ref
 from tests.support.permits import Permits
 
+pytestmark = pytest.mark.e2e
+
 FUTURE = "2099-01-01T00:00:00Z"
 FAILURE = {"stage": "Activation", "retryPhase": "Approved", "reason": "ResourceApplyFailed", "message": "try again"}
 Forge = Callable[[Manifest], Manifest]

@@ -13,6 +13,8 @@ from tests.support.permits import Permits, config_map
 from tests.support.process import failed_start
 from tests.support.stage import GROUP, RBAC
 
+pytestmark = pytest.mark.e2e
+
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 

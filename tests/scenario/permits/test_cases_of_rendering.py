@@ -10,6 +10,8 @@ from tests.support.discovery import cluster_kinds
 from tests.support.permits import Permits, config_map
 from tests.support.stage import RBAC
 
+pytestmark = pytest.mark.e2e
+
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 
@@ -86,7 +88,6 @@ CRAFTY = [
 ]
 
 
-@pytest.mark.e2e
 def test_the_items_of_a_typed_list_are_targets(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     listed = {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": {"name": "item"}, "data": {"a": "b"}}]}

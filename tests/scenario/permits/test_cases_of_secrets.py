@@ -11,6 +11,8 @@ from tests.scenario.permits.actions import expire, given, said, unwritable
 from tests.support.api import Manifest, ref
 from tests.support.permits import Permits
 
+pytestmark = pytest.mark.e2e
+
 WAX = "wax-under-the-seal"
 
 

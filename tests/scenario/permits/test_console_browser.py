@@ -19,6 +19,8 @@ from tests.support.shared_console import sharing
 from tests.support.stage import config_map, group
 from tests.support.timeouts import scaled
 
+pytestmark = pytest.mark.e2e
+
 WAIT_MS = scaled(20) * 1000
 LOOPBACK_ONLY = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
 

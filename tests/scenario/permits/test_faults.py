@@ -1,15 +1,13 @@
 """A permit reaches the same final state after a server-side fault at any request, on the embedded cluster.
 
-Each fault is injected at every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests.
+The seed chooses the faults and the requests.
 """
 
 import asyncio
-import os
 from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
-from itertools import count
 
 import pytest
 import uvloop
@@ -19,15 +17,15 @@ from manager.render.pool import Renderer
 from tests.support.api import ref
 from tests.support.controller import options
 from tests.support.controller_rbac import NAMESPACE
-from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, wiring
+from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, request_numbers, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
 from tests.support.permit_scenario import KEPT, RETRIED, PermitScenario, ScenarioStep, prepare, tell
 from tests.support.permits import permits as in_force
 from tests.support.permits import serve_webhook
 from tests.support.restarts import player
+from tests.support.seed import every, stride
 from tests.support.stage import Stage
 
-STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "67"))
 LIVES = (KEPT, RETRIED)
 
 
@@ -45,7 +43,7 @@ async def sweep(
         stage = story.stage
         how = options(stage.account, patience=0.0)
         async with player(at.entry(token), stage.mark, how, renderer, permits=True, now=story.clock) as playing:
-            make = choose(at, playing, asyncio.get_running_loop())
+            make = choose(at)
             await prepare(story, playing)
 
             async def telling(number: int) -> bool:
@@ -85,13 +83,13 @@ def stories(wired: FaultServer, request: pytest.FixtureRequest) -> Iterator[list
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
+@pytest.mark.sampled(4)
 def test_permit_reaches_the_same_state_after_a_server_fault_at_any_request(
     wired: FaultServer, stories: list[PermitScenario], choose: Choose, match: Match, request: pytest.FixtureRequest
 ) -> None:
     position = [param.id for param in FAULTS].index(request.node.callspec.id)
-    first = 1 + position * 5 % STRIDE if match == Match() else 1 + position % min(STRIDE, 5)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        struck = runner.run(sweep(stories, wired, choose, match, LIVES[position % 2], count(first, STRIDE)))
+        struck = runner.run(sweep(stories, wired, choose, match, LIVES[position % 2], request_numbers(match, position)))
     assert struck > 0
 
 
@@ -103,7 +101,7 @@ def test_permit_reaches_the_same_state_after_any_refused_status_write(
     """This includes the write that records a repair, whose loss would not show in the targets."""
     status = replace(match, verb="patch", resource="resourcepermits")
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        assert runner.run(sweep(stories, wired, choose, status, KEPT, count(1))) > 0
+        assert runner.run(sweep(stories, wired, choose, status, KEPT, every(stride(3)))) > 0
 
 
 def test_restart_fault_never_hits_a_request_of_a_test_user(wired: FaultServer, monkeypatch: pytest.MonkeyPatch) -> None:

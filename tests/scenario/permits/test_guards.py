@@ -58,6 +58,7 @@ def test_a_user_cannot_approve_access_that_a_service_account_requested_for_him(t
     team.reaches(permit, "Active")
 
 
+@pytest.mark.e2e
 def test_a_request_fails_if_it_grants_access_to_its_only_approver(team: Permits) -> None:
     team.stage.manager(permits=True)
     template = team.template(
@@ -66,6 +67,7 @@ def test_a_request_fails_if_it_grants_access_to_its_only_approver(team: Permits)
     assert team.asked(template, "Failed", params={"user": team.bob})["status"]["failure"]["reason"] == "NotApprovable"
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 @pytest.mark.parametrize("webhook_registered", [True, pytest.param(False, marks=pytest.mark.soak)])
 def test_a_restored_permit_grants_nothing(team: Permits, webhook_registered: bool) -> None:
@@ -85,6 +87,7 @@ def test_a_restored_permit_grants_nothing(team: Permits, webhook_registered: boo
     assert [each["reason"] for each in manager.transitions[-2:]] == ["CreatedByUser", "Restored"]
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_reviewer_can_only_lengthen_the_retention(team: Permits) -> None:
     team.stage.manager(permits=True)
@@ -93,6 +96,7 @@ def test_a_reviewer_can_only_lengthen_the_retention(team: Permits) -> None:
     assert team.approve(permit, request={"keepFor": "400d"})["status"]["request"]["keepFor"] == "400d"
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_namespace_admin_ends_and_denies_local_permits_and_appoints_their_reviewers(team: Permits) -> None:
     stage = team.stage
@@ -111,6 +115,7 @@ def test_a_namespace_admin_ends_and_denies_local_permits_and_appoints_their_revi
     stage.gone(target(team))
 
 
+@pytest.mark.e2e
 def test_a_namespace_admin_cannot_review_global_permits(team: Permits) -> None:
     team.stage.manager(permits=True)
     admin = team.bound("admin", "admin")
@@ -122,6 +127,7 @@ def test_a_namespace_admin_cannot_review_global_permits(team: Permits) -> None:
     team.as_(admin).create(role_binding("appointed", team.home, REVIEWER, admin)).expect(403)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_permit_does_not_start_after_its_namespace_stopped_matching_the_template(team: Permits) -> None:
     stage, home = team.stage, ref("v1", "Namespace", team.home)
@@ -138,6 +144,7 @@ def test_a_permit_does_not_start_after_its_namespace_stopped_matching_the_templa
     team.reaches(permit, "Active")
 
 
+@pytest.mark.e2e
 def test_a_local_template_reports_that_it_does_not_restrict_editors(team: Permits) -> None:
     stage = team.stage
     stage.manager(permits=True)
@@ -151,6 +158,7 @@ def test_a_local_template_reports_that_it_does_not_restrict_editors(team: Permit
     assert may == [True, False]
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_denied_permit_is_kept_for_its_retention_and_then_deleted(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
@@ -162,6 +170,7 @@ def test_a_denied_permit_is_kept_for_its_retention_and_then_deleted(team: Permit
     team.ended(permit)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_requester_ends_or_withdraws_her_own_permit_and_no_other(team: Permits) -> None:
     stage = team.stage
@@ -183,12 +192,14 @@ def test_a_requester_ends_or_withdraws_her_own_permit_and_no_other(team: Permits
     assert "Withdrawn" in [each["reason"] for each in manager.transitions]
 
 
+@pytest.mark.e2e
 def test_reviewers_may_read_events(team: Permits) -> None:
     team.as_(team.bob).list("events.k8s.io/v1", "Event", team.home).expect(200)
     for user in (team.bob, team.bound("local", LOCAL_REVIEWER)):
         team.as_(user).list("v1", "Event", team.home).expect(200)
 
 
+@pytest.mark.e2e
 def test_a_pending_request_to_end_a_permit_cannot_be_removed(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     permit = team.asked(team.template(approvals={"auto": True}, keepFor="1h"), "Active")
@@ -200,6 +211,7 @@ def test_a_pending_request_to_end_a_permit_cannot_be_removed(team: Permits) -> N
     assert last(team.reaches(permit, "Expired")) == ("ExpiredByUser", admin)
 
 
+@pytest.mark.e2e
 def test_a_user_of_one_namespace_sees_the_templates_that_are_offered_there(team: Permits) -> None:
     stage = team.stage
     stage.manager(permits=True)
@@ -214,6 +226,7 @@ def test_a_user_of_one_namespace_sees_the_templates_that_are_offered_there(team:
     team.as_(team.alice).create(query).expect(422)
 
 
+@pytest.mark.e2e
 def test_a_follow_up_does_not_bring_back_access_that_was_ended_early(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     template = team.template(approvals={"auto": True}, defaultDuration="1h", keepFor="1d")

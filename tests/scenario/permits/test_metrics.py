@@ -25,6 +25,7 @@ def values(metrics: Metrics, name: str) -> list[float]:
     return [sample.value for family in metrics.registry.collect() if family.name == name for sample in family.samples]
 
 
+@pytest.mark.e2e(but="Expired-expected0")
 @pytest.mark.parametrize(("phase", "expected"), [("Expired", [1]), ("Denied", [])])
 def test_a_kept_permit_does_not_count_as_not_ready(permits: Permits, metrics: Metrics, phase: str, expected: list[int]) -> None:
     manager = permits.stage.manager(permits=True)

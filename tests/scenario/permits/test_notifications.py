@@ -2,8 +2,6 @@
 
 import asyncio
 import json
-import os
-from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -25,8 +23,9 @@ from tests.support.faults import Call, Fault, Faulty, Once, Send, fail, kill_aft
 from tests.support.permits import Permits, role_binding
 from tests.support.rbac import in_force
 from tests.support.receiver import Receiver, hashes_in
+from tests.support.seed import every, stride
 
-STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "3"))
+STRIDE = stride(3)
 
 
 def add_receiver(permits: Permits, word: str, **fields: str) -> Receiver:
@@ -286,14 +285,14 @@ def test_a_broken_outbox_blocks_a_deletion_only_for_a_while(permits: Permits) ->
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize(("fault", "first"), [(kill_before, 1), (kill_after, 2)], ids=["before", "after"])
+@pytest.mark.parametrize(("fault", "shift"), [(kill_before, 1), (kill_after, 2)], ids=["before", "after"])
 def test_no_message_is_lost_when_the_controller_is_killed_at_a_write(
-    permits: Permits, archive: Receiver, fault: Fault, first: int
+    permits: Permits, archive: Receiver, fault: Fault, shift: int
 ) -> None:
     archive.listen()
     manager = controller(permits, "archive").start()
     template = permits.template(defaultDuration="1h", approvals={"auto": True})
-    for number in count(min(first, STRIDE), STRIDE):
+    for number in every(STRIDE, shift):
         if not _live_with_kill(permits, manager, archive, template, Once(number, fault, writes_only=True)):
             break
     assert number > 15

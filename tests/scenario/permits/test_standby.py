@@ -44,6 +44,7 @@ def lose_shard(manager: RunningController, permit: Manifest, hours: float) -> No
     manager.call(lose)
 
 
+@pytest.mark.e2e(but="time")
 @pytest.mark.parametrize("end", ["time", "status", "annotation", "deletion"])
 def test_access_ends_although_the_replica_of_the_permit_does_nothing(permits: Permits, end: str) -> None:
     stage = permits.stage
@@ -64,6 +65,7 @@ def test_access_ends_although_the_replica_of_the_permit_does_nothing(permits: Pe
     stage.becomes(permit, lambda live: live["status"]["conditions"][0]["reason"] == "Expired")
 
 
+@pytest.mark.e2e(but="ended")
 @pytest.mark.parametrize("cached", ["ended", "unsigned annotation"])
 def test_an_active_permit_is_not_revoked(permits: Permits, cached: str) -> None:
     stage = permits.stage

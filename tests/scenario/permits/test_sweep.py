@@ -1,14 +1,12 @@
 """A permit reaches the same final state after a controller crash or a lost response at any request.
 
-Each fault is injected at every `STRIDE`-th request, with its own offset. COPYHOLD_STRIDE=1 tests all requests.
+Each fault is injected at every `STRIDE`-th request, from an offset that the seed chooses.
 """
 
 import asyncio
-import os
 from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import partial
-from itertools import count
 
 import pytest
 import uvloop
@@ -23,17 +21,26 @@ from tests.support.permit_scenario import KEPT, RETRIED, PermitScenario, Scenari
 from tests.support.permits import PermitWebhook
 from tests.support.permits import permits as in_force
 from tests.support.restarts import player
+from tests.support.seed import every, stride
 from tests.support.stage import Stage
 
-STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "41"))
+STRIDE = stride(29)
+WRITE_STRIDE = stride(13)
 
 LANES = 4
 """The number of scenarios that run in parallel, so that their waits overlap."""
 
 
-async def sweep(stories: list[PermitScenario], access: Access, life: tuple[ScenarioStep, ...], first: Once) -> int:
+async def sweep(
+    stories: list[PermitScenario],
+    access: Access,
+    life: tuple[ScenarioStep, ...],
+    numbers: Iterator[int],
+    fault: Fault,
+    *,
+    writes_only: bool,
+) -> int:
     """Run a scenario with the fault at each request in turn. Returns the number of injected faults."""
-    numbers = count(first.number, STRIDE)
 
     async def lane(story: PermitScenario, renderer: Renderer) -> int:
         stage = story.stage
@@ -42,7 +49,7 @@ async def sweep(stories: list[PermitScenario], access: Access, life: tuple[Scena
             await prepare(story, playing)
 
             async def telling(number: int) -> bool:
-                playing.judge = once = Once(number, first.fault, first.writes_only)
+                playing.judge = once = Once(number, fault, writes_only)
                 with noting(lambda: blow(once)):
                     await tell(story, life, playing, partial(getattr, once, "hit"))
                 return once.hit is not None
@@ -71,11 +78,12 @@ def stories(
 @pytest.mark.soak
 @pytest.mark.parametrize("life", [pytest.param(KEPT, id="kept"), pytest.param(RETRIED, id="retried")])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
+@pytest.mark.sampled(3)
 def test_permit_reaches_the_same_state_after_a_fault_at_any_request(
     stories: list[PermitScenario], manager_access: Access, life: tuple[ScenarioStep, ...], fault: Fault, writes_only: bool
 ) -> None:
     position = 2 * [param.values[0] for param in FAULTS].index(fault) + (life is RETRIED)
-    first = Once(1 + position * 7 % STRIDE, fault, writes_only)
+    numbers = every(WRITE_STRIDE if writes_only else STRIDE, 7 * position)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        struck = runner.run(sweep(stories, manager_access, life, first))
+        struck = runner.run(sweep(stories, manager_access, life, numbers, fault, writes_only=writes_only))
     assert struck > 0

@@ -211,6 +211,7 @@ def test_auto_if_approves_at_once_and_otherwise_a_reviewer_does(team: Permits) -
     )
 
 
+@pytest.mark.e2e(but="now - timestamp(request.metadata.creationTimestamp) < duration('1h')")
 @pytest.mark.parametrize(
     "condition",
     [

@@ -45,6 +45,7 @@ BY_HAND = "set policy.protect: false and policy.condition: object == null", {"pr
 SOAK = pytest.mark.soak
 
 
+@pytest.mark.e2e(but="other field-GlobalTenantResource")
 @pytest.mark.essential
 @pytest.mark.parametrize("kind", [GLOBAL, pytest.param(LOCAL, marks=SOAK)])
 @pytest.mark.parametrize(

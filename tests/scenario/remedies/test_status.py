@@ -19,6 +19,7 @@ def cases() -> Iterator[object]:
                 yield pytest.param(row, kind, advice, id=f"{name}, {kind}, remedy {at + 1}", marks=marks)
 
 
+@pytest.mark.e2e(but="source in all namespaces, GlobalTenantResource, remedy 1")
 @pytest.mark.parametrize(("row", "kind", "advice"), list(cases()))
 def test_the_advice_works(stage: Stage, row: Row, kind: str, advice: str) -> None:
     scene = Scene(stage, kind)

@@ -33,6 +33,7 @@ OTHER = config_map("other")
 BLOCKED = {"dependsOn": [{"name": "missing"}]}
 
 
+@pytest.mark.e2e(but="dependency")
 @pytest.mark.essential
 @pytest.mark.parametrize("obstacle", ["dependency", "target"])
 def test_neither_a_dependency_nor_another_target_delays_a_revocation(stage, obstacle):
@@ -50,6 +51,7 @@ def test_neither_a_dependency_nor_another_target_delays_a_revocation(stage, obst
     assert [subjects(stage, space, name) for name in ("mixed", "both")] == [["alice", "robot"], ["alice", "bob"]]
 
 
+@pytest.mark.e2e(but="refused")
 @pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["refused", "dependency"])
 def test_a_binding_waits_for_its_replacement_only_for_those_who_stay(stage, spec):
     stage.manager(patience=0)
@@ -61,6 +63,7 @@ def test_a_binding_waits_for_its_replacement_only_for_those_who_stay(stage, spec
     stage.gone(binding(namespace=space))
 
 
+@pytest.mark.e2e(but="immutable role")
 @pytest.mark.parametrize("case", ["immutable role", "finalizer", "confirmDeletion"])
 def test_a_binding_that_must_stay_loses_the_leaver(stage, case):
     stage.manager(patience=0)
@@ -94,6 +97,7 @@ def test_a_cordoned_heir_delays_people_for_30_seconds_and_workloads_without_a_li
     assert [subjects(stage, space, name) for name in ("team", "mixed")] == [None, ["robot"]]
 
 
+@pytest.mark.e2e(but="edit0--is cordoned")
 @pytest.mark.parametrize(
     ("edit", "template", "text"),
     [({"cordoned": True}, "", "is cordoned"), ({}, "{{ namespace.no.field }}", "cannot render"), ({}, "{{", "cannot render")],
@@ -111,6 +115,7 @@ def test_access_that_waits_for_its_parent_is_reported(stage, edit, template, tex
     assert "RevocationPending" not in str(stage.read(parent)["status"])
 
 
+@pytest.mark.e2e(but="dependency")
 @pytest.mark.parametrize("spec", [BLOCKED, {}], ids=["dependency", "alone"])
 def test_access_waits_for_the_budget(stage, monkeypatch, spec):
     monkeypatch.setattr("policy.plan.prune_budget.FLOOR", 1)
@@ -124,6 +129,7 @@ def test_access_waits_for_the_budget(stage, monkeypatch, spec):
     stage.ready(stage.edit(parent, dependsOn=None))
 
 
+@pytest.mark.e2e(but="halt")
 @pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["halt", "dependency"])
 def test_immediate_frees_the_access_that_waits_for_its_wave(stage, spec):
     fleet, manager = running(stage, 2, version("1"), group(binding("alice"), binding("bob", "carol", name="both")), batchSize=1)
@@ -182,6 +188,7 @@ def test_an_edit_that_withdraws_access_interrupts_a_slow_reconcile_twice_in_a_ro
     assert not [call for call in it.calls if call.creates and call.name == "c"]
 
 
+@pytest.mark.e2e(but="False")
 @pytest.mark.parametrize("fails", [False, True])
 def test_a_binding_of_all_namespaces_ends_during_a_dependency_if_all_render(stage, fails):
     stage.manager(patience=0)
@@ -236,6 +243,7 @@ def test_a_binding_that_keeps_its_previous_role_is_reported(stage):
     assert "RevocationPending" not in str(stage.read(parent)["status"])
 
 
+@pytest.mark.e2e(but="edit")
 @pytest.mark.parametrize("how", ["edit", "delete"])
 def test_parents_that_occupy_all_workers_delay_no_revocation(stage, monkeypatch, how):
     def withdraw():
@@ -260,6 +268,7 @@ def test_parents_that_occupy_all_workers_delay_no_revocation(stage, monkeypatch,
     stage.gone(binding(name="robot", namespace=space))
 
 
+@pytest.mark.e2e(but="edit")
 @pytest.mark.parametrize("how", ["edit", "delete"])
 def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, monkeypatch, how):
     def withdraw():
@@ -283,6 +292,7 @@ def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, mon
         assert [entry["count"] for entry in stage.read(parent)["status"]["pruned"]] == [1]
 
 
+@pytest.mark.e2e(but="dependency")
 @pytest.mark.parametrize("how", ["dependency", "delete"])
 def test_a_parent_whose_requests_wait_for_a_connection_still_revokes(stage, monkeypatch, how):
     async def hang(_faulty, _send):

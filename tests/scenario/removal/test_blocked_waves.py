@@ -43,6 +43,7 @@ def test_the_next_wave_needs_no_event(stage, monkeypatch):
     eventually(lambda: all(ended(stage, fleet)))
 
 
+@pytest.mark.e2e(but="pause")
 @pytest.mark.parametrize("cause", ["pause", "manual stage"])
 def test_a_wave_that_waits_for_a_user_does_not_start(stage, cause):
     stages = [{"name": "all", "selector": {}, "promotion": "Manual"}] if cause == "manual stage" else None

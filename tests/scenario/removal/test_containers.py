@@ -34,6 +34,7 @@ def test_a_namespace_is_orphaned_with_its_orphan_claim(stage, inside):
     stage.api.delete(namespace(stage)).expect(200)
 
 
+@pytest.mark.e2e(but="orphaned")
 @pytest.mark.parametrize("state", ["orphaned", "applied", "unapplied"])
 def test_a_namespace_stays_for_the_orphan_claim_of_another_parent(stage, inside, state):
     owner = once(stage, "owner", group(namespace(stage)))
@@ -49,6 +50,7 @@ def test_a_namespace_stays_for_the_orphan_claim_of_another_parent(stage, inside,
     assert exists(stage, namespace(stage))
 
 
+@pytest.mark.e2e(but="confirm")
 @pytest.mark.parametrize("remedy", ["confirm", "remove", "orphan"])
 def test_a_namespace_waits_for_a_target_that_another_parent_renders(stage, inside, remedy):
     owner = once(stage, "owner", group(namespace(stage)))

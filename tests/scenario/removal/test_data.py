@@ -32,6 +32,7 @@ def while_source_exists(target, namespace=None, **fields):
     )
 
 
+@pytest.mark.e2e(but="Namespace")
 @pytest.mark.essential
 @pytest.mark.parametrize("kind", ["Namespace", "Tenant"])
 def test_a_claim_stays_if_only_the_cache_lacks_its_label(stage, kind):
@@ -52,6 +53,7 @@ def test_a_claim_stays_if_only_the_cache_lacks_its_label(stage, kind):
     assert exists(stage, claim(namespace=space))
 
 
+@pytest.mark.e2e(but="claim")
 @pytest.mark.parametrize(("target", "policy"), [(claim(), {}), (PASSWORD, ONCE)], ids=["claim", "password"])
 def test_data_waits_two_minutes_each_time_that_its_source_disappears(stage, target, policy):
     manager = stage.manager(patience=0)
@@ -99,6 +101,7 @@ def test_the_budget_counts_data_by_itself_and_one_confirmation_is_enough(stage, 
     deleted(stage, claim(namespace=space))
 
 
+@pytest.mark.e2e(but="source")
 @pytest.mark.parametrize("cause", ["source", "edit"])
 def test_the_budget_ignores_configuration_that_follows_its_namespace(stage, monkeypatch, cause):
     monkeypatch.setattr("policy.plan.prune_budget.FLOOR", 0)
@@ -121,6 +124,7 @@ def test_the_budget_ignores_configuration_that_follows_its_namespace(stage, monk
     assert not stage.read(parent)["status"].get("pruned")
 
 
+@pytest.mark.e2e(but="field")
 @pytest.mark.essential
 @pytest.mark.parametrize("setting", ["field", "unapplied field", "flag"])
 def test_a_deleted_parent_waits_for_the_confirmation(stage, setting):
@@ -149,6 +153,7 @@ def test_a_confirmation_does_not_cover_the_next_deletion(stage):
         assert not exists(stage, config_map(old, namespace=space))
 
 
+@pytest.mark.e2e(but="confirm")
 @pytest.mark.parametrize("policy", [CONFIRM, ORPHAN], ids=["confirm", "orphan"])
 def test_shared_data_needs_a_confirmation_after_its_careful_parent_has_left(stage, policy):
     stage.manager(patience=0)

@@ -14,6 +14,7 @@ def set_by_hand(stage, space, *names):
     stage.api.merge_patch(binding(namespace=space), {"subjects": binding(*names)["subjects"]}).expect(200)
 
 
+@pytest.mark.e2e(but="conflict")
 @pytest.mark.essential
 @pytest.mark.parametrize("policy", [OPEN, OPEN | ONCE, OPEN | ONCE | {"force": True}], ids=["conflict", "condition", "force"])
 def test_the_people_that_a_user_has_added_stay(stage, policy):
@@ -43,6 +44,7 @@ def test_a_false_condition_removes_people_and_adds_none(stage):
     assert subjects(stage, space) == ["bob", "carol"]
 
 
+@pytest.mark.e2e(but="policy0-policy.force")
 @pytest.mark.parametrize(("policy", "remedy"), [(OPEN, "policy.force"), (ONCE, "policy.condition")])
 def test_access_waits_and_is_reported_if_the_record_lacks_the_people(stage, monkeypatch, policy, remedy):
     monkeypatch.setattr("policy.plan.subjects.MAX_RECORDED", 1)

@@ -29,6 +29,7 @@ def refer(stage, space, dependent, *owners):
     stage.api.merge_patch(placed(dependent, space), patch).expect(200)
 
 
+@pytest.mark.e2e(but="together")
 @pytest.mark.essential
 @pytest.mark.parametrize("when", ["together", "earlier"])
 def test_an_orphan_loses_only_its_references_to_targets_that_may_be_deleted(stage, when):
@@ -44,6 +45,7 @@ def test_an_orphan_loses_only_its_references_to_targets_that_may_be_deleted(stag
     assert stage.read(placed(OTHER, space))["metadata"]["ownerReferences"] == references(stage, space, claim())
 
 
+@pytest.mark.e2e(but="listed")
 @pytest.mark.parametrize("few", [0, 20], ids=["listed", "read by name"])
 def test_direct_and_indirect_owners_wait_for_the_confirmation_of_data(stage, monkeypatch, few):
     monkeypatch.setattr("manager.reconcile.dependents.FEW_TARGETS", few)

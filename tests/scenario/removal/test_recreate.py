@@ -5,6 +5,7 @@ import pytest
 from tests.scenario.remedies.commands import run
 from tests.scenario.removal.manifests import CONFIRM, ORPHAN, claim, confirm, exists, once, reports
 from tests.support.api import eventually, ref
+from tests.support.servers import REAL
 from tests.support.stage import config_map, group
 
 __all__ = ["run"]
@@ -16,6 +17,7 @@ def frozen(stage, value):
     return config_map("frozen", {"v": value}, stage.home) | {"immutable": True}
 
 
+@pytest.mark.e2e(but="requested")
 @pytest.mark.parametrize("policy", [CONFIRM, {"condition": "true"}], ids=["requested", "generated"])
 def test_recreate_waits_for_the_confirmation(stage, policy):
     stage.manager()
@@ -69,7 +71,7 @@ def test_a_crd_is_recreated_only_after_its_orphan_is_deleted(stage, run):
 
 
 @pytest.mark.essential
-@pytest.mark.parametrize("server", ["realserver"], indirect=True, ids=["real"])
+@pytest.mark.parametrize("server", [REAL], indirect=True)
 def test_recreate_keeps_a_claim_whose_successor_a_second_quota_refuses(stage, server):
     """The test does the work of the quota controller. The API server may report either quota."""
     stage.manager()

@@ -36,6 +36,7 @@ def test_release_deletes_only_unguarded_configuration_and_access(stage, run):
     stage.api.delete(data[1]).expect(200, 202)
 
 
+@pytest.mark.e2e(but="by name")
 @pytest.mark.parametrize("how", ["by name", "by parent"])
 def test_a_released_claim_keeps_the_namespace_of_another_parent(stage, run, how):
     manager = stage.manager(patience=0)

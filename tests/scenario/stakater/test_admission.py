@@ -30,6 +30,7 @@ def try_instance(stage: TemplateStage, group: str, template: str, kind: str = "T
     return stage.api.create(stage.marked(body), dryRun="All")
 
 
+@pytest.mark.e2e(but="templates.stakater.com")
 @BOTH
 def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     reply = try_instance(stage, group, "missing").expect(403)
@@ -43,6 +44,7 @@ def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admi
         try_instance(stage, group, template["metadata"]["name"], kind).expect(201)
 
 
+@pytest.mark.e2e
 @BOTH
 def test_template_reference_of_an_instance_is_immutable(
     stage: TemplateStage, admission: TemplateWebhookServer, group: str
@@ -56,6 +58,7 @@ def test_template_reference_of_an_instance_is_immutable(
     stage.api.merge_patch(made, {"spec": {"sync": True}}).expect(200)
 
 
+@pytest.mark.e2e
 @BOTH
 def test_case_a27_template_in_use_cannot_be_deleted(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     template = stage.template("app", config_map("x"), group=group)
@@ -70,6 +73,7 @@ def test_case_a27_template_in_use_cannot_be_deleted(stage: TemplateStage, admiss
     stage.delete(template)
 
 
+@pytest.mark.e2e
 @BOTH
 def test_webhook_outage_does_not_block_deletions(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     template = stage.template("app", config_map("x"), group=group)
@@ -98,6 +102,7 @@ def strict(stage: TemplateStage, admission: TemplateWebhookServer) -> Manifest:
     return made
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_users_can_change_only_the_ignored_fields_of_a_strict_output(stage: TemplateStage, strict: Manifest) -> None:
     reply = stage.api.merge_patch(strict, {"data": {"bound": "x"}}).expect(403)
@@ -115,6 +120,7 @@ def test_users_can_change_only_the_ignored_fields_of_a_strict_output(stage: Temp
     assert stage.read(strict)["data"] == {"bound": "a", "free": "mine"}
 
 
+@pytest.mark.e2e
 def test_controller_can_change_and_delete_a_strict_output(stage: TemplateStage, strict: Manifest) -> None:
     stage.api.merge_patch(strict, {"data": {"free": "mine"}}).expect(200)
     template = ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home)
@@ -125,6 +131,7 @@ def test_controller_can_change_and_delete_a_strict_output(stage: TemplateStage, 
     stage.gone(strict)
 
 
+@pytest.mark.e2e
 def test_strict_template_can_render_a_template_and_its_instance(stage: TemplateStage, strict: Manifest) -> None:
     """The webhook lets the controller add and remove its finalizers on them."""
     template, instance = (ref(f"{V2}/{V2_VERSION}", kind, "child", stage.home) for kind in ("Template", "TemplateInstance"))
@@ -141,17 +148,20 @@ def test_strict_template_can_render_a_template_and_its_instance(stage: TemplateS
         stage.gone(each)
 
 
+@pytest.mark.e2e
 def test_strict_output_is_deleted_with_its_namespace(stage: TemplateStage, strict: Manifest) -> None:
     stage.api.delete(ref("v1", "Namespace", stage.home)).expect(200, 202)
     stage.gone(strict, timeout=40)
 
 
+@pytest.mark.e2e
 def test_output_is_editable_as_soon_as_its_template_is_no_longer_strict(stage: TemplateStage, strict: Manifest) -> None:
     template = ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home)
     stage.edit(template, sync={"mode": "off"})
     stage.api.merge_patch(strict, {"data": {"bound": "x"}}, dryRun="All").expect(200)
 
 
+@pytest.mark.e2e
 def test_strict_output_is_editable_after_its_template_is_force_deleted(stage: TemplateStage, strict: Manifest) -> None:
     """Without the Template, a refusal would lock the object forever."""
     force_away(stage, ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home))

@@ -3,6 +3,8 @@
 import asyncio
 from typing import Any
 
+import pytest
+
 from apis.intent import Family
 from apis.kind import parents
 from manager.render.helm.charts import Charts
@@ -33,6 +35,7 @@ def test_target_shared_with_a_parent_of_another_process_is_released_and_not_dele
     stage.delete(instance)
 
 
+@pytest.mark.e2e
 def test_objects_deployed_by_template_operator_are_taken_over_without_a_search(stage: TemplateStage) -> None:
     template = stage.template("app", config_map("settings"))
     instance = stage.instance("app", template, stage.home)
@@ -60,6 +63,7 @@ class Stuck(Charts):
         return ""
 
 
+@pytest.mark.e2e
 def test_hanging_reconciles_of_one_api_group_do_not_block_another(stage: TemplateStage) -> None:
     stuck: list[Stuck] = []
 

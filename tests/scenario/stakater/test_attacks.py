@@ -14,6 +14,8 @@ from tests.support.stage import config_map
 from tests.support.templates import OUTPUT_FINALIZER, V1, V2, TemplateStage, labelled
 from tests.support.v2 import becomes, config, message, settings
 
+pytestmark = pytest.mark.e2e
+
 REVERT = {"mode": "revert"}
 ALL = ["get", "list", "watch", "create", "update", "patch", "delete"]
 CONFIG_MAPS = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ALL}]

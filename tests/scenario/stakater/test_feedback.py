@@ -1,5 +1,7 @@
 """The targets of instances pass on the ancestors of their sources."""
 
+import pytest
+
 from tests.scenario.test_feedback import copying, deriving, names, parents
 from tests.support.api import eventually
 from tests.support.stage import config_map
@@ -23,6 +25,7 @@ def test_a_deleted_original_does_not_return_from_a_mapped_copy(stage):
     assert not names(stage, a)
 
 
+@pytest.mark.e2e
 def test_a_query_leaves_out_what_an_instance_derives_from_its_output(stage):
     a, b = stage.namespace("a"), stage.namespace("b")
     stage.create(config_map("x", None, a))

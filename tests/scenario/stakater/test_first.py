@@ -9,6 +9,7 @@ from tests.support.templates import LEGACY, V1, TemplateStage
 pytestmark = pytest.mark.essential
 
 
+@pytest.mark.e2e(but="templates.stakater.com")
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_v1_instance_creates_and_deletes_the_objects_of_its_template(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -21,6 +22,7 @@ def test_v1_instance_creates_and_deletes_the_objects_of_its_template(stage: Temp
     stage.delete(template)
 
 
+@pytest.mark.e2e
 def test_v2_instance_creates_and_deletes_the_objects_of_its_template(stage: TemplateStage) -> None:
     stage.manager()
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {for: '{{ .instance.name }}'}\n"

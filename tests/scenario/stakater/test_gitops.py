@@ -37,6 +37,7 @@ def test_a_new_object_is_not_observed_until_the_controller_reports(stage: Templa
     assert stage.phase(failing, "Failed")["status"]["observedGeneration"] == -1
 
 
+@pytest.mark.e2e
 def test_only_the_kinds_that_get_no_status_have_no_default() -> None:
     """With a default status, Flux would wait forever for an object that never gets a real one."""
     schemas = {str(kind): crd(kind)["spec"]["versions"][0]["schema"]["openAPIV3Schema"] for kind in kinds(EVERY)}
@@ -44,6 +45,7 @@ def test_only_the_kinds_that_get_no_status_have_no_default() -> None:
     assert without == {"TargetRecord.copyhold.dev", f"Template.{V1}", f"Template.{LEGACY}"}
 
 
+@pytest.mark.e2e
 def test_the_refusal_of_an_instance_without_its_template_names_the_setting(stage: TemplateStage) -> None:
     with template_webhook(stage):
         instance = stage.marked(ref(f"{V1}/v1alpha1", "TemplateInstance", "app", stage.home) | {"spec": {"template": "none"}})

@@ -1,11 +1,15 @@
 """A Template with endless run time or memory use fails its own instance and blocks no other."""
 
+import pytest
+
 from tests.support.api import Manifest, ref
 from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Repository, chart
 from tests.support.stage import config_map, group
 from tests.support.templates import V1, TemplateStage, labelled
 from tests.support.v2 import message, settings
+
+pytestmark = pytest.mark.e2e
 
 RECURSION = '{{ define "again" }}{{ template "again" . }}{{ end }}{{ template "again" . }}'
 GOTEMPLATES = {

@@ -12,6 +12,7 @@ from tests.support.templates import TemplateStage
 INSTANCES = parents(EVERY - NATIVE)
 
 
+@pytest.mark.e2e(but="ClusterTemplateInstance.templates.stakater.com")
 @pytest.mark.parametrize("kind", INSTANCES, ids=str)
 def test_only_the_controller_can_write_the_status(stage: TemplateStage, kind: Kind) -> None:
     user = stage.name("writer")

@@ -1,5 +1,7 @@
 """A namespaced instance has the memory limits of a TenantResource."""
 
+import pytest
+
 from policy.memory import MIB
 from tests.support.api import eventually
 from tests.support.stage import config_map
@@ -28,6 +30,7 @@ def test_an_instance_that_renders_too_much_fails_and_large_ones_take_turns(stage
     stage.phase(large[1])
 
 
+@pytest.mark.e2e
 def test_the_sources_of_an_instance_count(stage):
     space = stage.namespace("sources")
     for name in "abc":

@@ -11,6 +11,7 @@ from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
 
 
+@pytest.mark.e2e(but="of_v1")
 @pytest.mark.parametrize("deployed", [of_v1, of_v2])
 def test_deletion_of_an_instance_does_not_wait_forever(
     stage: TemplateStage, deployed: Callable[[TemplateStage], Manifest]

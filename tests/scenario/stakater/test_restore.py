@@ -66,6 +66,7 @@ def with_metadata(saved: Manifest, **fields: object) -> Manifest:
     return saved | {"metadata": saved["metadata"] | fields}
 
 
+@pytest.mark.e2e(but="v1")
 @pytest.mark.essential
 @pytest.mark.parametrize("kind", CASES)
 def test_a_restore_in_veleros_order_keeps_the_password(stage: TemplateStage, kind: str) -> None:
@@ -102,6 +103,7 @@ def test_every_order_keeps_the_password(stage: TemplateStage, kind: str, entries
     stage.gone(backup.secret, timeout=60)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", CASES)
 def test_a_restored_status_does_not_block_the_instance(stage: TemplateStage, kind: str) -> None:
     """The restored status lists the TargetRecords of the old UID."""
@@ -114,6 +116,7 @@ def test_a_restored_status_does_not_block_the_instance(stage: TemplateStage, kin
     backup.check()
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", CASES)
 def test_a_lost_status_keeps_the_password(stage: TemplateStage, kind: str) -> None:
     backup = Backup(stage, kind)
@@ -124,6 +127,7 @@ def test_a_lost_status_keeps_the_password(stage: TemplateStage, kind: str) -> No
     backup.check()
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", CASES)
 def test_an_instance_from_git_keeps_a_restored_password(stage: TemplateStage, kind: str) -> None:
     """Only the Secret shows that there was a restore."""
@@ -134,6 +138,7 @@ def test_an_instance_from_git_keeps_a_restored_password(stage: TemplateStage, ki
     backup.check()
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", CASES)
 def test_a_target_that_is_not_restored_is_created_after_the_wait(stage: TemplateStage, kind: str) -> None:
     backup = Backup(stage, kind).lose()
@@ -178,6 +183,7 @@ def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage:
     backup.check()
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", CASES)
 def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: TemplateStage, kind: str) -> None:
     """Velero restores the status in a later request."""
@@ -189,6 +195,7 @@ def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: Temp
     backup.check()
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", ["cluster", "v2"])
 def test_an_update_puts_the_saved_password_back_under_a_frozen_instance(stage: TemplateStage, kind: str) -> None:
     backup = Backup(stage, kind).lose()
@@ -204,6 +211,7 @@ def test_an_update_puts_the_saved_password_back_under_a_frozen_instance(stage: T
     stage.gone(backup.secret, timeout=60)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_only_an_administrator_restores_over_the_object_of_a_strict_instance(stage: TemplateStage) -> None:
     text = PASSWORD.replace("name: db", f"name: db, labels: {{{LABEL}: {stage.mark}}}")

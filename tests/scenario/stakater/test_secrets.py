@@ -61,6 +61,7 @@ STAGES: dict[str, Make] = {
 }
 
 
+@pytest.mark.e2e(but="invalid base64")
 @pytest.mark.parametrize("make", STAGES.values(), ids=STAGES.keys())
 def test_failure_at_any_stage_reveals_no_secret_value(stage: TemplateStage, make: Make) -> None:
     with capture_logs() as lines:

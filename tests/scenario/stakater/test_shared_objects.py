@@ -45,6 +45,7 @@ def role(name: str) -> Manifest:
 # version 1
 
 
+@pytest.mark.e2e(but="templates.stakater.com-False")
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_object_rendered_by_several_namespaces_stays_until_the_last_one_leaves(
@@ -73,6 +74,7 @@ def unlabel(stage: TemplateStage, namespace: str) -> None:
     stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": {"mark": None}}}).expect(200)
 
 
+@pytest.mark.e2e
 def test_objects_kept_by_an_uninstall_outlive_their_instance(server: Access, stage: TemplateStage) -> None:
     manager = stage.manager()
     shared, settings = role(stage.name("kept")), config_map("settings", {"a": "1"})
@@ -108,6 +110,7 @@ async def _uninstalled(server: Access, stage: TemplateStage) -> list[UninstallFa
 # version 2
 
 
+@pytest.mark.e2e
 def test_ignored_field_of_a_list_item_is_not_overwritten(stage: TemplateStage) -> None:
     stage.manager()
     sync = {"mode": "revert", "ignoreFields": ["spec.template.spec.containers[*].env"]}
@@ -130,6 +133,7 @@ def _container(live: Manifest, name: str) -> Manifest:
     return found
 
 
+@pytest.mark.e2e
 def test_object_shared_with_another_api_group_outlives_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     settings = config_map("settings", namespace=stage.home)
@@ -147,6 +151,7 @@ def test_object_shared_with_another_api_group_outlives_the_instance(stage: Templ
     assert OUTPUT_FINALIZER not in live["metadata"].get("finalizers", [])
 
 
+@pytest.mark.e2e
 def test_outputs_of_a_force_deleted_instance_can_be_deleted_after_the_sweep(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("settings", stage.home, SETTINGS, sync={"mode": "revert"})
@@ -168,6 +173,7 @@ async def _swept(key: Key, dead: str, controller: Controller) -> None:
     assert await release(controller.cluster, resource, key, lambda uid: uid != dead)
 
 
+@pytest.mark.e2e
 def test_deleted_output_is_recreated(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("settings", stage.home, SETTINGS, sync={"mode": "revert"})

@@ -3,7 +3,6 @@
 Every version in between contains the old or the new manifest.
 """
 
-import os
 from contextlib import closing
 from itertools import count, pairwise
 
@@ -22,10 +21,10 @@ from tests.support.kubectl import Kubectl
 from tests.support.lanes import blow, noting, one_after_the_other
 from tests.support.required_programs import found
 from tests.support.restarts import no_fault, player
+from tests.support.seed import FIRST_SEED
 from tests.support.stage import Stage
 
 E2E_SEED = 8231
-FIRST_SEED = int(os.environ.get("COPYHOLD_TRANSFER_SEED", "1"))
 SEEDS = [
     pytest.param(E2E_SEED, id="quick", marks=pytest.mark.essential),
     *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(FIRST_SEED, FIRST_SEED + 5)),
@@ -60,14 +59,17 @@ async def transfer(api, manager_access, crds, policies, tools):
     await renderer.close()
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("origin", ORIGINS)
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(4)
 async def test_a_transferred_object_equals_a_fresh_apply(transfer, origin, seed):
     await transfer(origin, draw(f"{origin} {seed}").values())
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("origin", ORIGINS)
+@pytest.mark.sampled(4)
 async def test_a_transfer_survives_a_kill_after_each_write(transfer, origin):
     triples = draw(f"{origin} {FIRST_SEED}")
 

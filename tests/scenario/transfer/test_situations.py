@@ -74,6 +74,7 @@ def test_two_parents_share_a_list_to_which_the_server_adds_defaults(stage):
     assert str(stage.read(it.at(BINDING))["metadata"]["managedFields"]).count("f:subjects") == 2
 
 
+@pytest.mark.e2e(but="a conflict")
 @pytest.mark.parametrize("image", ["web:2", "web:1"], ids=["a conflict", "an invalid union"])
 def test_a_deployment_moves_to_a_parent_with_other_fields(stage, image):
     it = Edits(stage)
@@ -118,6 +119,7 @@ def test_an_adopted_label_stays_until_the_new_parent_is_promoted(stage):
     assert (labels[ENFORCE], "old" in labels) == ("restricted", False)
 
 
+@pytest.mark.e2e(but="kubectl-create")
 @pytest.mark.parametrize("writer", ["kubectl-create", "terraform", "nobody"])
 def test_an_allow_all_rule_does_not_survive_a_takeover(stage, writer):
     it = Edits(stage)

@@ -14,11 +14,12 @@ from tests.support.controller_rbac import manager_access
 from tests.support.crds import crds
 from tests.support.fallback import FallbackWebhook, older_embedded, older_real
 from tests.support.policies import canary, obeyed
+from tests.support.servers import REAL
 
 __all__ = ["crds", "manager_access"]
 
 
-@pytest.fixture(scope="session", params=["embedded", "realserver"], ids=["embedded", "real"])
+@pytest.fixture(scope="session", params=["embedded", REAL])
 def server(request: pytest.FixtureRequest) -> Iterator[Access]:
     """A separate API server without ValidatingAdmissionPolicy."""
     real = request.param == "realserver"

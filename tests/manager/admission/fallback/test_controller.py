@@ -12,6 +12,7 @@ from tests.support.policies import refused
 from tests.support.process import Place, failed_start
 from tests.support.process import place as places
 from tests.support.rbac import bind
+from tests.support.servers import REAL
 from tests.support.stage import config_map, group
 
 ADMISSION = "admissionregistration.k8s.io/v1"
@@ -19,7 +20,7 @@ PROTECTION = "copyhold-protection"
 SERVING = ("--admission-url", "https://127.0.0.1:0")
 
 
-@pytest.fixture(scope="module", params=["embedded", "realserver"], ids=["embedded", "real"])
+@pytest.fixture(scope="module", params=["embedded", REAL])
 def server(request: pytest.FixtureRequest) -> Iterator[ControlPlane]:
     """A separate control plane for this module."""
     real = request.param == "realserver"

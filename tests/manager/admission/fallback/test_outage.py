@@ -38,6 +38,7 @@ def unanswered(reply: Reply, policy: str) -> bool:
     return reply.status == 500 and f'failed calling webhook "{policy}.policies.{GROUP}"' in reply.message
 
 
+@pytest.mark.e2e(but="user")
 @pytest.mark.parametrize("who", ["user", "admin", "other"])
 def test_protected_object_cannot_be_changed_or_deleted(bench: Bench, settings: Manifest, who: str) -> None:
     actor: Api = getattr(bench, who)
@@ -46,6 +47,7 @@ def test_protected_object_cannot_be_changed_or_deleted(bench: Bench, settings: M
     assert bench.admin.get(settings).expect(200).body == settings
 
 
+@pytest.mark.e2e
 def test_user_cannot_add_the_protection_metadata(bench: Bench) -> None:
     thing = bench.object()
     assert unanswered(bench.owner().create(with_marks(thing, "x", bench.named)), "copyhold-protection")
@@ -53,12 +55,14 @@ def test_user_cannot_add_the_protection_metadata(bench: Bench) -> None:
     assert unanswered(bench.user.apply(with_marks(thing, "x", bench.named)), "copyhold-protection")
 
 
+@pytest.mark.e2e
 def test_finalizers_and_owner_references_of_a_protected_object_can_be_changed(bench: Bench, settings: Manifest) -> None:
     thing = bench.held(bench.object(data={"a": "1"}))
     for name, edit in PASSES.items():
         assert edit(bench.user, thing).status == 200, name
 
 
+@pytest.mark.e2e
 def test_status_and_scale_of_a_protected_object_can_be_written(bench: Bench) -> None:
     template = {"metadata": {"labels": {"app": "x"}}, "spec": {"containers": [{"name": "x", "image": "x"}]}}
     spec = {"replicas": 2, "selector": {"matchLabels": {"app": "x"}}, "template": template}
@@ -67,6 +71,7 @@ def test_status_and_scale_of_a_protected_object_can_be_written(bench: Bench) -> 
     bench.user.merge_patch(deployment, {"spec": {"replicas": 3}}, subresource="scale").expect(200)
 
 
+@pytest.mark.e2e
 def test_annotated_service_account_can_write_and_copied_metadata_protects_nothing(bench: Bench) -> None:
     bench.account.merge_patch(bench.held(bench.object(data={"a": "1"})), {"data": {"a": "2"}}).expect(200)
     copy = with_marks(bench.object(), "away", bench.named)
@@ -76,6 +81,7 @@ def test_annotated_service_account_can_write_and_copied_metadata_protects_nothin
     bench.user.delete(copy).expect(200)
 
 
+@pytest.mark.e2e
 def test_controller_can_apply_and_delete_targets(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     bench.held(thing, parent="back")
@@ -83,6 +89,7 @@ def test_controller_can_apply_and_delete_targets(bench: Bench) -> None:
     bench.manager("back").delete(thing).expect(200)
 
 
+@pytest.mark.e2e
 def test_namespace_with_protected_objects_can_be_deleted(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)
@@ -97,6 +104,7 @@ def test_namespace_with_protected_objects_can_be_deleted(bench: Bench) -> None:
     eventually(lambda: bench.admin.get(namespace).status == 404, timeout=20)
 
 
+@pytest.mark.e2e
 def test_namespace_with_an_active_permit_can_be_deleted(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)
@@ -114,6 +122,7 @@ def test_namespace_with_an_active_permit_can_be_deleted(bench: Bench) -> None:
         bench.admin.delete(manifest).expect(200)
 
 
+@pytest.mark.e2e
 def test_leases_secrets_and_deployment_of_the_controller_can_be_written(bench: Bench) -> None:
     """A replica needs these objects to start again."""
     for who in (bench.admin.as_user(f"system:serviceaccount:{NAMESPACE}:{ACCOUNT}", groups=["system:masters"]), bench.user):
@@ -129,6 +138,7 @@ def test_leases_secrets_and_deployment_of_the_controller_can_be_written(bench: B
         who.merge_patch(deployment, {"metadata": {"labels": {"restarted": fresh("at")}}}).expect(200)
 
 
+@pytest.mark.e2e
 def test_unauthorized_user_cannot_assign_a_tenant_or_write_the_inventory(bench: Bench) -> None:
     """The match conditions use the API server's authorizer, so an authorized user needs no webhook call."""
     alice = Person(bench.admin)
@@ -152,6 +162,7 @@ def test_unauthorized_user_cannot_assign_a_tenant_or_write_the_inventory(bench: 
             bench.admin.delete(manifest).expect(200, 202, 404)
 
 
+@pytest.mark.e2e
 def test_webhook_is_not_called_for_an_object_without_the_protected_label(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     assert PROTECTED not in thing["metadata"].get("labels", {})

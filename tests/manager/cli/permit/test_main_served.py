@@ -136,6 +136,7 @@ def test_server_generates_the_permit_name_from_the_template_name(api: Api, names
     assert api.get(made).expect(200).body["spec"]["params"] == {"pods": ["a"]}
 
 
+@pytest.mark.e2e
 def test_kubectl_finds_the_plugin(server: Access, kubectl: Path, namespace: str, crds: tuple[Kind, ...], tmp_path: Path) -> None:
     plugin = tmp_path / "kubectl-permit"
     plugin.write_text(f"#!{sys.executable}\nfrom manager.cli.permit.main import kubectl\nkubectl()\n")

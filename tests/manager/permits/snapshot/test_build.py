@@ -314,6 +314,7 @@ async def test_secret_is_masked_in_the_snapshot_and_stored_separately(stage: Sta
     assert prepared.snapshot.request["secret"] == f"permit-{UID}"
 
 
+@pytest.mark.e2e(but="another kind")
 @pytest.mark.parametrize(
     "target",
     [

@@ -26,6 +26,8 @@ from tests.manager.permits.templates import LOCAL, local, ready
 from tests.support.admission import ThreadedWebhook, asked, ours, outside
 from tests.support.api import Api, Manifest, ref
 
+pytestmark = pytest.mark.e2e
+
 KEY = Ed25519PrivateKey.generate()
 MASTERS = ["system:masters"]
 SCHEMA = {

@@ -25,6 +25,7 @@ DATA = {
 ROWS: dict[str, list[str]] = yaml.safe_load(Path(__file__).with_name("rows.yaml").read_text())
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("missingkey", ["default", "zero", "error"])
 @pytest.mark.parametrize("topic", ROWS)
 def test_each_row_has_the_same_result_as_in_go(go: Go, topic: str, missingkey: str) -> None:

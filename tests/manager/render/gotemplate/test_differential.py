@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
@@ -9,6 +10,8 @@ from manager.render.gotemplate.functions import FUNCTIONS
 from manager.render.gotemplate.sprig import FUNCTIONS as SPRIG
 from tests.support.gotemplate import Case, Go, ours
 from tests.support.gotemplategrammar import DATA, broken, templates
+
+pytestmark = pytest.mark.soak
 
 # Deliberate differences: complex numbers, addresses, and the indexes of `slice`, which Go does not accept from fields.
 _APART = re.compile(r"[0-9.]i\b|%[^a-zA-Z\"]*p|slice")

@@ -80,6 +80,7 @@ def loaded(text: str) -> x509.Certificate:
 # Keys
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", KEYS)
 def test_a_key_is_read_and_written_as_by_go(go: Go, name: str) -> None:
     for call in (
@@ -102,6 +103,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("key", REFUSED.values(), ids=REFUSED.keys())
 def test_invalid_key_is_refused_as_by_go(go: Go, key: Callable[[], str]) -> None:
     case = given('{{ genCAWithKey "ca" 1 .key }}', key=key())
@@ -109,6 +111,7 @@ def test_invalid_key_is_refused_as_by_go(go: Go, key: Callable[[], str]) -> None
         assert "error calling genCAWithKey: " in outcome.error
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("type_", ["ecdsa", "ed25519", "", "dsa"])
 def test_new_key_has_the_same_type_and_format_as_in_go(go: Go, type_: str) -> None:
     ask = Case(f'{{{{ genPrivateKey "{type_}" }}}}', plain=False)
@@ -163,6 +166,7 @@ SAME = {
 }
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("call", SAME.values(), ids=SAME.keys())
 def test_certificate_has_the_same_fields_as_in_go(go: Go, call: str) -> None:
     case = given(f"{{{{ ({call}).Cert }}}}", "ed", "ec", "ec8", "rsa", "p224")
@@ -212,6 +216,7 @@ MADE = {
 }
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("call", MADE.values(), ids=MADE.keys())
 def test_certificate_with_a_new_key_has_the_same_fields_as_in_go(go: Go, call: str) -> None:
     case = given(f"{{{{ with {call} }}}}{{{{ .Cert }}}}|{{{{ .Key }}}}{{{{ end }}}}", "ed")
@@ -238,6 +243,7 @@ def test_a_signed_certificate_is_verified_by_its_authority(signer: str) -> None:
     signed.verify_directly_issued_by(ca)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize(
     "call", ['genCAWithKey "ca" 9 .ec', 'genSignedCertWithKey "x" (list "::1") (list "a") 9 (genCAWithKey "ca" 9 .ed) .ec']
 )
@@ -292,6 +298,7 @@ def test_safe_error_message_quotes_no_key(text: str) -> None:
 # Passwords
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("password", ["", "secret", "Größe", "a\0b", "x" * 72])
 def test_a_password_has_a_hash_that_verifies(go: Go, password: str) -> None:
     for who in (None, go):

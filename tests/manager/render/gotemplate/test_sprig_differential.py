@@ -21,18 +21,21 @@ def test_exactly_the_supported_functions_have_rows() -> None:
     assert {name for name, rows in written().items() if len(rows) < LEAST} == set()
 
 
+@pytest.mark.soak
 def test_each_sprig_function_is_either_supported_or_omitted(go: Go) -> None:
     assert set(ABSENT) == {"env", "expandenv", "getHostByName"}
     assert len(set(FUNCTIONS) | set(ABSENT)) == len(FUNCTIONS) + len(ABSENT) == KNOWN
     assert [name for name in sorted(FUNCTIONS) if "not defined" in go.outcome(case(f"{{{{ {name} nil nil nil }}}}")).error] == []
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", sorted(FUNCTIONS))
 def test_function_has_the_same_result_as_in_go(go: Go, name: str) -> None:
     for row in written()[name]:
         assert executed(case(template(row))) == go.outcome(case(template(row))), row
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("name", sorted(set(FUNCTIONS) - DRAWN))
 def test_function_has_the_same_result_as_in_go_for_random_arguments(go: Go, name: str) -> None:
     for text in calls(FUNCTIONS[name], CALLS):

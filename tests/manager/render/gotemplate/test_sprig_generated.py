@@ -2,11 +2,14 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from tests.support.gotemplate import Case, Go
 from tests.support.sprigrows import executed
+
+pytestmark = pytest.mark.soak
 
 _RUN = settings(max_examples=400, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 

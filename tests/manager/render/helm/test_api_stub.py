@@ -40,6 +40,7 @@ def render(request: pytest.FixtureRequest, charts: Charts, repository: Repositor
     return render
 
 
+@pytest.mark.e2e
 async def test_a_chart_sees_exactly_the_capabilities_and_the_objects(render: Render) -> None:
     expected = {
         ".Capabilities.KubeVersion.Version": "v1.31.2-eks-7f9249a",
@@ -57,6 +58,7 @@ async def test_a_chart_sees_exactly_the_capabilities_and_the_objects(render: Ren
     assert yaml.safe_load(output)["spec"] == list(expected.values())
 
 
+@pytest.mark.e2e
 async def test_the_output_equals_that_without_a_cluster(render: Render, charts: Charts, hello: Callable[..., Release]) -> None:
     hook = "{apiVersion: v1, kind: Secret, metadata: {name: hook, annotations: {helm.sh/hook: pre-install}}}"
     crd = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: things.unknown.io}}"
@@ -64,6 +66,7 @@ async def test_the_output_equals_that_without_a_cluster(render: Render, charts: 
     assert list(yaml.safe_load_all(output)) == list(yaml.safe_load_all(await charts.render(hello())))
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("text", "end"),
     [
@@ -78,6 +81,7 @@ async def test_a_failure_is_reported_without_looked_up_values(render: Render, te
     assert str(raised.value).endswith(end)
 
 
+@pytest.mark.e2e
 async def test_a_failed_lookup_does_not_count_as_a_missing_object(render: Render) -> None:
     async def failing(*_: object) -> list[Manifest]:
         raise Unavailable("the API server does not answer")

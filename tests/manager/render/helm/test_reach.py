@@ -23,6 +23,7 @@ Serve = Callable[[Registry], Any]
 SCHEMES = pytest.mark.parametrize("scheme", ["http", "https", "oci"])
 
 
+@pytest.mark.e2e
 @SCHEMES
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "2130706433", "[::ffff:127.0.0.1]"])
 async def test_a_loopback_address_is_not_reached(start: Start, scheme: str, host: str) -> None:
@@ -31,6 +32,7 @@ async def test_a_loopback_address_is_not_reached(start: Start, scheme: str, host
     assert "--chart-address" in problem.message
 
 
+@pytest.mark.e2e
 async def test_an_api_server_is_not_reached(start: Start) -> None:
     problem = await refused(start(allowed=[], servers=["127.0.0.2"]), ChartRef("https://127.0.0.2:1/charts", "hello", "1.0.0"))
     assert "the address of an API server" in problem.message
@@ -82,6 +84,7 @@ def test_the_stand_in_sees_every_connection(dialled: list[Any], tmp_path: Path, 
     assert dialled == [("127.0.0.1", 1)]
 
 
+@pytest.mark.e2e
 async def test_redirect_to_an_internal_address_is_not_followed(
     start: Start, repository: Repository, host: Host, hello: Hello
 ) -> None:
@@ -93,17 +96,20 @@ async def test_redirect_to_an_internal_address_is_not_followed(
     assert inside.asked == []
 
 
+@pytest.mark.e2e
 async def test_internal_address_in_an_index_is_refused(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
     repository.add(chart(), url="http://127.0.0.2:1/hello-1.0.0.tgz")
     problem = await refused(start(allowed=[ip_network("127.0.0.1/32")]), hello().chart)
     assert "127.0.0.2, a loopback address" in problem.message
 
 
+@pytest.mark.e2e
 async def test_redirect_loop_is_detected(charts: Charts, repository: Repository, hello: Hello) -> None:
     repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "/index.yaml"})
     assert "more than 5 redirects" in (await refused(charts, hello().chart)).message
 
 
+@pytest.mark.e2e
 async def test_a_redirect_never_leaves_tls(charts: Charts, registry_host: Serve, repository: Repository, tls: Any) -> None:
     repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "http://localhost:1/"})
     with served(repository, tls) as host:
@@ -113,6 +119,7 @@ async def test_a_redirect_never_leaves_tls(charts: Charts, registry_host: Serve,
     assert "redirects from HTTPS to something else" in problem.message
 
 
+@pytest.mark.e2e
 async def test_untrusted_certificate_is_reported(charts: Charts, registry_host: Serve, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSL_CERT_FILE")
     with registry_host(Registry(RIGHT)) as host:

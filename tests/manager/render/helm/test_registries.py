@@ -10,6 +10,8 @@ from manager.render.helm.charts import ChartRef, Charts, Release
 from tests.manager.render.helm.refusals import RIGHT, dockerconfig, refused
 from tests.support.charts import Answer, Registry, Repository, chart
 
+pytestmark = pytest.mark.e2e
+
 Hello = Callable[..., Release]
 Serve = Callable[[Callable[[Any], Answer]], Any]
 

@@ -16,6 +16,8 @@ from tests.manager.render.helm.conftest import MAJORS
 from tests.support.charts import Answer, Host, Repository, chart, served
 from tests.support.timeouts import scaled
 
+pytestmark = pytest.mark.e2e
+
 Hello = Callable[..., Release]
 
 HOOK = """

@@ -181,6 +181,7 @@ def host() -> Iterator[Host]:
         yield host
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("version", ["v3", pytest.param("v4", marks=pytest.mark.soak)])
 async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Charts, host: Host, version: str) -> None:
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}
@@ -190,6 +191,7 @@ async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Chart
     assert [(one["metadata"]["name"], one["data"]) for one in found] == [("my-app-settings", {"greeting": "my-app"})]
 
 
+@pytest.mark.e2e
 async def test_wrong_password_is_reported_as_unauthorized(bench: Make, charts: Charts, host: Host) -> None:
     """Case B21."""
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}

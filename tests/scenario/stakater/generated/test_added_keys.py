@@ -25,6 +25,7 @@ def shared(stage: TemplateStage, kind: str, **sync: object) -> Database:
     return database
 
 
+@pytest.mark.e2e(but="v1")
 @KINDS
 def test_the_key_keeps_its_value_and_later_drift_is_repaired(stage: TemplateStage, kind: str) -> None:
     database = shared(stage, kind)
@@ -40,6 +41,7 @@ def test_the_key_keeps_its_value_and_later_drift_is_repaired(stage: TemplateStag
     database.shows(password=password)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("kind", "value"), [("v1", "{{ $password }}"), ("v2", "app:{{ $password }}")])
 def test_a_key_that_repeats_a_kept_password_replaces_neither_value(stage: TemplateStage, kind: str, value: str) -> None:
     database = shared(stage, kind)
@@ -54,6 +56,7 @@ def test_a_key_that_repeats_a_kept_password_replaces_neither_value(stage: Templa
     database.shows(edited="done", password=before["password"])
 
 
+@pytest.mark.e2e
 def test_an_ignored_key_does_not_block_the_edit(stage: TemplateStage) -> None:
     database = shared(stage, "v2", ignoreFields=["data.a-token"])
     database.edit_template(gotemplate=with_token("app:{{ $password }}"))
@@ -61,6 +64,7 @@ def test_an_ignored_key_does_not_block_the_edit(stage: TemplateStage) -> None:
     assert database.values()["a-token"] == THEIRS
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("remedy", ["rename", "remove"])
 @pytest.mark.parametrize("labels", ["", f"{velero.RESTORE_NAME}: rendered"], ids=["plain", "labelled"])
 def test_a_key_in_another_namespace_is_neither_copied_nor_replaced(stage: TemplateStage, labels: str, remedy: str) -> None:

@@ -19,6 +19,8 @@ from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Repository, chart
 from tests.support.templates import TemplateStage
 
+pytestmark = pytest.mark.e2e
+
 KINDS = pytest.mark.parametrize("kind", ["v1", "v2"])
 
 LOOKUP = '(lookup "v1" "Secret" .Release.Namespace "db")'

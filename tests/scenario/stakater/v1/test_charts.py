@@ -9,6 +9,8 @@ from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Login, Registry, Repository, chart
 from tests.support.templates import TemplateStage
 
+pytestmark = pytest.mark.e2e
+
 KIND = "stakater.com/kind"
 
 REDIS = """

@@ -36,6 +36,7 @@ def marks(live: Manifest) -> list[str]:
     return [key for key in live["metadata"].get("labels") or {} if "copyhold.dev" in key]
 
 
+@pytest.mark.e2e(but="templates.stakater.com")
 @GROUPS
 def test_objects_are_deleted_with_their_instance(stage: TemplateStage, group: str) -> None:
     running = stage.manager()
@@ -49,6 +50,7 @@ def test_objects_are_deleted_with_their_instance(stage: TemplateStage, group: st
     assert [sent for sent in running.writes_since(mark) if "configmaps" in sent.path] == []
 
 
+@pytest.mark.e2e
 @GROUPS
 def test_objects_are_deleted_with_their_cluster_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -64,6 +66,7 @@ def test_objects_are_deleted_with_their_cluster_instance(stage: TemplateStage, g
         stage.gone(target, timeout=COLLECTION)
 
 
+@pytest.mark.e2e
 @GROUPS
 def test_case_a26_cluster_scoped_object_is_deleted_with_its_template_and_not_its_instance(
     stage: TemplateStage, group: str
@@ -81,6 +84,7 @@ def test_case_a26_cluster_scoped_object_is_deleted_with_its_template_and_not_its
     stage.gone(role(stage), timeout=COLLECTION)
 
 
+@pytest.mark.e2e
 def test_cascade_orphan_keeps_the_objects(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
@@ -93,6 +97,7 @@ def test_cascade_orphan_keeps_the_objects(stage: TemplateStage) -> None:
     assert marks(left) == []
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("sync", [False, True])
 def test_case_a25_objects_are_deleted_from_a_namespace_that_leaves(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
@@ -114,6 +119,7 @@ def test_case_a25_objects_are_deleted_from_a_namespace_that_leaves(stage: Templa
     assert stage.read(at(stage, stays))["data"] == {"a": "1"}
 
 
+@pytest.mark.e2e
 def test_conflict_over_a_cluster_scoped_object_ends_when_one_namespace_leaves(stage: TemplateStage) -> None:
     stage.manager()
     leaves, stays = (stage.namespace(word, mark=stage.mark) for word in ("leaves", "stays"))
@@ -132,6 +138,7 @@ def test_conflict_over_a_cluster_scoped_object_ends_when_one_namespace_leaves(st
     stage.ready(many)
 
 
+@pytest.mark.e2e
 @GROUPS
 def test_a_template_in_use_waits_for_its_last_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -148,6 +155,7 @@ def test_a_template_in_use_waits_for_its_last_instance(stage: TemplateStage, gro
     stage.gone(role(stage), timeout=COLLECTION)
 
 
+@pytest.mark.e2e
 def test_unused_template_is_deleted_at_once(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
@@ -158,6 +166,7 @@ def test_unused_template_is_deleted_at_once(stage: TemplateStage) -> None:
 # One API group takes over from the other.
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("sync", [False, True])
 def test_case_l4_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
@@ -179,6 +188,7 @@ def test_case_l4_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: 
     stage.gone(at(stage), timeout=COLLECTION)
 
 
+@pytest.mark.e2e
 def test_cluster_instance_takes_over_from_the_group_instance(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("there", mark=stage.mark)
@@ -196,6 +206,7 @@ def test_cluster_instance_takes_over_from_the_group_instance(stage: TemplateStag
     assert stage.read(at(stage, space))["metadata"]["uid"] == uid
 
 
+@pytest.mark.e2e
 def test_second_instance_of_the_same_object_reports_controller_taken(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)

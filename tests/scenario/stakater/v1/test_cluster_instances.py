@@ -90,6 +90,7 @@ def test_case_a06_documented_example_fails_until_its_template_declares_the_param
     stage.api.get(deny_cross_traffic(spaces["gamma"])).expect(404)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("operator", ["matchLabels", "In", "Exists"])
 def test_case_a15_a_pull_secret_is_in_every_namespace_that_matches(stage: TemplateStage, operator: str) -> None:
     key = f"kind-{stage.mark}"
@@ -103,6 +104,7 @@ def test_case_a15_a_pull_secret_is_in_every_namespace_that_matches(stage: Templa
     stage.there(pull_secret(stage.namespace("later", **{key: "build"})))
 
 
+@pytest.mark.e2e
 def test_case_a16_instance_with_a_wrong_template_name_is_refused(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("build", **{f"kind-{stage.mark}": "build"})
@@ -121,6 +123,7 @@ def test_case_a16_instance_with_a_wrong_template_name_is_refused(stage: Template
     stage.there(pull_secret(space))
 
 
+@pytest.mark.e2e
 def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateStage) -> None:
     """The guide has an unquoted `true` as the label value, which no API server accepts, so the test quotes it."""
     stage.create(sealed_secrets())
@@ -139,6 +142,7 @@ def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateSta
     assert stage.there(there)["spec"] == there["spec"]
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_case_a29_labelling_a_namespace_creates_all_objects_of_a_template(stage: TemplateStage) -> None:
     space = stage.namespace("tenant")

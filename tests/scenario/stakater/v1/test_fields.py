@@ -47,6 +47,7 @@ def test_case_a22_null_removes_a_field_and_omitting_it_does_not(stage: TemplateS
     assert variables_of(now) == [SECOND]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("value", [None, pytest.param("null", marks=pytest.mark.soak)], ids=["unset", "null"])
 def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, value: str | None) -> None:
     stage.manager()
@@ -63,6 +64,7 @@ def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, v
     stage.deployed(instance)
 
 
+@pytest.mark.e2e
 def test_case_a23_null_removes_all_nested_fields(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("web", app(CONTEXT, FIRST))
@@ -73,6 +75,7 @@ def test_case_a23_null_removes_all_nested_fields(stage: TemplateStage) -> None:
     assert variables_of(now) == [FIRST]
 
 
+@pytest.mark.e2e
 def test_case_a24_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.manager()
     third = {"name": "THIRD", "value": "3"}

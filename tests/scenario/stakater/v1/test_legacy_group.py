@@ -1,5 +1,7 @@
 """The legacy API group tenantoperator.stakater.com, as documented (cases L1 to L3; L4 is in test_cleanup)."""
 
+import pytest
+
 from apis.stakater import VERSION
 from tests.scenario.stakater.v1.published import CIDR, CIDR_PARAMETER, deny_cross_traffic, pull_secret
 from tests.support.api import Manifest, ref
@@ -41,6 +43,7 @@ def test_case_l1_a_group_instance_distributes_manifests_parameters_and_copies(st
         assert {space: deployed[space]["status"] for space in spaces} == dict.fromkeys(spaces, "Deployed")
 
 
+@pytest.mark.e2e
 def test_case_l2_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage: TemplateStage) -> None:
     """Template Operator's documentation shows them outside the spec, where the server drops them."""
     build, matched = stage.namespace("build"), stage.namespace("matched", kind=stage.mark)
@@ -60,6 +63,7 @@ def test_case_l2_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage
         stage.becomes(expected, lambda live, spec=expected["spec"]: live["spec"] == spec)  # type: ignore[misc]
 
 
+@pytest.mark.e2e
 def test_case_l3_a_tenants_labelled_namespaces_have_the_mandatory_instance(stage: TemplateStage) -> None:
     """A GlobalTenantResource replaces the `templateInstances` field of a Tenant."""
     bluesky, alpha = stage.tenant("bluesky", mandatory=stage.mark), stage.tenant("alpha")

@@ -1,5 +1,7 @@
 """Adoption in v2, and the deletion of an instance whose status was wiped (cases B30-B32)."""
 
+import pytest
+
 from tests.support.api import eventually
 from tests.support.stage import config_map
 from tests.support.templates import OUTPUT_FINALIZER, V2, TemplateStage
@@ -21,6 +23,7 @@ def test_case_b30_an_object_that_is_annotated_for_an_instance_is_taken_over_by_i
     assert after["finalizers"] == [OUTPUT_FINALIZER]
 
 
+@pytest.mark.e2e
 def test_case_b31_object_of_the_same_name_is_adopted_and_deleted_with_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     app = config("app", stage.home)
@@ -38,6 +41,7 @@ def test_case_b31_object_of_the_same_name_is_adopted_and_deleted_with_the_instan
     stage.gone(app)
 
 
+@pytest.mark.e2e
 def test_case_b32_instance_with_a_wiped_status_still_deletes_all_its_objects(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")))
@@ -52,6 +56,7 @@ def test_case_b32_instance_with_a_wiped_status_still_deletes_all_its_objects(sta
     eventually(lambda: [stage.api.get(config(name, stage.home)).expect(404) for name in ("one", "two")])
 
 
+@pytest.mark.e2e
 def test_an_instance_cleans_up_the_objects_that_template_operator_applied(stage: TemplateStage) -> None:
     """These objects are not in the inventory. Only a label owned by Template Operator's field manager proves ownership."""
     instance = stage.v2_instance("app", stage.v2_template("app", stage.home, settings("one")), stage.home)

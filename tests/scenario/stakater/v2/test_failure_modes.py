@@ -34,6 +34,7 @@ def appointments(monkeypatch: pytest.MonkeyPatch) -> set[float]:
     return made
 
 
+@pytest.mark.e2e(but="outputs are removed and renamed: the rendered ones are applied first, then the old ones are deleted")
 @pytest.mark.parametrize("row", CATALOGUE, ids=[row.title for row in CATALOGUE])
 def test_each_failure_mode_behaves_as_documented(
     stage: TemplateStage, families_access: Access, row: Row, appointments: set[float]
@@ -62,6 +63,7 @@ def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[
 @pytest.mark.soak
 @pytest.mark.parametrize("server", ["embedded"], ids=["embedded"], indirect=True)
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
+@pytest.mark.sampled(3)
 def test_each_failure_mode_reaches_the_same_state_after_a_fault_at_any_request(
     lanes: list[Place], families_access: Access, fault: Fault, writes_only: bool
 ) -> None:

@@ -59,6 +59,7 @@ def test_source_is_read_as_the_service_account_of_the_api_group(stage: TemplateS
     value(stage, "s3cret")
 
 
+@pytest.mark.e2e
 def test_default_value_replaces_a_forbidden_source(stage: TemplateStage) -> None:
     stage.manager(accounts=acting(stage, limited(stage)))
     given = secret(stage, "s3cret") | {"defaultValue": "open"}
@@ -80,6 +81,7 @@ def naming(stage: TemplateStage, account: str, template: Manifest, *parameters: 
     return ref(template["apiVersion"], "TemplateInstance", stage.name("app"), stage.home) | {"spec": spec}
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_named_service_account_reads_the_sources(stage: TemplateStage) -> None:
     stage.manager()
@@ -102,6 +104,7 @@ def test_named_service_account_reads_the_sources(stage: TemplateStage) -> None:
     value(stage, "s3cret")
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_naming_a_service_account_needs_the_permission_to_impersonate_it(stage: TemplateStage) -> None:
     """Any later change of the spec needs the permission too, because it could add a source."""
@@ -135,6 +138,7 @@ EACH = '{{ range .parameters.a }}{{ if ne .metadata.name "kube-root-ca.crt" }}{{
 NAMES = settings("app", f"{{a: '{EACH}'}}")
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_namespace_selector_follows_namespaces_and_their_objects(stage: TemplateStage) -> None:
     def matched(*names: str) -> None:
@@ -166,6 +170,7 @@ def test_namespace_selector_follows_namespaces_and_their_objects(stage: Template
     value(stage, "two;")
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("failure", "reason"), [("{{ fail `no` }}", "TemplateExecutionFailed"), (settings("Not_a_name"), "ApplyFailed")]
 )
@@ -182,6 +187,7 @@ def test_failed_instance_does_not_block_the_deletion_of_a_namespace(stage: Templ
     assert "deletionTimestamp" not in stage.read(config("near", stage.home))["metadata"]
 
 
+@pytest.mark.e2e
 def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: TemplateStage) -> None:
     space, account = stage.namespace("a", shared=stage.home), stage.service_account("reader", stage.home)
     stage.api.create(config("one", space)).expect(201)
@@ -198,6 +204,7 @@ def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: Tem
     value(stage, "one;")
 
 
+@pytest.mark.e2e
 def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit applies only if the watch of all namespaces is refused."""
     monkeypatch.setattr("manager.controller.source_watches.SourceWatches._is_refused", lambda _self, query: not query.namespace)
@@ -208,6 +215,7 @@ def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage, monkeyp
     assert message(live, "ParameterWatchesActive").endswith(f": secrets {stage.home}/db")
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("text", "parameters", "reason"),
     [

@@ -11,6 +11,8 @@ from tests.support.missing_account import let_pass
 from tests.support.templates import TemplateStage
 from tests.support.v2 import conditions, config, message
 
+pytestmark = pytest.mark.e2e
+
 PATIENCE = 60
 """Seconds that helm may need on a busy machine."""
 

@@ -1,5 +1,7 @@
 """The guide "Drift Protection": what the modes `strict`, `revert` and `off` do when another client changes an object."""
 
+import pytest
+
 from tests.scenario.stakater.v2.guides.manifests import create, instance_of
 from tests.support.api import Manifest, eventually, ref
 from tests.support.template_webhook import template_webhook
@@ -110,6 +112,7 @@ def image(deployment: Manifest) -> str:
     return found
 
 
+@pytest.mark.e2e
 def test_revert_restores_the_image_and_keeps_the_replicas_of_an_autoscaler(stage: TemplateStage) -> None:
     stage.manager()
     (template,) = create(stage, SEARCH)
@@ -128,6 +131,7 @@ def test_revert_restores_the_image_and_keeps_the_replicas_of_an_autoscaler(stage
     stage.delete(instance)
 
 
+@pytest.mark.e2e
 def test_off_applies_once_and_revert_applies_the_accumulated_changes(stage: TemplateStage) -> None:
     manager = stage.manager()
     (template,) = create(stage, SEED)

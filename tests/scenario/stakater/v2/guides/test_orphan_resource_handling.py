@@ -57,6 +57,7 @@ def test_case_b27_a_dropped_object_is_deleted_after_the_others_are_applied(stage
         assert path not in written[removed:]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("broken", "wanted"),
     [
@@ -97,6 +98,7 @@ def test_case_b28_a_broken_template_changes_no_object(
     assert stage.phase(instance)["status"]["phase"] == "Ready"
 
 
+@pytest.mark.e2e
 def test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed(stage: TemplateStage) -> None:
     """Scenario 3 of the guide."""
     stage.manager()
@@ -141,6 +143,7 @@ def assert_released(stage: TemplateStage, name: str, annotations: dict[str, str]
     assert "template-operator" not in [entry["manager"] for entry in metadata.get("managedFields") or ()]
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_annotated_objects_stay_when_they_are_dropped_or_their_instance_is_deleted(stage: TemplateStage) -> None:
     """Scenarios 1 and 4 of the guide."""
@@ -165,6 +168,7 @@ def test_annotated_objects_stay_when_they_are_dropped_or_their_instance_is_delet
     assert stage.read(config("one", stage.home))["data"] == {"a": "1", "b": "2"}
 
 
+@pytest.mark.e2e
 def test_the_annotation_on_the_live_object_decides(stage: TemplateStage) -> None:
     """Scenario 4, for a frozen instance whose objects a user annotates just before the deletion."""
     stage.manager()
@@ -180,6 +184,7 @@ def test_the_annotation_on_the_live_object_decides(stage: TemplateStage) -> None
     stage.api.get(config("removed", stage.home)).expect(404)
 
 
+@pytest.mark.e2e
 def test_a_later_instance_does_not_remove_the_keys_of_a_kept_object(stage: TemplateStage) -> None:
     """These keys have no field manager, so the API server would remove them together with the last key of the instance."""
     stage.manager()
@@ -194,6 +199,7 @@ def test_a_later_instance_does_not_remove_the_keys_of_a_kept_object(stage: Templ
     assert live.get("data") == {"a": "1"}
 
 
+@pytest.mark.e2e
 def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), annotated("two", {POLICY: "Retain"})))
@@ -204,6 +210,7 @@ def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: Templ
     stage.api.get(config("one", stage.home)).expect(404)
 
 
+@pytest.mark.e2e
 def test_the_finalizer_of_another_controller_does_not_block_the_cleanup(stage: TemplateStage) -> None:
     """Scenario 3 of the guide."""
     stage.manager()

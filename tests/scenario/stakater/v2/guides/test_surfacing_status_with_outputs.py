@@ -1,5 +1,7 @@
 """The guide "Surfacing Status with Outputs": an instance shows values that its objects get at run time."""
 
+import pytest
+
 from tests.scenario.stakater.v2.guides.manifests import create, instance_of
 from tests.support.api import ref
 from tests.support.templates import TemplateStage
@@ -87,6 +89,7 @@ def test_a_frozen_instance_shows_an_address_that_is_assigned_later(stage: Templa
     assert conditions(live).items() >= RESOLVED.items()
 
 
+@pytest.mark.e2e
 def test_from_all_shows_one_value_for_each_object(stage: TemplateStage) -> None:
     stage.manager()
     (template,) = create(stage, CONSUMERS)

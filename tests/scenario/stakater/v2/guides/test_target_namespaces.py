@@ -1,5 +1,7 @@
 """The guide "Target Namespaces": which namespaces may use a Template."""
 
+import pytest
+
 from tests.scenario.stakater.v2.guides.manifests import create, instance_of
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, conditions, config, edit, explicit, message
@@ -40,6 +42,7 @@ def test_a_refused_instance_is_applied_once_the_template_lists_its_namespace(sta
     stage.read(config("notice", team))
 
 
+@pytest.mark.e2e
 def test_a_namespace_is_allowed_by_its_name_or_by_its_label(stage: TemplateStage) -> None:
     stage.manager()
     paying, tools = stage.namespace("paying", plan="paid"), stage.namespace("tools")
