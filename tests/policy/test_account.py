@@ -87,7 +87,6 @@ def test_missing_or_refused_service_account_blocks_with_a_remedy(
 
 
 def test_allowed_service_account_is_matched_with_its_namespace() -> None:
-    """Case 100."""
     allowed = Accounts(allowed=frozenset({Identity("kube-system", "x")}), manager_namespace="beside")
     with pytest.raises(Blocked, match="beside/x"):
         account(intent(Identity("beside", "x")), "", allowed)

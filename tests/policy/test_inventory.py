@@ -201,7 +201,6 @@ def test_a_cut_message_fits_and_keeps_its_beginning(message, limit):
 
 
 def test_ten_thousand_targets_with_long_errors_fit_one_parent():
-    """Case 065."""
     records = keyed(
         replace(each, ok=False, reason=Reason.REFUSED, message=f"{n} " + "\x01é" * 5_000)
         for n, each in enumerate(many(10_000).values())

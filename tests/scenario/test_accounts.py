@@ -1,4 +1,4 @@
-"""Which ServiceAccount is impersonated for a parent, and what happens if it lacks permissions (10.1.3, 5, 9-11, 15)."""
+"""Which ServiceAccount is impersonated for a parent, and what happens if it lacks permissions."""
 
 from collections.abc import Sequence
 
@@ -40,7 +40,6 @@ def named(identity: Identity) -> Manifest:
 
 
 def test_status_shows_the_impersonated_service_account(stage: Stage) -> None:
-    """Specification 10.1.15."""
     namespace, selected = place(stage)
     other = account(stage, "other", APPLY, TAKE_BACK)
     stage.manager()
@@ -57,7 +56,6 @@ def test_status_shows_the_impersonated_service_account(stage: Stage) -> None:
 
 
 def test_parent_without_a_service_account_is_blocked_and_reports_the_remedy(stage: Stage) -> None:
-    """Specification 10.1.15."""
     namespace, selected = place(stage)
     stage.manager(accounts=Accounts())
     parent = stage.global_resource("none", group(config_map("x")), serviceAccount=None, **selected)
@@ -73,7 +71,6 @@ def test_parent_without_a_service_account_is_blocked_and_reports_the_remedy(stag
 
 
 def test_copies_fail_until_the_service_account_may_read_the_sources(stage: Stage) -> None:
-    """Specification 10.1.5."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
     stage.create(config_map("source", {"a": "1"}, stage.home))
@@ -91,7 +88,6 @@ def test_copies_fail_until_the_service_account_may_read_the_sources(stage: Stage
 
 
 def test_copies_fail_if_the_default_service_account_may_not_read_the_sources(stage: Stage) -> None:
-    """Specification 10.1.5."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
     stage.create(config_map("source", {"a": "1"}, stage.home, labels={"share": "yes"}))
@@ -107,7 +103,6 @@ def test_copies_fail_if_the_default_service_account_may_not_read_the_sources(sta
 
 @pytest.mark.essential
 def test_parent_fails_until_the_service_account_may_create_the_targets(stage: Stage) -> None:
-    """Specification 10.1.9."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", rights("patch"), TAKE_BACK)
     stage.manager()
@@ -126,7 +121,7 @@ def test_parent_fails_until_the_service_account_may_create_the_targets(stage: St
 
 
 def test_group_with_a_forbidden_context_is_not_applied(stage: Stage) -> None:
-    """Specification 10.1.10 aborts the whole reconcile. Copyhold still applies the groups that need no context."""
+    """Capsule aborts the whole reconcile. Copyhold still applies the groups that need no context."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
     stage.create(config_map("facts", {"a": "1"}, stage.home))
@@ -152,7 +147,6 @@ def test_group_with_a_forbidden_context_is_not_applied(stage: Stage) -> None:
 
 
 def test_forbidden_deletion_keeps_the_status_item_and_the_finalizer(stage: Stage) -> None:
-    """Specification 10.1.11."""
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY)
     stage.manager()
@@ -182,7 +176,6 @@ def test_forbidden_deletion_keeps_the_status_item_and_the_finalizer(stage: Stage
 
 
 def test_change_of_the_service_account_alone_updates_the_targets(stage: Stage) -> None:
-    """Specification 10.1.3."""
     namespace, selected = place(stage)
     old, new = (account(stage, word, rights("create", "patch", "delete", "get")) for word in ("old", "new"))
     stage.manager()

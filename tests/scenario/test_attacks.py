@@ -290,7 +290,6 @@ def test_adding_a_namespace_to_a_tenant_needs_the_assign_permission(stage: Stage
 
 
 def test_service_accounts_with_one_name_in_two_namespaces_are_distinct(stage: Stage) -> None:
-    """Case 100."""
     strong, weak = place(stage, "strong"), place(stage, "weak")
     mighty = stage.service_account("runner", strong)
     feeble = stage.service_account("runner", weak)
@@ -318,7 +317,6 @@ def test_service_accounts_with_one_name_in_two_namespaces_are_distinct(stage: St
 
 @pytest.mark.parametrize("kind", ["Role", "ClusterRole"])
 def test_parent_cannot_grant_permissions_that_its_service_account_lacks(stage: Stage, kind: str) -> None:
-    """Case 104."""
     account = stage.service_account("minimal")
     verbs = ["create", "patch", "get", "delete"]
     stage.grant(account, [{"apiGroups": [RBAC], "resources": ["roles", "clusterroles"], "verbs": verbs}])
@@ -371,7 +369,6 @@ FORMS: dict[str, Callable[[list[Manifest]], Manifest]] = {
 
 @pytest.mark.parametrize("form", FORMS)
 def test_tenant_resource_cannot_create_any_cluster_scoped_kind(stage: Stage, form: str) -> None:
-    """Case 097."""
     namespace = place(stage)
     manager = stage.manager()
     kinds = [ref(version, kind, stage.name("seized")) for version, kind in cluster_kinds(stage.api)]
@@ -392,7 +389,6 @@ def test_tenant_resource_cannot_create_any_cluster_scoped_kind(stage: Stage, for
 
 
 def test_a_generated_name_is_refused(stage: Stage) -> None:
-    """Case 097."""
     namespace = place(stage)
     manager = stage.manager()
     documents: list[Manifest] = [
@@ -437,7 +433,6 @@ def referring(word: str, space: str) -> Manifest:
 @pytest.mark.parametrize("spelled", [pytest.param(False, id="as a literal"), pytest.param(True, id="by an expression")])
 @pytest.mark.parametrize("word", REFERENCES)
 def test_tenant_resource_cannot_refer_to_a_namespace_outside_its_tenant(stage: Stage, word: str, spelled: bool) -> None:
-    """Case 098."""
     namespace, foreign = place(stage, "solar"), stage.namespace("wind", stage.tenant("wind"))
     stage.create({**ref("v1", "Secret", "key", foreign), "data": {"key": "czNjcjN0"}})
     manager = stage.manager()
@@ -586,7 +581,6 @@ def spoken(stage: Stage, manager: RunningController, parent: Manifest, logged: i
 def test_failing_secret_is_not_in_the_status_events_or_log(
     stage: Stage, logged: io.StringIO, leak: Callable[[Stage], Manifest]
 ) -> None:
-    """Case 103."""
     given = leak(stage)
     manager = stage.manager()
     parent = once(stage, "speaks", given)
@@ -603,7 +597,6 @@ def test_failing_secret_is_not_in_the_status_events_or_log(
 
 
 def test_applied_and_pruned_secret_is_not_in_the_status_events_or_log(stage: Stage, logged: io.StringIO) -> None:
-    """Case 103."""
     manager = stage.manager()
     target = secret(stage, "x", stringData={"key": CANARY})
     parent = once(stage, "keeps", group(target, policy={"protect": False}))

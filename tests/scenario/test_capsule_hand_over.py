@@ -130,7 +130,6 @@ def migration(stage: Stage, server: Access, tmp_path: Path, monkeypatch: pytest.
 
 @pytest.mark.essential
 def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migration: Migration) -> None:
-    """Case 12."""
     stored, user = migration.replicate(), stage.api.as_user("bob")
     stage.grant_user("bob", [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["patch"]}], migration.namespace)
     migration.capsule.protect(migration.namespace, "bob")
@@ -157,7 +156,6 @@ def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migratio
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, migration: Migration) -> None:
-    """Case 13."""
     existing = stage.create(config_map("existing", {"theirs": "1"}, migration.namespace))
     stored = migration.replicate(migration.target, config_map("existing", DATA, migration.namespace), settings={"adopt": True})
     stage.api.merge_patch(existing, {"metadata": {"labels": {CREATED_BY: "replications"}}}).expect(200)
@@ -179,7 +177,6 @@ def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, m
 @pytest.mark.e2e
 @pytest.mark.parametrize("write", [1, pytest.param(2, marks=pytest.mark.essential), 3, 4, WRITES])
 def test_interrupted_hand_over_reaches_the_same_state(stage: Stage, migration: Migration, write: int) -> None:
-    """Case 14."""
     stored = migration.replicate()
     before = stage.read(migration.target)
     migration.grant(stored)
@@ -197,7 +194,6 @@ def test_interrupted_hand_over_reaches_the_same_state(stage: Stage, migration: M
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migration: Migration) -> None:
-    """Case 14."""
     stored = migration.replicate()
     before = stage.read(migration.target)
     migration.grant(stored)
@@ -217,7 +213,6 @@ def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migratio
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: Migration) -> None:
-    """Case 15."""
     space = migration.namespace
     stored = migration.replicate(*(config_map(name, DATA, space) for name in ("value", "key", "gone", "copied", "legacy")))
     assert f"ServiceAccount {stage.home}/replicator cannot get, create, patch, delete ConfigMap {space}/" in migration.refused(
@@ -245,7 +240,6 @@ def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: 
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migration: Migration) -> None:
-    """Case 15."""
     other = migration.replicate(word="other")
     labelled = stage.create(
         config_map("labelled", DATA, migration.namespace, labels=dict.fromkeys((CREATED_BY, MANAGED_BY), "replications"))

@@ -46,7 +46,6 @@ def apply_converted(stage: Stage, block: Manifest) -> tuple[RunningController, M
 
 
 def test_placeholders_work_everywhere_with_the_printed_permissions(stage: Stage) -> None:
-    """Cases 6 and 8."""
     metadata = {"name": "123", "labels": {"plan": stage.mark}}
     space = member_namespace(stage, "dev", stage.create(capsule_tenant(stage) | {"metadata": metadata}))
     stage.create(config_map(f"for-{space}", {"a": "1"}, stage.home))
@@ -79,7 +78,6 @@ def test_placeholders_work_everywhere_with_the_printed_permissions(stage: Stage)
 
 @pytest.mark.e2e
 def test_a_generator_shares_an_object_and_follows_the_tenant_status(stage: Stage) -> None:
-    """Cases 9 and 11."""
     tenant = capsule_tenant(stage, plan=stage.mark)
     target = config_map("settings", namespace=member_namespace(stage, "dev", tenant))
 

@@ -49,7 +49,6 @@ def fails_with(stage: Stage, parent: Manifest, text: str) -> str:
 
 @pytest.mark.essential
 def test_a_member_has_the_label_and_the_owner_reference(stage: Stage) -> None:
-    """Case 1."""
     tenant = capsule_tenant(stage, plan=stage.mark)
     member, both = member_namespace(stage, "member", tenant), membership(tenant)
     (reference,) = both["ownerReferences"]
@@ -68,7 +67,6 @@ def test_a_member_has_the_label_and_the_owner_reference(stage: Stage) -> None:
 
 @pytest.mark.e2e
 def test_targets_follow_the_labels_and_the_status_of_a_tenant(stage: Stage) -> None:
-    """Case 2, first half."""
     tenant = capsule_tenant(stage)
     stage.api.merge_patch(tenant, {"status": {"owners": [{"name": "alice"}]}}, subresource="status").expect(200)
     target = config_map("x", namespace=member_namespace(stage, "a", tenant))
@@ -84,7 +82,7 @@ def test_targets_follow_the_labels_and_the_status_of_a_tenant(stage: Stage) -> N
 
 @pytest.mark.e2e
 def test_nothing_is_pruned_while_tenants_are_unknown(private_stage: Stage) -> None:
-    """Case 2, second half: the kind is forbidden, then not served at a restart, and then its CRD is deleted."""
+    """The kind is forbidden, then not served at a restart, and then its CRD is deleted."""
     stage = private_stage
     tenant = capsule_tenant(stage, plan=stage.mark)
     home = member_namespace(stage, "a", tenant)
@@ -126,7 +124,7 @@ def test_nothing_is_pruned_while_tenants_are_unknown(private_stage: Stage) -> No
 
 @pytest.mark.e2e
 def test_a_user_needs_no_assign_for_a_member_namespace(stage: Stage) -> None:
-    """Case 3. The parent has no resync, so only the event can serve the namespace."""
+    """The parent has no resync, so only the event can serve the namespace."""
     tenant, user = capsule_tenant(stage, plan=stage.mark), stage.name("alice")
     stage.grant_user(user, [{"apiGroups": [""], "resources": ["namespaces"], "verbs": ["create"]}])
     capsule_manager(stage)
@@ -138,7 +136,7 @@ def test_a_user_needs_no_assign_for_a_member_namespace(stage: Stage) -> None:
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_capsules_labels_are_neither_copied_nor_drift(stage: Stage) -> None:
-    """Case 4. The test relabels the copy as Capsule's admission does."""
+    """The test relabels the copy as Capsule's admission does."""
     source = member_namespace(stage, "source", capsule_tenant(stage, "wind"))
     copy = ref("v1", "Secret", "pull", member_namespace(stage, "a", capsule_tenant(stage, plan=stage.mark)))
     labels = dict.fromkeys(capsule.MEMBER_LABELS, "wind") | dict.fromkeys(capsule.REPLICATION_LABELS, "replications")
@@ -159,7 +157,7 @@ def test_capsules_labels_are_neither_copied_nor_drift(stage: Stage) -> None:
 
 @pytest.mark.e2e
 def test_a_cordoned_namespace_waits_and_the_others_continue(stage: Stage) -> None:
-    """Case 5, for a create, a change, a removal and the deletion of the parent."""
+    """This holds for a create, a change, a removal and the deletion of the parent."""
     tenant = capsule_tenant(stage, plan=stage.mark)
     cordoned, other = (member_namespace(stage, word, tenant) for word in "ab")
     manager = capsule_manager(stage, patience=0)

@@ -1,7 +1,4 @@
-"""Apply conditions: when a target is written, and how its metadata changes meanwhile (10.3.3, 4, 9, 12, 13).
-
-Unlike in the specification, the key rotation of 10.3.12 uses Jinja2, and its condition reads a marker annotation.
-"""
+"""Apply conditions: when a target is written, and how its metadata changes meanwhile."""
 
 import base64
 from datetime import UTC, datetime, timedelta
@@ -49,7 +46,6 @@ def writes_to(manager: RunningController, mark: int, plural: str = "configmaps")
 
 
 def test_protection_follows_the_policy_while_the_condition_is_false(stage: Stage) -> None:
-    """Specification 10.3.3 and 10.3.4."""
     manager = stage.manager()
     condition = after(manager, hours=1)
 
@@ -90,7 +86,6 @@ def test_protection_follows_the_policy_while_the_condition_is_false(stage: Stage
 
 
 def test_the_deletion_policy_changes_while_the_condition_is_false(stage: Stage) -> None:
-    """Specification 10.3.3."""
     manager = stage.manager()
     condition = after(manager, hours=1)
     parent = once(stage, "turns", group(here(stage, "x", text="first"), policy={"condition": condition}))
@@ -111,7 +106,6 @@ def test_the_deletion_policy_changes_while_the_condition_is_false(stage: Stage) 
 
 
 def test_unmanaged_object_is_not_adopted_while_the_condition_is_false(stage: Stage) -> None:
-    """Specification 10.3.13."""
     foreign = stage.create(here(stage, "x", theirs="1"))
     stage.manager()
     policy = {"creation": "Merge", "condition": "object == null"}
@@ -132,7 +126,6 @@ PINNED = "object == null || !has(object.metadata.labels) || !('pinned' in object
 @pytest.mark.parametrize("whose", ["ours", "theirs"])
 @pytest.mark.essential
 def test_skipped_target_is_reconciled_when_its_object_changes(stage: Stage, whose: str) -> None:
-    """Specification 10.3.3."""
     pin = {"metadata": {"labels": {"pinned": "yes"}}}
     if whose == "theirs":
         stage.create(here(stage, "x", theirs="1") | {"metadata": {"name": "x", "namespace": stage.home, **pin["metadata"]}})
@@ -150,7 +143,6 @@ def test_skipped_target_is_reconciled_when_its_object_changes(stage: Stage, whos
 
 
 def test_target_that_waits_for_an_object_is_applied_when_it_is_created(stage: Stage) -> None:
-    """Specification 10.3.13."""
     stage.manager()
     policy = {"creation": "Merge", "condition": "object != null"}
     parent = once(stage, "waits", group(here(stage, "x", ours="1"), policy=policy), resyncPeriod="0s")
@@ -171,7 +163,6 @@ def padded(length: int) -> str:
 
 
 def test_a_condition_may_have_4096_characters(stage: Stage) -> None:
-    """Specification 10.3.9."""
     assert (len(padded(4096)), len(padded(4097))) == (4096, 4097)
     stage.manager()
     parent = once(stage, "long", group(here(stage, "x", a="1"), policy={"condition": padded(4096)}))
@@ -194,7 +185,6 @@ def test_a_condition_may_have_4096_characters(stage: Stage) -> None:
     ],
 )
 def test_invalid_condition_stalls_the_parent(stage: Stage, condition: str, words: str) -> None:
-    """Specification 10.3.9."""
     stage.manager()
     parent = once(stage, "wrong", group(here(stage, "x", a="1"), policy={"condition": condition}))
     ready = stage.ready(parent, "False")
@@ -206,7 +196,7 @@ def test_invalid_condition_stalls_the_parent(stage: Stage, condition: str, words
 
 
 def test_an_empty_condition_is_refused(stage: Stage) -> None:
-    """Specification 10.3.9 treats an empty string as unset. Copyhold asks the author to omit the field."""
+    """Capsule treats an empty string as unset. Copyhold asks the author to omit the field."""
     for condition in ("", "  \n"):
         body = ref(VERSION, "GlobalTenantResource", stage.name("empty")) | {
             "spec": {"scope": "None", "resources": [group(here(stage, "x"), policy={"condition": condition})]}
@@ -216,7 +206,6 @@ def test_an_empty_condition_is_refused(stage: Stage) -> None:
 
 
 def test_failing_condition_affects_only_its_own_target(stage: Stage) -> None:
-    """Specification 10.3.12."""
     opaque = stage.create(here(stage, "opaque", a="theirs"))
     stage.manager()
     fails = group(here(stage, "opaque", a="ours"), policy={"creation": "Merge", "condition": "object.data.missing == 'x'"})
@@ -234,7 +223,6 @@ def test_failing_condition_affects_only_its_own_target(stage: Stage) -> None:
 
 
 def test_unreadable_target_is_skipped_and_not_treated_as_absent(stage: Stage) -> None:
-    """Specification 10.3.12."""
     blind = stage.service_account("blind")
     stage.grant(blind, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch", "delete"]}])
     stage.manager()
@@ -329,7 +317,6 @@ def old(moment: datetime) -> str:
 
 
 def test_a_key_is_rotated_after_its_period_and_older_keys_are_kept(stage: Stage) -> None:
-    """Specification 10.3.12."""
     rotating = Rotating(stage)
     first = stage.read(rotating.secret)
     assert [key.startswith("AGE-SECRET-KEY-1") for key in keys_of(first).values()] == [True]
@@ -353,7 +340,6 @@ def test_a_key_is_rotated_after_its_period_and_older_keys_are_kept(stage: Stage)
 
 
 def test_edited_marker_is_a_conflict_that_force_resolves(stage: Stage) -> None:
-    """Specification 10.3.12."""
     rotating = Rotating(stage)
     first = stage.read(rotating.secret)
     edited = rotating.annotate(old(rotating.began))
@@ -374,7 +360,6 @@ def test_edited_marker_is_a_conflict_that_force_resolves(stage: Stage) -> None:
 
 
 def test_unparsable_marker_blocks_updates_but_not_deletion(stage: Stage) -> None:
-    """Specification 10.3.12."""
     rotating = Rotating(stage)
     edited = rotating.annotate("the day before yesterday")
     assert rotating.look() == edited
@@ -400,7 +385,6 @@ def tenants_place(stage: Stage) -> str:
 
 
 def test_tenant_resource_with_a_create_only_condition_ignores_template_changes(stage: Stage) -> None:
-    """Specification 10.3.13."""
     namespace = tenants_place(stage)
     stage.manager()
     policy = {"condition": "object == null", "protect": False}
@@ -421,7 +405,6 @@ def test_tenant_resource_with_a_create_only_condition_ignores_template_changes(s
 
 
 def test_a_tenant_resource_writes_nothing_while_its_condition_is_false(stage: Stage) -> None:
-    """Specification 10.3.13."""
     namespace = tenants_place(stage)
     manager = stage.manager()
     never = group(config_map("never", {"a": "1"}), policy={"condition": "object != null"})

@@ -1,8 +1,4 @@
-"""A GlobalTenantResource creates, updates and prunes objects in each namespace of the selected Tenants.
-
-Section 10.1 of the Capsule specification is covered by this file, `test_global_scope.py`, `test_accounts.py`,
-`test_shared_targets.py` and `test_sources.py`.
-"""
+"""A GlobalTenantResource creates, updates and prunes objects in each namespace of the selected Tenants."""
 
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import hold_of, holders, manager_of, marks
@@ -20,7 +16,6 @@ def gold(stage: Stage, word: str) -> str:
 
 
 def test_every_namespace_of_every_selected_tenant_gets_the_objects(stage: Stage) -> None:
-    """Specification 10.1.16."""
     solar, wind = gold(stage, "solar"), gold(stage, "wind")
     other = stage.tenant("oil", plan="iron", of=stage.mark)
     selected = {stage.namespace("sa", solar): solar, stage.namespace("sb", solar): solar, stage.namespace("wa", wind): wind}
@@ -41,7 +36,6 @@ def test_every_namespace_of_every_selected_tenant_gets_the_objects(stage: Stage)
 
 
 def test_a_namespace_selector_narrows_one_group_and_no_other(stage: Stage) -> None:
-    """Specification 10.1.16."""
     solar = gold(stage, "solar")
     dev, prod = stage.namespace("dev", solar, stage="dev"), stage.namespace("prod", solar, stage="prod")
     stage.manager()
@@ -61,7 +55,6 @@ def test_a_namespace_selector_narrows_one_group_and_no_other(stage: Stage) -> No
 
 
 def test_a_tenant_that_stops_matching_loses_its_objects_and_the_others_keep_theirs(stage: Stage) -> None:
-    """Specification 10.1.13."""
     solar, wind = gold(stage, "solar"), gold(stage, "wind")
     leaving, staying = stage.namespace("sa", solar), stage.namespace("wa", wind)
     manager = stage.manager()
@@ -101,7 +94,6 @@ def test_change_of_a_tenant_label_renders_the_template_again(stage: Stage) -> No
 
 
 def test_a_namespace_that_stops_matching_loses_its_objects(stage: Stage) -> None:
-    """Specification 10.1.14."""
     solar = gold(stage, "solar")
     leaving, staying = stage.namespace("sa", solar, stage="dev"), stage.namespace("sb", solar, stage="dev")
     stage.manager()
@@ -121,7 +113,6 @@ def test_a_namespace_that_stops_matching_loses_its_objects(stage: Stage) -> None
 
 
 def test_a_namespace_that_leaves_its_tenant_loses_its_objects(stage: Stage) -> None:
-    """Specification 10.1.14."""
     solar = gold(stage, "solar")
     namespace = stage.namespace("sa", solar)
     stage.manager()
@@ -133,7 +124,6 @@ def test_a_namespace_that_leaves_its_tenant_loses_its_objects(stage: Stage) -> N
 
 
 def test_new_namespace_gets_its_objects_at_once(stage: Stage) -> None:
-    """Specification 10.1.22."""
     solar = gold(stage, "solar")
     first = stage.namespace("sa", solar)
     manager = stage.manager()
@@ -149,7 +139,6 @@ def test_new_namespace_gets_its_objects_at_once(stage: Stage) -> None:
 
 
 def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) -> None:
-    """Specification 10.1.4."""
     solar = gold(stage, "solar")
     going, staying = stage.namespace("going", solar), stage.namespace("staying", solar)
     manager = stage.manager()
@@ -171,7 +160,6 @@ def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) ->
 
 
 def test_an_edit_of_the_spec_reaches_every_selected_namespace(stage: Stage) -> None:
-    """Specification 10.1.17."""
     solar = gold(stage, "solar")
     namespaces = [stage.namespace(word, solar) for word in ("sa", "sb", "sc")]
     stage.manager()
@@ -186,7 +174,6 @@ def test_an_edit_of_the_spec_reaches_every_selected_namespace(stage: Stage) -> N
 
 
 def test_a_target_that_is_no_longer_rendered_is_removed(stage: Stage) -> None:
-    """Specification 10.1.18."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     manager = stage.manager()
     first, second, third = (group(config_map(name, {"a": "1"})) for name in ("one", "two", "three"))
@@ -204,7 +191,6 @@ def test_a_target_that_is_no_longer_rendered_is_removed(stage: Stage) -> None:
 
 
 def test_deleting_the_parent_deletes_the_created_targets(stage: Stage) -> None:
-    """Specification 10.1.18, `pruningOnDelete: true`."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     parent = stage.global_resource("remove", group(config_map("x")), tenantSelector=plan(stage))
@@ -215,7 +201,6 @@ def test_deleting_the_parent_deletes_the_created_targets(stage: Stage) -> None:
 
 
 def test_deleting_the_parent_leaves_orphans_without_copyhold_metadata(stage: Stage) -> None:
-    """Specification 10.1.18, `pruningOnDelete: false`."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     target = config_map("x", {"a": "1"}, labels={"app": "x"})
@@ -232,7 +217,7 @@ def test_deleting_the_parent_leaves_orphans_without_copyhold_metadata(stage: Sta
 
 
 def test_target_that_names_another_namespace_is_invalid(stage: Stage) -> None:
-    """Specification 10.1.19 silently replaces `metadata.namespace`. Copyhold reports the target as Invalid."""
+    """Capsule silently replaces `metadata.namespace`. Copyhold reports the target as Invalid."""
     namespace, foreign = stage.namespace("sa", gold(stage, "solar")), stage.namespace("foreign")
     stage.manager()
     parent = stage.global_resource(
@@ -254,7 +239,6 @@ def test_target_that_names_another_namespace_is_invalid(stage: Stage) -> None:
 
 
 def test_a_target_and_a_template_of_one_object_are_merged(stage: Stage) -> None:
-    """Specification 10.1.20."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {b: {{ namespace.metadata.name }}}\n"
@@ -267,7 +251,6 @@ def test_a_target_and_a_template_of_one_object_are_merged(stage: Stage) -> None:
 
 
 def test_two_sources_that_disagree_are_an_error_that_names_both(stage: Stage) -> None:
-    """Specification 10.1.20."""
     namespace = stage.namespace("sa", gold(stage, "solar"))
     stage.manager()
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {a: '2'}\n"

@@ -21,7 +21,6 @@ def selector(stage: Stage) -> Manifest:
 
 
 def test_a_cluster_scoped_target_is_applied_and_removed(stage: Stage) -> None:
-    """Specification 10.1.1."""
     stage.manager()
     target = role(stage.name("viewer"))
     parent = stage.global_resource("cluster", group(target), scope="None")
@@ -40,7 +39,6 @@ def test_a_cluster_scoped_target_is_applied_and_removed(stage: Stage) -> None:
 
 
 def test_a_template_may_render_cluster_scoped_objects(stage: Stage) -> None:
-    """Specification 10.1.2."""
     solar, wind = stage.tenant("solar", of=stage.mark), stage.tenant("wind", of=stage.mark)
     stage.manager()
     text = (
@@ -58,7 +56,6 @@ def test_a_template_may_render_cluster_scoped_objects(stage: Stage) -> None:
 
 
 def test_only_the_service_account_of_the_parent_may_update_a_cluster_scoped_target(stage: Stage) -> None:
-    """Specification 10.1.3."""
     stage.manager()
     target = role(stage.name("viewer"))
     parent = stage.global_resource("held", group(target), scope="None")
@@ -76,7 +73,6 @@ def test_only_the_service_account_of_the_parent_may_update_a_cluster_scoped_targ
 
 
 def test_scope_namespace_renders_once_per_namespace(stage: Stage) -> None:
-    """Specification 10.1.6."""
     tenant = stage.tenant("solar", of=stage.mark)
     first, second = stage.namespace("a", tenant), stage.namespace("b", tenant)
     stage.manager()
@@ -89,7 +85,6 @@ def test_scope_namespace_renders_once_per_namespace(stage: Stage) -> None:
 
 
 def test_scope_tenant_renders_once_per_tenant(stage: Stage) -> None:
-    """Specification 10.1.6."""
     solar, wind = stage.tenant("solar", of=stage.mark), stage.tenant("wind", of=stage.mark)
     stage.namespace("a", solar)
     stage.namespace("b", solar)
@@ -106,7 +101,6 @@ def test_scope_tenant_renders_once_per_tenant(stage: Stage) -> None:
 
 
 def test_scope_none_renders_once(stage: Stage) -> None:
-    """Specification 10.1.6."""
     place = stage.namespace("place")
     stage.manager()
     target = config_map("once", {"seen": "{{ tenant is defined or namespace is defined }}"}, place)
@@ -142,7 +136,6 @@ def test_scope_all_namespaces_reaches_namespaces_with_and_without_tenant(stage: 
 @pytest.mark.e2e(but="Tenant")
 @pytest.mark.parametrize("scope", ["Tenant", "None"])
 def test_scopes_tenant_and_none_require_a_namespace_in_the_manifest(stage: Stage, scope: str) -> None:
-    """Specification 10.1.6."""
     stage.tenant("solar", of=stage.mark)
     stage.manager()
     tenants = selector(stage) if scope == "Tenant" else None
@@ -154,7 +147,6 @@ def test_scopes_tenant_and_none_require_a_namespace_in_the_manifest(stage: Stage
 
 
 def test_changing_the_scope_replaces_the_targets(stage: Stage) -> None:
-    """Specification 10.1.6."""
     tenant = stage.tenant("solar", of=stage.mark)
     namespace, second = stage.namespace("a", tenant), stage.namespace("b", tenant)
     stage.manager()

@@ -12,7 +12,6 @@ MIRRORS = """{{- range .settings }}
 
 
 def test_an_empty_context_fails_only_with_missing_key_error(stage: Stage) -> None:
-    """Case 10."""
     home = stage.namespace("a", stage.tenant(plan=stage.mark))
     source, target = stage.create(config_map("source", {"a": "1"}, home)), config_map("mirror", namespace=home)
     context = {"resources": [{"index": "settings", "apiVersion": "v1", "kind": "ConfigMap", "name": "source"}]}

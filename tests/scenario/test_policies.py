@@ -1,9 +1,4 @@
-"""The policy of each group, and how targets are deleted or released (10.3.1, 5, 6, 8, 11).
-
-`test_conditions.py` covers 10.3.3, 4, 9, 12 and 13, `test_protection.py` covers 2 and 10, and the permit tests cover 7. These
-parts do not apply to Copyhold: the migration of old specs in 1, Tenant rules for metadata in 14, and resetting the condition
-cache in 15. Unlike in 11, one field manager owns both the content and the metadata.
-"""
+"""The policy of each group, and how targets are deleted or released."""
 
 import pytest
 
@@ -29,7 +24,6 @@ def here(stage: Stage, name: str, **data: str) -> Manifest:
 
 
 def test_each_group_has_its_own_policy(stage: Stage) -> None:
-    """Specification 10.3.1."""
     adopted = stage.create(here(stage, "adopted", theirs="1"))
     foreign = stage.create(here(stage, "foreign", theirs="1"))
     manager = stage.manager()
@@ -76,7 +70,6 @@ def test_each_group_has_its_own_policy(stage: Stage) -> None:
 )
 @pytest.mark.essential
 def test_created_and_adopted_targets_are_removed_or_orphaned_by_policy(stage: Stage, whole: bool) -> None:
-    """Specification 10.3.5."""
     before = {name: stage.create(here(stage, name, theirs="1")) for name in ("adopted-remove", "adopted-orphan")}
     stage.manager()
     groups = [
@@ -109,7 +102,6 @@ def test_created_and_adopted_targets_are_removed_or_orphaned_by_policy(stage: St
 
 
 def test_orphan_is_unprotected_and_unmanaged(stage: Stage) -> None:
-    """Specification 10.3.5."""
     stage.manager()
     parent = once(stage, "leaves", group(here(stage, "x", ours="1"), policy=ORPHAN))
     stage.ready(parent)
@@ -128,7 +120,6 @@ def test_orphan_is_unprotected_and_unmanaged(stage: Stage) -> None:
 @pytest.mark.e2e(but="Remove")
 @pytest.mark.parametrize("deletion", ["Remove", "Orphan"])
 def test_last_of_two_parents_removes_the_shared_metadata(stage: Stage, deletion: str) -> None:
-    """Specification 10.3.6."""
     foreign = stage.create(here(stage, "x", theirs="1"))
     stage.manager()
     policy = {**MERGE, "deletion": deletion}
@@ -159,7 +150,6 @@ def test_last_of_two_parents_removes_the_shared_metadata(stage: Stage, deletion:
 
 
 def test_protection_ends_with_the_last_protecting_parent(stage: Stage) -> None:
-    """Specification 10.3.6."""
     stage.manager()
     open_ = once(stage, "open", group(here(stage, "x", a="1"), policy={"protect": False}))
     stage.ready(open_)
@@ -197,7 +187,6 @@ def refuse_bad(stage: Stage) -> None:
 
 
 def test_refused_change_does_not_change_the_recorded_policy(stage: Stage) -> None:
-    """Specification 10.3.8."""
     refuse_bad(stage)
     stage.manager()
     parent = once(stage, "refused", group(here(stage, "x", good="1"), policy=ORPHAN))
@@ -219,7 +208,6 @@ def test_refused_change_does_not_change_the_recorded_policy(stage: Stage) -> Non
 
 
 def test_one_field_manager_owns_content_and_metadata(stage: Stage) -> None:
-    """Specification 10.3.11."""
     stage.manager()
     parent = once(stage, "owns", group(here(stage, "x", a="1")))
     stage.ready(parent)
@@ -250,7 +238,7 @@ DEPLOYMENT = {
 
 
 def test_target_is_orphaned_if_a_release_would_make_it_invalid(stage: Stage) -> None:
-    """Specification 10.3.5. Only Copyhold owns the selector of the adopted Deployment, so the release fails with 422."""
+    """Only Copyhold owns the selector of the adopted Deployment, so the release fails with 422."""
     web = ref("apps/v1", "Deployment", "web", stage.home) | DEPLOYMENT
     foreign = stage.api.apply(web, manager="theirs").expect(201).body
     stage.manager()
@@ -268,7 +256,7 @@ def test_target_is_orphaned_if_a_release_would_make_it_invalid(stage: Stage) -> 
 
 
 def test_last_of_two_parents_deletes_the_shared_target(stage: Stage) -> None:
-    """Specification 10.3.5. A parent that joins a created target also counts as its creator."""
+    """A parent that joins a created target also counts as its creator."""
     manager = stage.manager()
     first = once(stage, "first", group(here(stage, "x", a="1")))
     stage.ready(first)
@@ -284,7 +272,7 @@ def test_last_of_two_parents_deletes_the_shared_target(stage: Stage) -> None:
 
 
 def test_two_parents_deleted_at_once_leak_no_shared_target(stage: Stage) -> None:
-    """Specification 10.3.5. Each release has a resourceVersion precondition, so the parents cannot both rely on the other."""
+    """Each release has a resourceVersion precondition, so the parents cannot both rely on the other."""
     stage.manager(workers=4)
     names = [f"x{number}" for number in range(6)]
     parents = [once(stage, word, group(*(here(stage, name, a="1") for name in names))) for word in ("one", "two", "three")]
@@ -300,7 +288,6 @@ def test_two_parents_deleted_at_once_leak_no_shared_target(stage: Stage) -> None
 
 
 def test_edited_deletion_policy_decides_how_a_target_is_cleaned_up(stage: Stage) -> None:
-    """Specification 10.3.5."""
     manager = stage.manager()
     parent = once(stage, "turns", group(here(stage, "x", a="1")))
     stage.ready(parent)
@@ -316,7 +303,6 @@ def test_edited_deletion_policy_decides_how_a_target_is_cleaned_up(stage: Stage)
 
 
 def test_failed_read_during_cleanup_is_retried(stage: Stage) -> None:
-    """Specification 10.3.5."""
     manager = stage.manager()
     parent = once(stage, "ends", group(here(stage, "x", a="1"), policy={"protect": False}))
     stage.ready(parent)

@@ -1,4 +1,4 @@
-"""The YAML examples of the specification's page about resource policies and apply conditions."""
+"""The YAML examples of Capsule's page about resource policies and apply conditions."""
 
 from typing import Any
 

@@ -129,7 +129,6 @@ def test_idle_replica_reads_and_writes_only_leases(place: Place, lone: Replica) 
 
 @pytest.mark.soak
 def test_a_restart_over_unchanged_targets_writes_nothing_but_leases(place: Place) -> None:
-    """Specification 10.7."""
     place.end()
     first = place.alive(1)[0]
     parents = [settings_of(place, "a", "b", "c"), settings_of(place, "d")]
@@ -241,7 +240,6 @@ def test_unreachable_server_and_rejected_credentials_have_different_messages(pla
 @pytest.mark.parametrize("how", ["paused", "restarted"])
 @pytest.mark.soak
 def test_replica_recovers_from_an_api_server_outage_and_deletes_nothing(place: Place, lone: Replica, how: str) -> None:
-    """Specification 10.2."""
     parent = settings_of(place, "a", "b")
     before = place.targets(parent)
     since = len(lone.proxy.sent)
@@ -303,7 +301,6 @@ def test_deleted_or_weakened_admission_policies_are_restored_without_a_resync(pl
 
 @pytest.mark.soak
 def test_targets_stay_protected_while_no_replica_runs(place: Place, lone: Replica) -> None:
-    """Specification 10.4."""
     parent = settings_of(place, "a")
     (target,) = place.targets(parent).values()
     target |= {"apiVersion": "v1", "kind": "ConfigMap"}

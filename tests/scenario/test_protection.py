@@ -1,4 +1,4 @@
-"""Who may write and delete protected targets during the life of a parent (10.3.2 and 10.3.10).
+"""Who may write and delete protected targets during the life of a parent.
 
 `tests/manager/admission/test_protection.py` tests single requests. Here, the controller sets the metadata.
 """
@@ -59,7 +59,6 @@ def named(account: Identity) -> Manifest:
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 @pytest.mark.essential
 def test_tenant_owner_cannot_change_or_delete_a_protected_target(stage: Stage, origin: str) -> None:
-    """Specification 10.3.2."""
     alice = someone(stage)
     if origin == "adopted":
         stage.create(here(stage, "x", theirs="1"))
@@ -91,7 +90,6 @@ def test_tenant_owner_cannot_change_or_delete_a_protected_target(stage: Stage, o
 @pytest.mark.e2e(but="created")
 @pytest.mark.parametrize("origin", ["created", "adopted"])
 def test_without_protection_a_tenant_owner_may_change_and_delete(stage: Stage, origin: str) -> None:
-    """Specification 10.3.2."""
     alice = someone(stage)
     if origin == "adopted":
         stage.create(here(stage, "x", theirs="1"))
@@ -109,7 +107,6 @@ def test_without_protection_a_tenant_owner_may_change_and_delete(stage: Stage, o
 
 
 def test_protection_works_while_the_controller_is_down(stage: Stage) -> None:
-    """Specification 10.3.2."""
     alice = someone(stage)
     manager = stage.manager()
     parent = once(stage, "guards", group(here(stage, "x", a="1")))
@@ -129,7 +126,6 @@ def test_protection_works_while_the_controller_is_down(stage: Stage) -> None:
 
 
 def test_recreated_object_refuses_the_former_service_account(stage: Stage) -> None:
-    """Specification 10.3.10."""
     alice = someone(stage)
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     manager = stage.manager()
@@ -156,7 +152,6 @@ def test_recreated_object_refuses_the_former_service_account(stage: Stage) -> No
 
 
 def test_new_service_account_replaces_the_former_one(stage: Stage) -> None:
-    """Specification 10.3.10."""
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     stage.manager()
     parent = once(stage, "moves", group(here(stage, "x", a="1")), serviceAccount=named(former))
@@ -173,7 +168,6 @@ def test_new_service_account_replaces_the_former_one(stage: Stage) -> None:
 
 
 def test_service_accounts_of_both_parents_can_write_a_shared_target(stage: Stage) -> None:
-    """Specification 10.3.10."""
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     stage.manager()
     parents = [
@@ -190,7 +184,6 @@ def test_service_accounts_of_both_parents_can_write_a_shared_target(stage: Stage
 
 
 def test_metadata_follows_when_protection_is_turned_off_and_on(stage: Stage) -> None:
-    """Specification 10.3.4."""
     alice = someone(stage)
     stage.manager()
     parent = once(stage, "switches", group(here(stage, "x", a="1")))
@@ -207,7 +200,7 @@ def test_metadata_follows_when_protection_is_turned_off_and_on(stage: Stage) -> 
 
 
 def test_endpoint_slices_of_a_protected_service_are_not_protected(stage: Stage) -> None:
-    """Specification 10.3.10. The EndpointSlice controller copies the labels, but no `target` annotation names the slice."""
+    """The EndpointSlice controller copies the labels, but no `target` annotation names the slice."""
     alice = someone(stage, group="discovery.k8s.io", resource="endpointslices")
     manager = stage.manager()
     service = ref("v1", "Service", "web", stage.home)

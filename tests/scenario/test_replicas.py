@@ -60,7 +60,6 @@ def given_back(replica: Replica, since: int) -> set[str]:
 
 @pytest.mark.e2e
 def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Place, space: tuple[str, str]) -> None:
-    """Specification 10.2."""
     first, second = place.alive(2)
     held = {replica.name: place.shards(replica) for replica in (first, second)}
     assert sorted(map(len, held.values())) == [2, 2]
@@ -78,7 +77,6 @@ def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Pl
 
 @pytest.mark.e2e
 def test_work_of_a_killed_replica_is_taken_over_and_finished(place: Place, space: tuple[str, str]) -> None:
-    """Specification 10.2."""
     victim, heir = place.alive(2)
     shards = place.shards(victim)
     names = {f"{space[1]}/{word}-{n}" for word in ("one", "two") for n in range(30)}
@@ -96,7 +94,6 @@ def test_work_of_a_killed_replica_is_taken_over_and_finished(place: Place, space
 
 
 def test_replica_releases_its_leases_on_sigterm(place: Place, space: tuple[str, str]) -> None:
-    """Specification 10.2."""
     leaver, heir = place.alive(2)
     shards = place.shards(leaver)
     parent = mine(place, space[0], shards, lambda word: [config_map(word, {"text": "x"})])("before")
@@ -163,7 +160,6 @@ def too_late(replica: Replica, since: int) -> list[Sent]:
 
 @pytest.mark.soak
 def test_late_writes_of_a_paused_leader_are_undone_after_the_takeover(place: Place, space: tuple[str, str]) -> None:
-    """Specification 10.2."""
     tenant, namespace = space
     paused, heir = place.alive(2)
     shards = place.shards(paused)
@@ -221,7 +217,6 @@ def test_late_writes_of_a_paused_leader_are_undone_after_the_takeover(place: Pla
 def test_leader_paused_at_a_random_moment_of_a_fan_out_leaves_no_wrong_target(
     place: Place, space: tuple[str, str], seed: int
 ) -> None:
-    """Specification 10.2."""
     tenant, namespace = space
     paused, heir = place.alive(2)
     shards = place.shards(paused)

@@ -1,8 +1,4 @@
-"""Unmanaged objects, and objects that several parents share (10.1.7, 8, 12; 10.2.8, 9, 12, 18).
-
-In Copyhold, the specification's `settings.adopt` is `policy.creation: Merge`, and `settings.force` is `policy.force`. Its
-`managed-by` is the label `copyhold.dev/managed`, plus one label for each parent.
-"""
+"""Unmanaged objects, and objects that several parents share."""
 
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import hold_of, holders, manager_of, marks, owns
@@ -24,7 +20,6 @@ def every(stage: Stage, word: str, *groups: Manifest, **spec: object) -> Manifes
 
 
 def test_two_global_resources_leave_an_unmanaged_object_unchanged(stage: Stage) -> None:
-    """Specification 10.1.7."""
     namespace = place(stage)
     before = stage.create(config_map("x", {"mine": "1"}, namespace, labels={"app": "theirs"}))
     manager = stage.manager()
@@ -46,7 +41,6 @@ def test_two_global_resources_leave_an_unmanaged_object_unchanged(stage: Stage) 
 
 
 def test_unmanaged_object_is_reported_as_foreign_and_not_as_a_field_conflict(stage: Stage) -> None:
-    """Specification 10.1.7."""
     namespace = place(stage)
     before = stage.create(config_map("x", {"a": "theirs"}, namespace))
     manager = stage.manager()
@@ -59,7 +53,6 @@ def test_unmanaged_object_is_reported_as_foreign_and_not_as_a_field_conflict(sta
 
 
 def test_target_is_created_as_soon_as_the_unmanaged_object_is_deleted(stage: Stage) -> None:
-    """Specification 10.1.7."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"mine": "1"}, namespace))
     stage.manager()
@@ -73,7 +66,6 @@ def test_target_is_created_as_soon_as_the_unmanaged_object_is_deleted(stage: Sta
 
 
 def test_adoption_and_release_keep_the_unmanaged_keys(stage: Stage) -> None:
-    """Specification 10.1.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace, labels={"app": "theirs"}))
     stage.manager()
@@ -96,7 +88,6 @@ def test_adoption_and_release_keep_the_unmanaged_keys(stage: Stage) -> None:
 
 
 def test_switching_from_merge_to_owner_keeps_a_target_adopted(stage: Stage) -> None:
-    """Specification 10.1.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace))
     stage.manager()
@@ -112,7 +103,6 @@ def test_switching_from_merge_to_owner_keeps_a_target_adopted(stage: Stage) -> N
 
 
 def test_a_second_parent_with_another_value_fails_and_the_first_value_stays(stage: Stage) -> None:
-    """Specification 10.1.8."""
     namespace = place(stage)
     stage.manager()
     first = every(stage, "first", group(config_map("x", {"a": "1"})))
@@ -138,7 +128,6 @@ def test_a_second_parent_with_another_value_fails_and_the_first_value_stays(stag
 
 
 def test_two_tenant_resources_with_different_keys_share_one_object(stage: Stage) -> None:
-    """Specification 10.2.8."""
     namespace = place(stage)
     stage.manager()
     first = stage.tenant_resource("first", namespace, group(config_map("x", {"a": "1"})))
@@ -162,7 +151,6 @@ def test_two_tenant_resources_with_different_keys_share_one_object(stage: Stage)
 
 
 def test_tenant_resource_and_global_resource_can_share_a_created_target(stage: Stage) -> None:
-    """Specification 10.2.8."""
     namespace = place(stage)
     stage.manager()
     wide = every(stage, "wide", group(config_map("x", {"a": "1"})))
@@ -180,7 +168,6 @@ def test_tenant_resource_and_global_resource_can_share_a_created_target(stage: S
 
 
 def test_two_tenant_resources_with_the_same_key_conflict(stage: Stage) -> None:
-    """Specification 10.2.9."""
     namespace = place(stage)
     stage.manager()
     first = stage.tenant_resource("first", namespace, group(config_map("x", {"a": "1"})))
@@ -194,7 +181,7 @@ def test_two_tenant_resources_with_the_same_key_conflict(stage: Stage) -> None:
 
 
 def test_with_force_the_second_tenant_resource_wins_and_the_first_reports_it(stage: Stage) -> None:
-    """In specification 10.2.9, the first parent stays Ready until its next resync. Copyhold reports the conflict at once."""
+    """In Capsule, the first parent stays Ready until its next resync. Copyhold reports the conflict at once."""
     namespace = place(stage)
     manager = stage.manager()
     first = stage.tenant_resource("first", namespace, group(config_map("x", {"a": "1"})), resyncPeriod="0s")
@@ -218,7 +205,6 @@ def test_with_force_the_second_tenant_resource_wins_and_the_first_reports_it(sta
 
 
 def test_two_tenant_resources_adopt_one_object_and_leave_each_others_keys(stage: Stage) -> None:
-    """Specification 10.2.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace))
     stage.manager()
@@ -243,7 +229,6 @@ def test_two_tenant_resources_adopt_one_object_and_leave_each_others_keys(stage:
 
 
 def test_tenant_resource_adopts_only_with_creation_merge(stage: Stage) -> None:
-    """Specification 10.2.18."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"theirs": "1"}, namespace))
     stage.manager()
@@ -257,7 +242,6 @@ def test_tenant_resource_adopts_only_with_creation_merge(stage: Stage) -> None:
 
 
 def test_field_of_another_field_manager_is_taken_only_with_force(stage: Stage) -> None:
-    """Specification 10.1.12."""
     namespace = place(stage)
     foreign = stage.create(config_map("x", {"a": "theirs"}, namespace))
     stage.manager()

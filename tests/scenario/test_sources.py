@@ -1,4 +1,4 @@
-"""The copies and the context of a GlobalTenantResource: reading, watching and missing sources (10.1.21)."""
+"""The copies and the context of a GlobalTenantResource: reading, watching and missing sources."""
 
 import pytest
 

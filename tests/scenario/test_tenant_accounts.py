@@ -1,4 +1,4 @@
-"""The ServiceAccount of a TenantResource, its missing permissions, and the protection of its targets (10.2.14-16)."""
+"""The ServiceAccount of a TenantResource, its missing permissions, and the protection of its targets."""
 
 from apis.intent import Identity
 from tests.support.api import Manifest, eventually
@@ -26,7 +26,6 @@ def account(stage: Stage, word: str, namespace: str, *rules: list[Manifest]) -> 
 
 
 def test_default_service_account_of_the_namespace_is_impersonated(stage: Stage) -> None:
-    """Specification 10.2.14."""
     (home,) = place(stage, "own")
     for word in ("default", "other"):
         account(stage, word, home, ALL)
@@ -49,7 +48,6 @@ def test_default_service_account_of_the_namespace_is_impersonated(stage: Stage) 
 
 
 def test_service_account_needs_permissions_in_each_namespace(stage: Stage) -> None:
-    """Specification 10.2.14."""
     home, second = place(stage, "own", "second")
     identity = account(stage, "default", home, ALL)
     stage.manager()
@@ -63,7 +61,6 @@ def test_service_account_needs_permissions_in_each_namespace(stage: Stage) -> No
 
 
 def test_target_fails_without_permissions(stage: Stage) -> None:
-    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     account(stage, "default", home)
     stage.manager()
@@ -75,7 +72,6 @@ def test_target_fails_without_permissions(stage: Stage) -> None:
 
 
 def test_context_fails_without_read_permission(stage: Stage) -> None:
-    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     account(stage, "default", home, APPLY, TAKE_BACK)
     stage.create(config_map("facts", {"a": "1"}, home))
@@ -89,7 +85,6 @@ def test_context_fails_without_read_permission(stage: Stage) -> None:
 
 
 def test_copies_fail_without_read_permission(stage: Stage) -> None:
-    """Specification 10.2.15."""
     home, second = place(stage, "own", "second")
     identity = account(stage, "default", home, APPLY, TAKE_BACK)
     for rule in (APPLY, TAKE_BACK):
@@ -108,7 +103,6 @@ def test_copies_fail_without_read_permission(stage: Stage) -> None:
 
 
 def test_pruning_fails_without_delete_permission(stage: Stage) -> None:
-    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     identity = account(stage, "default", home, APPLY)
     stage.manager()
@@ -129,7 +123,6 @@ def test_pruning_fails_without_delete_permission(stage: Stage) -> None:
 
 
 def test_only_the_impersonated_service_account_may_write_a_created_target(stage: Stage) -> None:
-    """Specification 10.2.16."""
     (home,) = place(stage, "own")
     acting, other = account(stage, "default", home, ALL), account(stage, "other", home, ALL)
     stage.grant_user("alice", ALL, home)
@@ -148,7 +141,6 @@ def test_only_the_impersonated_service_account_may_write_a_created_target(stage:
 
 
 def test_parent_recovers_when_its_service_account_is_created_later(stage: Stage) -> None:
-    """Specification 10.2.15."""
     (home,) = place(stage, "own")
     stage.manager()
     parent = stage.tenant_resource("late", home, group(config_map("x")), serviceAccount={"name": "late"}, resyncPeriod="0s")

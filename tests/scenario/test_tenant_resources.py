@@ -1,8 +1,4 @@
-"""A TenantResource creates objects in each namespace of the Tenant that its own namespace belongs to.
-
-Section 10.2 of the Capsule specification is covered by this file, `test_tenant_accounts.py`, `test_tenant_sources.py` and
-`test_shared_targets.py`. Row 13 is about the labels of an older implementation, which Copyhold does not have.
-"""
+"""A TenantResource creates objects in each namespace of the Tenant that its own namespace belongs to."""
 
 import pytest
 
@@ -21,7 +17,6 @@ def place(stage: Stage, *words: str) -> list[str]:
 
 @pytest.mark.essential
 def test_targets_are_created_in_all_namespaces_of_its_own_tenant(stage: Stage) -> None:
-    """Specification 10.2.4."""
     home, second = place(stage, "own", "second")
     other = stage.namespace("other", stage.tenant("wind"))
     stage.manager()
@@ -34,7 +29,6 @@ def test_targets_are_created_in_all_namespaces_of_its_own_tenant(stage: Stage) -
 
 
 def test_templates_see_tenant_namespace_and_parent(stage: Stage) -> None:
-    """Specification 10.2.4."""
     tenant = stage.tenant("solar", plan="gold")
     home, dev = stage.namespace("own", tenant, stage="ops"), stage.namespace("dev", tenant, stage="dev")
     stage.grant(stage.service_account("default", home), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
@@ -60,7 +54,6 @@ def test_templates_see_tenant_namespace_and_parent(stage: Stage) -> None:
 
 
 def test_parent_reports_no_tenant_until_its_namespace_joins_one(stage: Stage) -> None:
-    """Specification 10.2.4."""
     home = stage.namespace("own")
     tenant = stage.tenant("solar")
     stage.grant(stage.service_account("default", home), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
@@ -78,7 +71,6 @@ def test_parent_reports_no_tenant_until_its_namespace_joins_one(stage: Stage) ->
 @pytest.mark.e2e(but="targets")
 @pytest.mark.parametrize("source", ["targets", "template"])
 def test_a_cluster_scoped_target_is_refused(stage: Stage, source: str) -> None:
-    """Specification 10.2.1."""
     (home,) = place(stage, "own")
     stage.manager()
     target = ref(f"{RBAC}/v1", "ClusterRole", stage.name("role")) | {"rules": []}
@@ -95,7 +87,6 @@ def test_a_cluster_scoped_target_is_refused(stage: Stage, source: str) -> None:
 
 
 def test_a_cluster_scoped_kind_cannot_be_copied(stage: Stage) -> None:
-    """Specification 10.2.1."""
     (home,) = place(stage, "own")
     stage.manager()
     parent = stage.tenant_resource("wide", home, group(namespacedItems=[{"apiVersion": "v1", "kind": "Namespace", "name": home}]))
@@ -106,7 +97,6 @@ def test_a_cluster_scoped_kind_cannot_be_copied(stage: Stage) -> None:
 
 
 def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) -> None:
-    """Specification 10.2.2."""
     home, going = place(stage, "own", "going")
     pinned = stage.api.create(config_map("pin", namespace=going, finalizers=["tests.invalid/pin"])).expect(201).body
     stage.api.delete(ref("v1", "Namespace", going)).expect(200)
@@ -121,7 +111,7 @@ def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) ->
 @pytest.mark.e2e(but="targets")
 @pytest.mark.parametrize("source", ["targets", "template"])
 def test_target_that_names_another_namespace_is_invalid(stage: Stage, source: str) -> None:
-    """Specification 10.2.5 moves such a target into the current namespace. Copyhold reports it as Invalid."""
+    """Capsule moves such a target into the current namespace. Copyhold reports it as Invalid."""
     (home,) = place(stage, "own")
     foreign = stage.namespace("foreign", stage.tenant("wind"))
     stage.manager()
@@ -138,7 +128,6 @@ def test_target_that_names_another_namespace_is_invalid(stage: Stage, source: st
 
 
 def test_existing_target_is_not_pruned_when_its_manifest_names_another_namespace(stage: Stage) -> None:
-    """Specification 10.2.5."""
     (home,) = place(stage, "own")
     stage.manager()
     parent = stage.tenant_resource("keeps", home, group(config_map("x"), config_map("y")))
@@ -153,7 +142,6 @@ def test_existing_target_is_not_pruned_when_its_manifest_names_another_namespace
 
 
 def test_targets_are_created_updated_and_pruned(stage: Stage) -> None:
-    """Specification 10.2.11."""
     home, second = place(stage, "own", "second")
     stage.manager()
     parent = stage.tenant_resource("cycle", home, group(config_map("x", {"a": "1"}), config_map("y", {"a": "1"})))
@@ -172,7 +160,6 @@ def test_targets_are_created_updated_and_pruned(stage: Stage) -> None:
 
 
 def test_a_target_and_a_template_of_one_object_merge_their_keys(stage: Stage) -> None:
-    """Specification 10.2.11 and 10.2.19."""
     (home,) = place(stage, "own")
     stage.manager()
     target = config_map("x", {"a": "1"})
@@ -191,7 +178,6 @@ def test_a_target_and_a_template_of_one_object_merge_their_keys(stage: Stage) ->
 
 
 def test_orphan_stays_when_its_parent_is_deleted(stage: Stage) -> None:
-    """Specification 10.2.17, `pruningOnDelete: false`."""
     (home,) = place(stage, "own")
     stage.manager()
     policy = {"deletion": "Orphan"}
@@ -212,7 +198,6 @@ def test_orphan_stays_when_its_parent_is_deleted(stage: Stage) -> None:
 
 
 def test_parents_with_one_name_in_two_tenants_are_independent(stage: Stage) -> None:
-    """Specification 10.2.4."""
     (home,) = place(stage, "own")
     other = stage.namespace("other", stage.tenant("wind"))
     stage.grant(stage.service_account("default", other), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])

@@ -1,4 +1,4 @@
-"""Copies and context of a TenantResource: only from the namespaces of its own tenant (10.2.3, 6, 7, 10)."""
+"""Copies and context of a TenantResource: only from the namespaces of its own tenant."""
 
 import pytest
 
@@ -27,7 +27,6 @@ FACTS = config_map("x", {"a": "{{ context.facts | map(attribute='data.a') | join
 @pytest.mark.e2e(but="context")
 @pytest.mark.parametrize("source", ["context", "copies"])
 def test_a_reference_outside_the_tenant_is_invalid(stage: Stage, source: str) -> None:
-    """Specification 10.2.7."""
     (own,) = place(stage, "own")
     foreign = stage.namespace("foreign", stage.tenant("wind"))
     stage.create(config_map("facts", {"a": "secret"}, foreign))
@@ -50,7 +49,6 @@ def test_a_reference_outside_the_tenant_is_invalid(stage: Stage, source: str) ->
 
 
 def test_a_reference_whose_namespace_renders_to_one_outside_the_tenant_is_invalid(stage: Stage) -> None:
-    """Specification 10.2.3."""
     own, second = place(stage, "own", "second")
     foreign = stage.namespace("foreign", stage.tenant("wind"))
     stage.create(config_map("facts", {"a": "1"}, own))
@@ -67,7 +65,6 @@ def test_a_reference_whose_namespace_renders_to_one_outside_the_tenant_is_invali
 
 
 def test_context_with_a_namespace_is_the_same_for_every_target(stage: Stage) -> None:
-    """Specification 10.2.6."""
     own, second = place(stage, "own", "second")
     for namespace, value in ((own, "1"), (second, "2")):
         stage.create(config_map("facts", {"a": value}, namespace))
@@ -78,7 +75,6 @@ def test_context_with_a_namespace_is_the_same_for_every_target(stage: Stage) -> 
 
 
 def test_context_without_a_namespace_is_read_from_the_namespace_of_the_target(stage: Stage) -> None:
-    """Specification 10.2.6."""
     own, second = place(stage, "own", "second")
     for namespace, value in ((own, "1"), (second, "2")):
         stage.create(config_map("facts", {"a": value}, namespace))
@@ -95,7 +91,7 @@ def test_context_without_a_namespace_is_read_from_the_namespace_of_the_target(st
 
 
 def test_a_copy_loses_the_labels_by_which_it_was_selected(stage: Stage) -> None:
-    """Specification 10.2.10. Otherwise the selector would match the copy too."""
+    """Otherwise the selector would match the copy too."""
     own, second = place(stage, "own", "second")
     labels = {"share": "yes", "app": "x"}
     stage.create(config_map("source", {"a": "1"}, own, labels=labels))
@@ -114,7 +110,6 @@ def test_a_copy_loses_the_labels_by_which_it_was_selected(stage: Stage) -> None:
 
 
 def test_copies_default_to_the_namespace_of_the_parent(stage: Stage) -> None:
-    """Specification 10.2.7."""
     own, second, third = place(stage, "own", "second", "third")
     stage.create(config_map("mine", {"a": "1"}, own))
     stage.create(config_map("other", {"a": "2"}, second))

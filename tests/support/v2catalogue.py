@@ -208,4 +208,4 @@ TEMPLATES = (
 )
 
 CATALOGUE = RENDERS + REMOVALS + MEMORY + TEMPLATES
-"""The failure modes of specification 4.13, each with its expected result."""
+"""The failure modes of Template Operator's v2 API, each with its expected result."""

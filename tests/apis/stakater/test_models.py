@@ -68,7 +68,7 @@ def _with(value: Any, extra: Manifest) -> Any:
 
 
 def test_parameters_outside_the_spec_are_ignored() -> None:
-    """Case L2. The documentation of the legacy group shows them there."""
+    """The documentation of the legacy group shows them there."""
     for make in (instance, cluster_instance):
         assert judged(make() | {"parameters": [{"name": "A", "value": "1"}]}) == judged(make())
 

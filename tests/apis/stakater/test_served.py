@@ -82,7 +82,7 @@ def test_a_value_is_text_or_a_number_or_a_boolean(api: Api, value: Any) -> None:
 @pytest.mark.parametrize("make", [instance, cluster_instance])
 @pytest.mark.parametrize("api_version", [V1, LEGACY])
 def test_parameters_outside_the_spec_are_pruned(api: Api, make: Callable[[str], Manifest], api_version: str) -> None:
-    """Case L2. The documentation of the legacy group shows them there."""
+    """The documentation of the legacy group shows them there."""
     misplaced = make(api_version) | {"parameters": [{"name": "A", "value": "1"}]}
     assert "parameters" not in _tried(api, misplaced, "Ignore").expect(201).body
 

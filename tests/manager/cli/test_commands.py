@@ -84,7 +84,7 @@ OUTCOMES = [
 @pytest.mark.e2e
 @pytest.mark.parametrize("output", ["text", "json", "yaml"])
 @pytest.mark.parametrize(("creation", "condition", "live", "code"), OUTCOMES)
-def test_case_109_exit_code_does_not_depend_on_the_output_format(
+def test_exit_code_does_not_depend_on_the_output_format(
     tmp_path: Path, creation: str, condition: str, live: str, code: int, output: str
 ) -> None:
     (tmp_path / "all.yaml").write_text(PARENT % (creation, condition) + live)

@@ -18,7 +18,6 @@ ACCOUNT = {"namespace": "platform", "name": "replicator"}
 
 
 def test_all_errors_name_file_and_field_and_nothing_is_printed(tmp_path: Path) -> None:
-    """Case 8."""
     manifests = {
         "spec.serviceAccount": replication(RAW),
         "spec.resources[0].namespacedItems[0].namespace": replication(

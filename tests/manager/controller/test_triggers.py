@@ -145,7 +145,7 @@ PLACES = [
     pytest.param(
         {"spaces": {"solar-new": space("solar-new", "solar")}},
         {"every": {"solar-new"}, "gold": {"solar-new"}, "spaces": {"solar-new"}, "sun": {"solar-new"}},
-        "case 115: a new namespace triggers a reconcile of only that namespace",
+        "a new namespace triggers a reconcile of only that namespace",
         id="a namespace joins",
     ),
     pytest.param(

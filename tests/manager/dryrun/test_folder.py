@@ -169,7 +169,7 @@ async def test_a_cluster_scoped_object_has_no_namespace() -> None:
     assert "namespace" not in found["metadata"]
 
 
-async def test_case_110_custom_kinds_come_from_crds_in_the_files() -> None:
+async def test_custom_kinds_come_from_crds_in_the_files() -> None:
     world = folder(WIDGET)
     assert (await world.any_version("example.com", "Widget")).version == "v1"
     assert (await world.resource("example.com/v1beta1", "Widget")).path("a", "b") == (
@@ -179,7 +179,7 @@ async def test_case_110_custom_kinds_come_from_crds_in_the_files() -> None:
         await world.resource("example.com/v1alpha1", "Widget")
 
 
-async def test_case_110_an_unknown_kind_is_never_assumed_namespaced() -> None:
+async def test_an_unknown_kind_is_never_assumed_namespaced() -> None:
     gadget = {"apiVersion": "example.com/v1", "kind": "Gadget", "metadata": {"name": "g"}}
     with pytest.raises(Blocked, match="add its CustomResourceDefinition to -f") as caught:
         await folder(gadget).resource("example.com/v1", "Gadget")

@@ -97,7 +97,7 @@ async def test_the_waves_show_their_stages_and_promotions(renderer: Renderer) ->
     assert document(reports)["parents"][0]["waves"][0] == {"wave": 1, "units": ["dev1"]}
 
 
-async def test_case_110_plan_needs_no_cluster(renderer: Renderer) -> None:
+async def test_plan_needs_no_cluster(renderer: Renderer) -> None:
     sheets = await planned(renderer, *CLUSTER, gtr())
     assert verbs(sheets) == [("Create", "Missing", "ConfigMap solar-dev/settings")]
     assert exit_code(sheets) == 2
@@ -106,7 +106,7 @@ async def test_case_110_plan_needs_no_cluster(renderer: Renderer) -> None:
     )
 
 
-async def test_case_110_an_unknown_kind_is_an_error_with_its_remedy(renderer: Renderer) -> None:
+async def test_an_unknown_kind_is_an_error_with_its_remedy(renderer: Renderer) -> None:
     widget = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "w"}}
     sheets = await planned(renderer, *CLUSTER, gtr({"targets": [widget, CONFIG]}))
     assert exit_code(sheets) == 1
@@ -117,7 +117,7 @@ async def test_case_110_an_unknown_kind_is_an_error_with_its_remedy(renderer: Re
     )
 
 
-async def test_case_110_custom_kind_is_planned_with_its_crd(renderer: Renderer) -> None:
+async def test_custom_kind_is_planned_with_its_crd(renderer: Renderer) -> None:
     definition = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
@@ -368,7 +368,7 @@ OUTCOMES = [
 
 
 @pytest.mark.parametrize(("outcome", "word", "code"), OUTCOMES)
-def test_case_109_the_exit_code_follows_from_the_outcome_alone(outcome: PlanReport, word: str, code: int) -> None:
+def test_the_exit_code_follows_from_the_outcome_alone(outcome: PlanReport, word: str, code: int) -> None:
     assert exit_code([outcome]) == code
     assert document([outcome])["exitCode"] == code
     assert {name: number for name, number in summary([outcome]).items() if number} == ({word: 1} if word else {})

@@ -285,7 +285,7 @@ async def test_response_that_is_not_a_json_object_is_unavailable() -> None:
     assert not caught.value.maybe_done
 
 
-async def test_case_103_error_for_a_secret_does_not_contain_its_values() -> None:
+async def test_error_for_a_secret_does_not_contain_its_values() -> None:
     wire = FakeClient(failure(422, 'Secret "a" is invalid: data[x]: Invalid value: "hunter2"'))
     with pytest.raises(Invalid) as caught:
         await cluster_with(wire).apply(SECRET, "team", "a", b"{}", manager=MANAGER)

@@ -346,7 +346,7 @@ ECHOES = [
 
 
 @pytest.mark.parametrize(("code", "message"), ECHOES)
-def test_case_103_message_never_contains_an_echoed_secret_value(code: int, message: str) -> None:
+def test_message_never_contains_an_echoed_secret_value(code: int, message: str) -> None:
     causes = [cause("FieldValueInvalid", f'Invalid value: "{VALUE}"', "data[key]"), cause(VALUE, VALUE, VALUE)]
     for body in (status(message), status(message, causes=causes), message.encode()):
         found = problem(SECRET, code, body)
@@ -356,7 +356,7 @@ def test_case_103_message_never_contains_an_echoed_secret_value(code: int, messa
 
 
 @given(st.sampled_from([400, 403, 404, 409, 410, 413, 415, 422, 429, 500, 503]), st.text(max_size=60), st.text(max_size=60))
-def test_case_103_secret_value_is_hidden_in_any_surrounding_text(code: int, before: str, after: str) -> None:
+def test_secret_value_is_hidden_in_any_surrounding_text(code: int, before: str, after: str) -> None:
     assert "hunter2!" not in str(problem(SECRET, code, status(f"{before}hunter2!{after}")))
 
 

@@ -299,7 +299,7 @@ def test_a_warning_is_a_condition_of_its_own() -> None:
     "of",
     [
         pytest.param(standing(hold=Blocked(Reason.REFUSED, "x" * 50_000)), id="a long blocking error"),
-        pytest.param(standing(*(ill(f"t{n}", message="x" * 1024) for n in range(5000))), id="case 065: many long failures"),
+        pytest.param(standing(*(ill(f"t{n}", message="x" * 1024) for n in range(5000))), id="many long failures"),
         pytest.param(
             standing(problems=tuple(UnitProblem(f"u{n}", Unavailable(f"{n} " + "x" * 5000)) for n in range(2000))),
             id="many sources",

@@ -136,7 +136,6 @@ async def test_jobs_share_their_context_but_not_their_changes() -> None:
 
 
 async def test_parsed_templates_are_not_shared_with_template_operator_api_groups() -> None:
-    """Case 10."""
     group = go("{{ toYaml nil }}")
     assert await rendered(group) == []
     (answer,) = await Shared().gotemplates([GoJob("template", group.template, {})], NOW)

@@ -310,7 +310,6 @@ async def test_conditions_are_evaluated_independently(renderer: Renderer) -> Non
 
 @pytest.mark.e2e
 async def test_condition_over_the_cost_limit_is_invalid_and_the_others_succeed(renderer: Renderer) -> None:
-    """Case 79."""
     numbers = {"l": list(range(10_000))}
     away = "object.l.all(a, object.l.all(b, object.l.exists(c, c == a + b || true)))"
     answers = await renderer.conditions([("object == null", None), (away, numbers), ("has(object.l)", numbers)], NOW)

@@ -50,7 +50,6 @@ def places(messages: list[str]) -> list[str]:
     ],
 )
 def test_settings_become_the_policy_of_blocks_without_one(spec: Manifest, policy: Manifest) -> None:
-    """Case 7."""
     own = {"condition": "object == null"}
     result = converted(RAW | {"generators": [{"template": "a"}]}, RAW | {"policy": own}, RAW | {"policy": {}}, **spec)
     assert [group.get("policy") for group in result.manifest["spec"]["resources"]] == [policy, policy, own, None]

@@ -128,7 +128,6 @@ def test_expressions_have_the_results_of_the_language(text: str, value: Any, res
     ],
 )
 def test_missing_or_malformed_value_is_an_error_and_never_false(text: str, value: Any, message: str) -> None:
-    """Case 80."""
     with pytest.raises(cel.CelError, match=message):
         evaluate(text, value)
 

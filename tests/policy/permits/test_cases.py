@@ -35,7 +35,7 @@ from tests.policy.permits.build import rules as approvals
 
 
 @pytest.mark.parametrize("minutes", [60, 61, 60 * 24 * 365])
-def test_case_083_approval_is_refused_from_the_deadline_on(minutes: float) -> None:
+def test_approval_is_refused_from_the_deadline_on(minutes: float) -> None:
     status = requested(snapshot(approvals(deadline="1h")))
     refused = refusal(status, wish(status, "Approved"), now=at(minutes))
     assert (refused.code, "approvals.deadline" in refused.message) == (409, True)
@@ -58,7 +58,7 @@ def test_case_083_approval_is_refused_from_the_deadline_on(minutes: float) -> No
         pytest.param(SUE, False, id="another user"),
     ],
 )
-def test_case_085_requester_cannot_approve_with_the_same_name_or_uid(again: Manifest, refuses: bool) -> None:
+def test_requester_cannot_approve_with_the_same_name_or_uid(again: Manifest, refuses: bool) -> None:
     status = requested()
     if refuses:
         refused = refusal(status, wish(status, "Approved"), again)
@@ -94,7 +94,7 @@ LATER = snapshot(startTime="2026-08-31T12:00:00Z")
         pytest.param(in_phase(Phase.ACTIVE), at(35), Action.EXPIRE, "ExpiredBySystem", id="active, and the end has passed"),
     ],
 )
-def test_case_088_scheduled_permit_starts_in_time_or_never(status: Manifest, now: datetime, action: Action, reason: str) -> None:
+def test_scheduled_permit_starts_in_time_or_never(status: Manifest, now: datetime, action: Action, reason: str) -> None:
     found = due(permit(status), now)
     assert (found.action, found.reason) == (action, reason)
 
@@ -103,7 +103,7 @@ def test_case_088_scheduled_permit_starts_in_time_or_never(status: Manifest, now
 
 
 @pytest.mark.parametrize("phase", [phase for phase in Phase if phase != Phase.EXPIRED])
-def test_case_089_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> None:
+def test_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> None:
     before = in_phase(phase)
     change = lifecycle.apply_request(permit(before), wish(before, "Expired"), TOM, at(10))
     assert change.step is not None
@@ -119,7 +119,7 @@ def test_case_089_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> 
 # 91
 
 
-def test_case_091_member_of_both_teams_counts_as_one_reviewer() -> None:
+def test_member_of_both_teams_counts_as_one_reviewer() -> None:
     teams = [{"kind": "Group", "name": "a"}, {"kind": "Group", "name": "b"}]
     status = requested(snapshot(approvals(required=2, approvers=teams)))
     both = {"name": "tom", "type": "User", "groups": ["a", "b"]}
@@ -213,7 +213,7 @@ def _apart(stepped: tuple[Manifest, lifecycle.Transition]) -> tuple[Manifest, st
 
 
 @pytest.mark.parametrize("wanted", ["Denied", "Approved", "Expired"])
-def test_case_095_no_decision_is_lost_in_a_thousand_races(wanted: str) -> None:
+def test_no_decision_is_lost_in_a_thousand_races(wanted: str) -> None:
     """The controller expires a permit while a user decides on it. The deadline has passed only on the controller's clock."""
     start, ends = review(), set()
     for seed in range(1000):

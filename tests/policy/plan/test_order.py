@@ -188,7 +188,7 @@ def test_additional_part_changes_the_digest() -> None:
             want(kind="Deployment", api="apps/v1", source="one"),
             want(kind="Deployment", api="apps/v1beta1", source="two"),
             "apiVersion",
-            id="case 056: two versions of one object",
+            id="two versions of one object",
         ),
     ],
 )

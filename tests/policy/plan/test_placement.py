@@ -126,7 +126,7 @@ def test_placed_document_has_its_unit_resource_and_source() -> None:
             Reason.CLUSTER_SCOPED,
             "rbac.authorization.k8s.io/v1/ClusterRole settings: cluster-scoped kind rbac.authorization.k8s.io/v1/ClusterRole "
             "is not allowed in a TenantResource: use a GlobalTenantResource",
-            id="case 097: a cluster-scoped kind from a tenant",
+            id="a cluster-scoped kind from a tenant",
         ),
         pytest.param(
             document("ClusterRole", namespace="solar-dev"),
@@ -135,7 +135,7 @@ def test_placed_document_has_its_unit_resource_and_source() -> None:
             Reason.CLUSTER_SCOPED,
             "rbac.authorization.k8s.io/v1/ClusterRole settings: cluster-scoped kind rbac.authorization.k8s.io/v1/ClusterRole "
             "is not allowed in a TenantResource: use a GlobalTenantResource",
-            id="case 097: with a namespace on it",
+            id="with a namespace on it",
         ),
         pytest.param(
             document(),

@@ -80,7 +80,7 @@ def _b64(text: str) -> str:
         pytest.param(
             config_map(spec={"selector": None, "replicas": 1}),
             config_map(spec={"replicas": 1}),
-            "an explicit null would look like a change in every reconcile (case 014)",
+            "an explicit null would look like a change in every reconcile",
             id="nulls are removed",
         ),
         pytest.param(

@@ -27,7 +27,6 @@ def manifest(**metadata: Any) -> dict[str, Any]:
 
 
 def test_every_target_gets_the_labels_annotation_and_finalizer_of_its_instance() -> None:
-    """Specification 4.12."""
     marks = {"labels": LABELS, "annotations": REF, "finalizers": [FINALIZER]}
     assert add_labels(manifest(), INSTANCE, Mode.OFF) == manifest(**marks)
 

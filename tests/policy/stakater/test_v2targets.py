@@ -43,7 +43,6 @@ LISTED = {"explicit": {"allow": {"literal": ["shared-platform"]}}}
     ],
 )
 def test_a_namespace_is_allowed_by_name_or_by_label(targets: Any, namespace: str, labels: dict[str, str], allowed: bool) -> None:
-    """Specification 4.8, cases B17 and B18."""
     parsed = None if targets is None else TargetNamespaces.model_validate(targets)
     assert is_permitted(parsed, TEMPLATE, namespace, labels) is allowed
 

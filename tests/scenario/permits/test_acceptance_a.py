@@ -1,4 +1,4 @@
-"""The targets of a permit: creation, protection and deletion (10.4, 1 to 6)."""
+"""The targets of a permit: creation, protection and deletion."""
 
 from datetime import datetime
 
@@ -19,7 +19,7 @@ EDITS: list[Manifest] = [
 ]
 
 
-def test_10_4_01_target_of_an_auto_approved_permit_is_protected_and_deleted_at_expiry(permits: Permits) -> None:
+def test_target_of_an_auto_approved_permit_is_protected_and_deleted_at_expiry(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     manager = stage.manager(permits=True)
     account = clerk(permits)
@@ -42,7 +42,7 @@ def test_10_4_01_target_of_an_auto_approved_permit_is_protected_and_deleted_at_e
     permits.ended(permit)
 
 
-def test_10_4_01_only_the_execution_account_can_write_a_protected_target(permits: Permits) -> None:
+def test_only_the_execution_account_can_write_a_protected_target(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     account, other = clerk(permits), clerk(permits)
@@ -55,7 +55,7 @@ def test_10_4_01_only_the_execution_account_can_write_a_protected_target(permits
     permits.as_(account.user).merge_patch(target(permits), {"data": {"more": "1"}}).expect(200)
 
 
-def test_10_4_01_requester_cannot_change_the_spec_or_the_status(permits: Permits) -> None:
+def test_requester_cannot_change_the_spec_or_the_status(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     stage.manager(permits=True)
     template = permits.template(approvals={"auto": True}, defaultDuration="1h")
@@ -78,7 +78,7 @@ class Ticking(Clock):
         return super().__call__()
 
 
-def test_10_4_01_automatic_approval_verifies_on_a_slow_controller(permits: Permits) -> None:
+def test_automatic_approval_verifies_on_a_slow_controller(permits: Permits) -> None:
     """The approval and its transition must have the same timestamp, although the steps between them take time."""
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
@@ -96,7 +96,7 @@ def test_10_4_01_automatic_approval_verifies_on_a_slow_controller(permits: Permi
         assert step["timestamp"] == made["status"]["review"]["approvals"][0]["time"]
 
 
-def test_10_4_02_an_unrestricted_global_template_is_for_all_namespaces(permits: Permits) -> None:
+def test_an_unrestricted_global_template_is_for_all_namespaces(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.global_template()
     assert permits.stage.read(template)["status"]["namespaces"] == ["*"]
@@ -104,8 +104,8 @@ def test_10_4_02_an_unrestricted_global_template_is_for_all_namespaces(permits: 
     assert asked["status"]["request"]["template"]["kind"] == "GlobalResourcePermitTemplate"
 
 
-def test_10_4_03_unprotected_target_can_be_edited_with_rbac_permission(permits: Permits) -> None:
-    """Unlike the specification, Copyhold repairs drift while the permit is active, and reports conflicts without forcing."""
+def test_unprotected_target_can_be_edited_with_rbac_permission(permits: Permits) -> None:
+    """Copyhold repairs drift while the permit is active, and reports conflicts without forcing."""
     stage, outsider = permits.stage, permits.stage.name("outsider")
     manager = stage.manager(permits=True)
     account = clerk(permits)
@@ -129,7 +129,7 @@ def test_10_4_03_unprotected_target_can_be_edited_with_rbac_permission(permits: 
     permits.ended(permit)
 
 
-def test_10_4_04_orphaned_target_stays_after_expiry_without_copyhold_metadata(permits: Permits) -> None:
+def test_orphaned_target_stays_after_expiry_without_copyhold_metadata(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     account = clerk(permits)
@@ -152,7 +152,7 @@ def test_10_4_04_orphaned_target_stays_after_expiry_without_copyhold_metadata(pe
     permits.as_(permits.alice).delete(after).expect(200)
 
 
-def test_10_4_05_cluster_scoped_targets_are_deleted_without_owner_references(permits: Permits) -> None:
+def test_cluster_scoped_targets_are_deleted_without_owner_references(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     manager = stage.manager(permits=True)
     reads = {"apiGroups": [""], "resources": ["nodes"], "verbs": ["list"]}
@@ -190,7 +190,7 @@ def test_10_4_05_cluster_scoped_targets_are_deleted_without_owner_references(per
     eventually(lambda: alice.list("v1", "Node").expect(403))
 
 
-def test_10_4_06_permit_without_a_duration_is_active_until_a_reviewer_ends_it(permits: Permits) -> None:
+def test_permit_without_a_duration_is_active_until_a_reviewer_ends_it(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template()
@@ -208,8 +208,7 @@ def test_10_4_06_permit_without_a_duration_is_active_until_a_reviewer_ends_it(pe
     permits.ended(permit)
 
 
-def test_10_4_06_permit_without_a_duration_ends_after_max_duration(permits: Permits) -> None:
-    """This limit is a deliberate difference from the specification."""
+def test_permit_without_a_duration_ends_after_max_duration(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(maxDuration="8h")

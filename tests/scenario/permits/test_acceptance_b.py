@@ -1,4 +1,4 @@
-"""Approvers, approval conditions, template selection and parameters of permits (10.4, 7 to 12)."""
+"""Approvers, approval conditions, template selection and parameters of permits."""
 
 from typing import Any
 
@@ -33,7 +33,7 @@ def offered(permits: Permits, **approvals: Any) -> Manifest:
 # 7: manual approval.
 
 
-def test_10_4_07_manual_approval_records_the_authenticated_reviewer_and_the_comment(permits: Permits) -> None:
+def test_manual_approval_records_the_authenticated_reviewer_and_the_comment(permits: Permits) -> None:
     permit = permits.asked(offered(permits))
     forged = {"name": "root", "type": "System", "groups": ["system:masters"]}
     review = {"message": "INC-7 needs it", "reviewer": forged, "verdict": "Denied", "approvals": []}
@@ -51,7 +51,7 @@ def test_10_4_07_manual_approval_records_the_authenticated_reviewer_and_the_comm
 
 
 @pytest.mark.e2e
-def test_10_4_07_manual_denial_creates_nothing_and_is_final(permits: Permits) -> None:
+def test_manual_denial_creates_nothing_and_is_final(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(keepFor="1h"))
     permits.patch(permit, phase="Denied", review={"message": "not today"}).expect(200)
@@ -69,8 +69,8 @@ def test_10_4_07_manual_denial_creates_nothing_and_is_final(permits: Permits) ->
 
 
 @pytest.mark.e2e
-def test_10_4_07_neither_the_requester_nor_an_outsider_can_review(permits: Permits) -> None:
-    """Unlike in the specification, a requester cannot approve her own permit even if RBAC allows the write."""
+def test_neither_the_requester_nor_an_outsider_can_review(permits: Permits) -> None:
+    """A requester cannot approve her own permit even if RBAC allows the write."""
     template = offered(permits)
     permit = permits.asked(template)
     for who in (permits.alice, permits.stage.name("outsider")):
@@ -86,7 +86,7 @@ def test_10_4_07_neither_the_requester_nor_an_outsider_can_review(permits: Permi
 
 
 @pytest.mark.e2e
-def test_10_4_08_one_matching_condition_approves_without_an_approver(permits: Permits) -> None:
+def test_one_matching_condition_approves_without_an_approver(permits: Permits) -> None:
     conditions = ["requester.name == 'somebody else'", "'oncall' in requester.groups"]
     approvers = [{"kind": "User", "name": "nobody"}]
     permit = permits.asked(offered(permits, auto=True, conditions=conditions, approvers=approvers), "Active", groups=("oncall",))
@@ -96,7 +96,7 @@ def test_10_4_08_one_matching_condition_approves_without_an_approver(permits: Pe
 
 
 @pytest.mark.e2e
-def test_10_4_08_permit_is_refused_at_creation_if_no_condition_matches(permits: Permits) -> None:
+def test_permit_is_refused_at_creation_if_no_condition_matches(permits: Permits) -> None:
     template = offered(permits, auto=True, conditions=["requester.name == 'somebody else'", "'oncall' in requester.groups"])
     message = permits.ask(template, groups=("dba",)).expect(403).message
     name = template["metadata"]["name"]
@@ -105,15 +105,15 @@ def test_10_4_08_permit_is_refused_at_creation_if_no_condition_matches(permits: 
 
 
 @pytest.mark.e2e
-def test_10_4_08_auto_condition_that_reads_the_reviewer_is_refused_with_its_error(permits: Permits) -> None:
+def test_auto_condition_that_reads_the_reviewer_is_refused_with_its_error(permits: Permits) -> None:
     template = offered(permits, auto=True, conditions=["reviewer.name != requester.name"])
     message = permits.ask(template).expect(403).message
     assert "evaluate approval condition 0 (reviewer.name != requester.name): " in message
 
 
 @pytest.mark.e2e
-def test_10_4_08_condition_on_grants_is_evaluated_after_rendering(permits: Permits) -> None:
-    """This is a deliberate difference from the specification: the permit is created and then fails."""
+def test_condition_on_grants_is_evaluated_after_rendering(permits: Permits) -> None:
+    """The permit is created and then fails."""
     role = {"targets": [_role("reads"), _binding("reads")]}
     permits.stage.manager(permits=True)
     approvals = {"auto": True, "conditions": ["!grants.allow('get', '', 'secrets')"]}
@@ -141,7 +141,7 @@ def _binding(name: str) -> Manifest:
 
 
 @pytest.mark.e2e
-def test_10_4_09_condition_sees_the_name_and_groups_of_the_requester(permits: Permits) -> None:
+def test_condition_sees_the_name_and_groups_of_the_requester(permits: Permits) -> None:
     conditions = [f"requester.name == '{permits.alice}'", "'dba' in requester.groups"]
     template = offered(permits, conditions=conditions)
     carol = permits.requester("carol")
@@ -152,7 +152,7 @@ def test_10_4_09_condition_sees_the_name_and_groups_of_the_requester(permits: Pe
 
 
 @pytest.mark.e2e
-def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits) -> None:
+def test_a_forged_requester_is_overwritten_and_refused(permits: Permits) -> None:
     conditions = ["requester.name == 'root'", "'dba' in requester.groups"]
     template = offered(permits, auto=True, conditions=conditions)
     forged = {"name": "root", "type": "User", "groups": ["dba"], "uid": "1"}
@@ -170,7 +170,7 @@ def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits)
 
 
 @pytest.mark.e2e
-def test_10_4_09_service_account_is_recorded_as_the_requester(permits: Permits) -> None:
+def test_service_account_is_recorded_as_the_requester(permits: Permits) -> None:
     template = offered(permits)
     robot = permits.stage.service_account("robot")
     permits.stage.grant_user(robot.user, RULES, permits.home)
@@ -183,7 +183,7 @@ def test_10_4_09_service_account_is_recorded_as_the_requester(permits: Permits) 
 
 
 @pytest.mark.e2e
-def test_10_4_10_approver_and_condition_are_both_needed(permits: Permits) -> None:
+def test_approver_and_condition_are_both_needed(permits: Permits) -> None:
     template = offered(
         permits,
         approvers=[{"kind": "User", "name": "nobody"}, {"kind": "Group", "name": "sre"}],
@@ -201,7 +201,7 @@ def test_10_4_10_approver_and_condition_are_both_needed(permits: Permits) -> Non
 
 
 @pytest.mark.e2e
-def test_10_4_10_approval_and_denial_need_permission_to_write_the_status(permits: Permits) -> None:
+def test_approval_and_denial_need_permission_to_write_the_status(permits: Permits) -> None:
     """The list of approvers restricts only approvals. It does not replace RBAC."""
     permit = permits.asked(offered(permits, approvers=[{"kind": "Group", "name": "sre"}]))
     outsider = permits.stage.name("outsider")
@@ -213,8 +213,8 @@ def test_10_4_10_approval_and_denial_need_permission_to_write_the_status(permits
 
 
 @pytest.mark.e2e
-def test_10_4_10_service_account_approves_only_if_listed_as_a_service_account(permits: Permits) -> None:
-    """Unlike in the specification, an entry of kind User or Group never matches a ServiceAccount."""
+def test_service_account_approves_only_if_listed_as_a_service_account(permits: Permits) -> None:
+    """An entry of kind User or Group never matches a ServiceAccount."""
     robot = permits.stage.service_account("robot")
     permits.stage.grant_user(robot.user, REVIEWS, permits.home)
     groups = {"kind": "Group", "name": f"system:serviceaccounts:{permits.home}"}
@@ -233,8 +233,7 @@ def test_10_4_10_service_account_approves_only_if_listed_as_a_service_account(pe
 
 
 @pytest.mark.e2e
-def test_10_4_10_nothing_is_created_before_the_last_required_approval(permits: Permits) -> None:
-    """`required` is an addition to the specification."""
+def test_nothing_is_created_before_the_last_required_approval(permits: Permits) -> None:
     carol = permits.reviewer("carol")
     permit = permits.asked(offered(permits, required=2))
     digest = permit["status"]["request"]["digest"]
@@ -258,7 +257,7 @@ def test_10_4_10_nothing_is_created_before_the_last_required_approval(permits: P
 
 
 @pytest.mark.e2e
-def test_10_4_11_a_global_template_is_for_the_namespaces_that_it_selects(permits: Permits) -> None:
+def test_a_global_template_is_for_the_namespaces_that_it_selects(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     other = stage.namespace("another", stage=stage.mark)
@@ -284,7 +283,7 @@ def test_10_4_11_a_global_template_is_for_the_namespaces_that_it_selects(permits
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("kind", ["ResourcePermitTemplate", "GlobalResourcePermitTemplate"])
-def test_10_4_11_permit_for_a_missing_template_is_refused(permits: Permits, kind: str) -> None:
+def test_permit_for_a_missing_template_is_refused(permits: Permits, kind: str) -> None:
     message = permits.ask(ref("copyhold.dev/v1alpha1", kind, permits.stage.name("missing"))).expect(422).message
     assert f"spec.template: template {permits.stage.name('missing')} not found: there is no such {kind}" in message
 
@@ -300,7 +299,7 @@ def _user(permits: Permits) -> Manifest:
 
 
 @pytest.mark.e2e
-def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permits: Permits) -> None:
+def test_parameters_are_rendered_with_the_defaults_of_their_schema(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     account = {"name": clerk(permits).name}
     template = permits.template("params", _user(permits), impersonation=account, paramSchema=SCHEMA)
@@ -323,7 +322,7 @@ def test_10_4_12_parameters_are_rendered_with_the_defaults_of_their_schema(permi
         pytest.param({"user": "eve", "role": "admin"}, "params.role: unknown parameter", id="an unknown parameter"),
     ],
 )
-def test_10_4_12_invalid_parameters_are_refused_with_the_schema_error(permits: Permits, params: Any, text: str) -> None:
+def test_invalid_parameters_are_refused_with_the_schema_error(permits: Permits, params: Any, text: str) -> None:
     permits.stage.manager(permits=True)
     template = permits.template("params", _user(permits), paramSchema=SCHEMA)
     asked = {} if params is None else {"params": params}
@@ -333,7 +332,7 @@ def test_10_4_12_invalid_parameters_are_refused_with_the_schema_error(permits: P
 
 
 @pytest.mark.e2e
-def test_10_4_12_parameters_that_no_schema_describes_are_refused(permits: Permits) -> None:
+def test_parameters_that_no_schema_describes_are_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template("plain", config_map())
     assert "the template takes no parameters: remove spec.params" in permits.ask(template, params={"a": 1}).expect(422).message

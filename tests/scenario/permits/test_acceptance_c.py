@@ -1,4 +1,4 @@
-"""Merging, context, forged reviews, deletion and render failures of permits (10.4, 13 to 18)."""
+"""Merging, context, forged reviews, deletion and render failures of permits."""
 
 import pytest
 
@@ -12,7 +12,7 @@ from tests.support.policies import refused
 # 13: existing objects.
 
 
-def test_10_4_13_expiry_removes_only_the_merged_fields_from_an_adopted_object(permits: Permits) -> None:
+def test_expiry_removes_only_the_merged_fields_from_an_adopted_object(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant(least, [MAPS | {"verbs": ["get", "create", "patch"]}], permits.home)
@@ -41,7 +41,7 @@ def test_10_4_13_expiry_removes_only_the_merged_fields_from_an_adopted_object(pe
 
 
 @pytest.mark.e2e
-def test_10_4_14_a_parameter_chooses_the_context(permits: Permits) -> None:
+def test_a_parameter_chooses_the_context(permits: Permits) -> None:
     stage = permits.stage
     for colour in ("red", "blue"):
         stage.create(target(permits, colour) | {"data": {"code": colour[0]}})
@@ -58,7 +58,7 @@ def test_10_4_14_a_parameter_chooses_the_context(permits: Permits) -> None:
 
 
 @pytest.mark.e2e
-def test_10_4_15_extra_status_fields_in_an_approval_are_dropped(permits: Permits) -> None:
+def test_extra_status_fields_in_an_approval_are_dropped(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     asked = permits.asked(permits.template(keepFor="1h"))
@@ -90,7 +90,7 @@ def test_10_4_15_extra_status_fields_in_an_approval_are_dropped(permits: Permits
 
 
 @pytest.mark.e2e
-def test_10_4_16_unapproved_permit_cannot_be_activated(permits: Permits) -> None:
+def test_unapproved_permit_cannot_be_activated(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     asked = permits.asked(permits.template())
     reply = permits.patch(asked, phase="Active").expect(422)
@@ -103,7 +103,7 @@ def test_10_4_16_unapproved_permit_cannot_be_activated(permits: Permits) -> None
 
 
 @pytest.mark.e2e
-def test_10_4_17_requester_can_delete_an_undecided_permit(permits: Permits) -> None:
+def test_requester_can_delete_an_undecided_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     broken = permits.template("broken", {"template": "{{ params.absent }}"})
@@ -115,7 +115,7 @@ def test_10_4_17_requester_can_delete_an_undecided_permit(permits: Permits) -> N
 
 
 @pytest.mark.e2e
-def test_10_4_17_decided_permit_must_be_ended_before_it_is_deleted(permits: Permits) -> None:
+def test_decided_permit_must_be_ended_before_it_is_deleted(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     stage.service_account("powerless")
@@ -135,7 +135,7 @@ def test_10_4_17_decided_permit_must_be_ended_before_it_is_deleted(permits: Perm
 
 
 @pytest.mark.e2e
-def test_10_4_17_expired_permit_is_kept_for_keep_for_and_then_deleted(permits: Permits) -> None:
+def test_expired_permit_is_kept_for_keep_for_and_then_deleted(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="2h"))
@@ -151,7 +151,7 @@ def test_10_4_17_expired_permit_is_kept_for_keep_for_and_then_deleted(permits: P
 
 
 @pytest.mark.e2e
-def test_10_4_17_administrator_can_delete_a_permit_and_its_targets_are_deleted_first(permits: Permits) -> None:
+def test_administrator_can_delete_a_permit_and_its_targets_are_deleted_first(permits: Permits) -> None:
     """The verb `delete` on records.copyhold.dev allows this in any phase."""
     stage = permits.stage
     manager = stage.manager(permits=True)
@@ -165,7 +165,7 @@ def test_10_4_17_administrator_can_delete_a_permit_and_its_targets_are_deleted_f
 
 
 @pytest.mark.e2e
-def test_10_4_17_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits) -> None:
+def test_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", keepFor="30d")
@@ -201,9 +201,7 @@ def test_10_4_17_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits
         ),
     ],
 )
-def test_10_4_18_render_failure_is_reported_without_a_partial_preview(
-    permits: Permits, group: Manifest, reason: str, says: str
-) -> None:
+def test_render_failure_is_reported_without_a_partial_preview(permits: Permits, group: Manifest, reason: str, says: str) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template("broken", config_map("fine"), group), phase="Created")
@@ -217,7 +215,7 @@ def test_10_4_18_render_failure_is_reported_without_a_partial_preview(
 
 
 @pytest.mark.e2e
-def test_10_4_18_permit_continues_after_its_template_is_fixed(permits: Permits) -> None:
+def test_permit_continues_after_its_template_is_fixed(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     template = permits.template("broken", {"template": "{{ params.absent }}"})
@@ -229,7 +227,7 @@ def test_10_4_18_permit_continues_after_its_template_is_fixed(permits: Permits) 
 
 
 @pytest.mark.e2e
-def test_10_4_18_persistent_server_error_is_reported(permits: Permits) -> None:
+def test_persistent_server_error_is_reported(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template()

@@ -1,4 +1,4 @@
-"""ServiceAccounts, failures, retries, conditions and ownership labels of permits (10.4, 19 to 24)."""
+"""ServiceAccounts, failures, retries, conditions and ownership labels of permits."""
 
 import json
 from typing import Any
@@ -26,7 +26,7 @@ def account_of(permit: Manifest) -> tuple[str, str]:
 # 19: the ServiceAccount.
 
 
-def test_10_4_19_service_account_of_the_template_is_impersonated(permits: Permits) -> None:
+def test_service_account_of_the_template_is_impersonated(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     least = stage.service_account("least", other)
@@ -42,7 +42,7 @@ def test_10_4_19_service_account_of_the_template_is_impersonated(permits: Permit
 
 
 @pytest.mark.e2e
-def test_10_4_19_local_template_falls_back_to_the_default_service_account(permits: Permits) -> None:
+def test_local_template_falls_back_to_the_default_service_account(permits: Permits) -> None:
     stage = permits.stage
     default = stage.service_account("default")
     stage.grant(default, [MAPS], permits.home)
@@ -51,14 +51,14 @@ def test_10_4_19_local_template_falls_back_to_the_default_service_account(permit
 
 
 @pytest.mark.e2e
-def test_10_4_19_global_template_falls_back_to_the_configured_service_account(permits: Permits) -> None:
+def test_global_template_falls_back_to_the_configured_service_account(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.global_template(impersonation=None)
     assert account_of(given(permits, template)) == (permits.stage.account.namespace, permits.stage.account.name)
 
 
 @pytest.mark.e2e
-def test_10_4_19_controller_never_falls_back_to_its_own_permissions(permits: Permits) -> None:
+def test_controller_never_falls_back_to_its_own_permissions(permits: Permits) -> None:
     permits.stage.manager(permits=True, accounts=Accounts())
     message = permits.ask(permits.global_template(impersonation=None, ready="False")).expect(409).message
     assert "spec.impersonation" in message
@@ -69,7 +69,7 @@ def test_10_4_19_controller_never_falls_back_to_its_own_permissions(permits: Per
 
 
 @pytest.mark.e2e
-def test_10_4_20_requester_can_retry_after_the_permissions_are_granted(permits: Permits) -> None:
+def test_requester_can_retry_after_the_permissions_are_granted(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant_user(permits.alice, [STATUS], permits.home)
@@ -90,7 +90,7 @@ def test_10_4_20_requester_can_retry_after_the_permissions_are_granted(permits: 
 
 
 @pytest.mark.e2e
-def test_10_4_21_permissions_revoked_after_the_approval_fail_the_activation(permits: Permits) -> None:
+def test_permissions_revoked_after_the_approval_fail_the_activation(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant(least, [MAPS], permits.home)
@@ -113,7 +113,7 @@ def test_10_4_21_permissions_revoked_after_the_approval_fail_the_activation(perm
 
 
 @pytest.mark.e2e
-def test_10_4_21_failed_target_rolls_back_the_other_targets(permits: Permits) -> None:
+def test_failed_target_rolls_back_the_other_targets(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     asked = permits.asked(permits.template("two", config_map("one"), config_map("two")))
@@ -135,7 +135,7 @@ def test_10_4_21_failed_target_rolls_back_the_other_targets(permits: Permits) ->
 
 
 @pytest.mark.e2e
-def test_10_4_22_a_local_template_of_another_namespace_cannot_be_named(permits: Permits) -> None:
+def test_a_local_template_of_another_namespace_cannot_be_named(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.manager(permits=True)
@@ -156,7 +156,7 @@ def test_10_4_22_a_local_template_of_another_namespace_cannot_be_named(permits: 
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("everywhere", [False, True], ids=["local", "global"])
-def test_10_4_23_condition_keeps_an_existing_target_unchanged(permits: Permits, everywhere: bool) -> None:
+def test_condition_keeps_an_existing_target_unchanged(permits: Permits, everywhere: bool) -> None:
     stage = permits.stage
     theirs = stage.create(target(permits, "theirs") | {"data": {"theirs": "1"}})
     manager = stage.manager(permits=True)
@@ -179,7 +179,7 @@ def test_10_4_23_condition_keeps_an_existing_target_unchanged(permits: Permits, 
 
 
 @pytest.mark.e2e
-def test_10_4_23_a_condition_that_cannot_be_evaluated_fails_the_preflight(permits: Permits) -> None:
+def test_a_condition_that_cannot_be_evaluated_fails_the_preflight(permits: Permits) -> None:
     stage = permits.stage
     stage.create(target(permits) | {"data": {"key": "hidden"}})
     stage.manager(permits=True)
@@ -195,7 +195,7 @@ def test_10_4_23_a_condition_that_cannot_be_evaluated_fails_the_preflight(permit
 
 
 @pytest.mark.e2e
-def test_10_4_24_no_user_can_set_the_ownership_metadata_of_a_permit(permits: Permits) -> None:
+def test_no_user_can_set_the_ownership_metadata_of_a_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h"))

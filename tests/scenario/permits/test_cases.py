@@ -31,7 +31,7 @@ def types(permit: Manifest) -> list[str]:
 # 82 and 83: time.
 
 
-def test_case_082_access_ends_after_a_controller_restart_in_any_phase(permits: Permits) -> None:
+def test_access_ends_after_a_controller_restart_in_any_phase(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h"))
@@ -48,7 +48,7 @@ def test_case_082_access_ends_after_a_controller_restart_in_any_phase(permits: P
     permits.ended(permit)
 
 
-def test_case_082_permits_that_expired_during_an_outage_end_at_startup(permits: Permits) -> None:
+def test_permits_that_expired_during_an_outage_end_at_startup(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", approvals={"deadline": "24h"})
@@ -65,7 +65,7 @@ def test_case_082_permits_that_expired_during_an_outage_end_at_startup(permits: 
     stage.api.get(target(permits, "later")).expect(404)
 
 
-def test_case_082_expiry_needs_no_watch_event(permits: Permits) -> None:
+def test_expiry_needs_no_watch_event(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="2s", keepFor="1h"))
@@ -75,7 +75,7 @@ def test_case_082_expiry_needs_no_watch_event(permits: Permits) -> None:
     stage.gone(target(permits))
 
 
-def test_case_083_approval_after_the_deadline_is_refused(permits: Permits) -> None:
+def test_approval_after_the_deadline_is_refused(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)
     manager.clock.forward(hours=-1)  # the controller's clock is behind, so it has not reached the deadline
@@ -101,7 +101,7 @@ def test_case_083_approval_after_the_deadline_is_refused(permits: Permits) -> No
 # 85, 86 and 91: approvers.
 
 
-def test_case_085_member_of_the_approver_group_cannot_approve_her_own_permit(permits: Permits) -> None:
+def test_member_of_the_approver_group_cannot_approve_her_own_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.grant_user(permits.alice, [STATUS], permits.home)
     stage.manager(permits=True)
@@ -113,7 +113,7 @@ def test_case_085_member_of_the_approver_group_cannot_approve_her_own_permit(per
     permits.reaches(asked, "Active")
 
 
-def test_case_085_service_account_is_the_same_user_by_token_and_by_impersonation(permits: Permits) -> None:
+def test_service_account_is_the_same_user_by_token_and_by_impersonation(permits: Permits) -> None:
     """A token has a UID, and an impersonated identity has none."""
     stage = permits.stage
     bot = stage.service_account("bot")
@@ -142,14 +142,14 @@ def test_case_085_service_account_is_the_same_user_by_token_and_by_impersonation
         pytest.param([{"kind": "Everybody", "name": "x"}], id="an unknown kind"),
     ],
 )
-def test_case_086_empty_list_of_approvers_is_refused(permits: Permits, approvers: Any) -> None:
+def test_empty_list_of_approvers_is_refused(permits: Permits, approvers: Any) -> None:
     body = {"impersonation": {"name": permits.account}, "resources": [config_map()], "approvals": {"approvers": approvers}}
     template = ref(VERSION, LOCAL, permits.stage.name("open"), permits.home) | {"spec": body}
     assert "approvers" in permits.stage.api.create(template).expect(400, 422).message
 
 
 @pytest.mark.parametrize("approvals", [{}, {"approvers": None}], ids=["omitted", "null"])
-def test_case_086_without_approvers_rbac_decides_and_the_template_warns(permits: Permits, approvals: Manifest) -> None:
+def test_without_approvers_rbac_decides_and_the_template_warns(permits: Permits, approvals: Manifest) -> None:
     stage = permits.stage
     bot = stage.service_account("bot")
     stage.grant(bot, [STATUS], permits.home)
@@ -175,7 +175,7 @@ TEAMS = {
 """Requires two approvers who have no team in common."""
 
 
-def test_case_091_two_teams_must_both_agree(permits: Permits) -> None:
+def test_two_teams_must_both_agree(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     carol, dave = permits.reviewer("carol"), permits.reviewer("dave")
@@ -193,7 +193,7 @@ def test_case_091_two_teams_must_both_agree(permits: Permits) -> None:
 # 88 and 89: start times and the audit trail.
 
 
-def test_case_088_start_time_in_the_past_is_refused(permits: Permits) -> None:
+def test_start_time_in_the_past_is_refused(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     template = permits.template()
     past = "2020-01-01T00:00:00Z"
@@ -203,13 +203,13 @@ def test_case_088_start_time_in_the_past_is_refused(permits: Permits) -> None:
     assert "status.request.startTime: must be in the future" in reply.message
 
 
-def test_case_088_permit_without_a_start_time_starts_at_once(permits: Permits) -> None:
+def test_permit_without_a_start_time_starts_at_once(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     live = given(permits, permits.template())
     assert "startTime" not in live["status"]["request"]
 
 
-def test_case_088_permit_whose_approval_expired_during_an_outage_is_never_active(permits: Permits) -> None:
+def test_permit_whose_approval_expired_during_an_outage_is_never_active(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     asked = permits.asked(permits.template(defaultDuration="1h", keepFor="30d"))
@@ -223,7 +223,7 @@ def test_case_088_permit_whose_approval_expired_during_an_outage_is_never_active
     stage.api.get(target(permits)).expect(404)
 
 
-def test_case_089_ending_a_permit_keeps_its_audit_trail(permits: Permits) -> None:
+def test_ending_a_permit_keeps_its_audit_trail(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     stage.service_account("powerless")
@@ -250,7 +250,7 @@ def test_case_089_ending_a_permit_keeps_its_audit_trail(permits: Permits) -> Non
 # 92 and 94: targets and granted permissions.
 
 
-def test_case_092_deleted_target_is_recreated_and_deleted_at_expiry(permits: Permits) -> None:
+def test_deleted_target_is_recreated_and_deleted_at_expiry(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     permit = given(permits, permits.template("open", config_map(protect=False), keepFor="1h"))
@@ -262,7 +262,7 @@ def test_case_092_deleted_target_is_recreated_and_deleted_at_expiry(permits: Per
     stage.gone(first)
 
 
-def test_case_092_unmanaged_replacement_of_a_target_is_not_deleted(permits: Permits) -> None:
+def test_unmanaged_replacement_of_a_target_is_not_deleted(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template("open", config_map(protect=False), keepFor="1h"))
@@ -276,7 +276,7 @@ def test_case_092_unmanaged_replacement_of_a_target_is_not_deleted(permits: Perm
     assert stage.read(theirs)["data"] == {"theirs": "1"}
 
 
-def test_case_092_deleted_target_namespace_does_not_block_the_end_of_the_permit(permits: Permits) -> None:
+def test_deleted_target_namespace_does_not_block_the_end_of_the_permit(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.manager(permits=True)
@@ -287,7 +287,7 @@ def test_case_092_deleted_target_namespace_does_not_block_the_end_of_the_permit(
     assert not done["status"].get("processedItems")
 
 
-def test_case_094_permission_to_create_tokens_counts_as_all_permissions(permits: Permits) -> None:
+def test_permission_to_create_tokens_counts_as_all_permissions(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     rules = [{"apiGroups": [""], "resources": ["serviceaccounts/token"], "verbs": ["create"]}]
@@ -309,7 +309,7 @@ def test_case_094_permission_to_create_tokens_counts_as_all_permissions(permits:
 # 95: concurrent transitions.
 
 
-def test_case_095_only_one_of_a_concurrent_expiry_and_denial_is_written(permits: Permits) -> None:
+def test_only_one_of_a_concurrent_expiry_and_denial_is_written(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     template = permits.template(approvals={"deadline": "24h"}, keepFor="30d")

@@ -22,7 +22,7 @@ TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 
 @pytest.mark.parametrize("field", ["context", "parameter", "group context", "target"])
-def test_case_098_local_template_cannot_read_or_write_other_namespaces(permits: Permits, field: str) -> None:
+def test_local_template_cannot_read_or_write_other_namespaces(permits: Permits, field: str) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.create(ref("v1", "Secret", "theirs", other) | {"stringData": {"password": "hidden-wax"}})
@@ -47,7 +47,7 @@ def test_case_098_local_template_cannot_read_or_write_other_namespaces(permits: 
     stage.api.get(ref("v1", "ConfigMap", "crafty", other)).expect(404)
 
 
-def test_case_098_global_template_reads_with_the_permissions_of_its_service_account(permits: Permits) -> None:
+def test_global_template_reads_with_the_permissions_of_its_service_account(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.create(ref("v1", "Secret", "theirs", other) | {"stringData": {"password": "hidden-wax"}})
@@ -67,7 +67,7 @@ def test_case_098_global_template_reads_with_the_permissions_of_its_service_acco
 # 100 and 106: similar names.
 
 
-def test_case_100_service_accounts_with_one_name_in_two_namespaces_are_distinct(permits: Permits) -> None:
+def test_service_accounts_with_one_name_in_two_namespaces_are_distinct(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     here, there = stage.service_account("twin"), stage.service_account("twin", other)
@@ -82,7 +82,7 @@ def test_case_100_service_accounts_with_one_name_in_two_namespaces_are_distinct(
     stage.api.get(target(permits, "more")).expect(404)
 
 
-def test_case_100_local_template_uses_the_service_account_of_its_own_namespace(permits: Permits) -> None:
+def test_local_template_uses_the_service_account_of_its_own_namespace(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     stage.service_account("twin")
@@ -95,7 +95,7 @@ def test_case_100_local_template_uses_the_service_account_of_its_own_namespace(p
     stage.api.get(target(permits)).expect(404)
 
 
-def test_case_100_approver_service_account_is_matched_with_its_namespace(permits: Permits) -> None:
+def test_approver_service_account_is_matched_with_its_namespace(permits: Permits) -> None:
     stage = permits.stage
     other = stage.namespace("other")
     here, there = stage.service_account("twin"), stage.service_account("twin", other)
@@ -111,7 +111,7 @@ def test_case_100_approver_service_account_is_matched_with_its_namespace(permits
 
 
 @pytest.mark.parametrize(("named", "has"), [("admin", "/tenant/admin"), ("/tenant/admin", "admin"), ("admin", "Admin")])
-def test_case_106_group_name_must_match_exactly(permits: Permits, named: str, has: str) -> None:
+def test_group_name_must_match_exactly(permits: Permits, named: str, has: str) -> None:
     permits.stage.manager(permits=True)
     template = permits.template(approvals={"approvers": [{"kind": "Group", "name": named}]})
     asked = permits.asked(template)
@@ -123,7 +123,7 @@ def test_case_106_group_name_must_match_exactly(permits: Permits, named: str, ha
 # 104: privilege escalation.
 
 
-def test_case_104_service_account_without_escalate_cannot_grant_permissions_that_it_lacks(permits: Permits) -> None:
+def test_service_account_without_escalate_cannot_grant_permissions_that_it_lacks(permits: Permits) -> None:
     stage = permits.stage
     least = stage.service_account("least")
     stage.grant(least, [MAPS], permits.home)
@@ -161,7 +161,7 @@ def rights(plural: str) -> Manifest:
 
 
 @pytest.mark.soak
-def test_case_107_controller_that_cannot_impersonate_reports_it_and_exits(permits: Permits, tmp_path: Path) -> None:
+def test_controller_that_cannot_impersonate_reports_it_and_exits(permits: Permits, tmp_path: Path) -> None:
     """The API server accepts a RoleBinding for `impersonate`, but the binding has no effect here."""
     stage = permits.stage
     weak = stage.service_account("weak")

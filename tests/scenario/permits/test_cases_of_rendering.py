@@ -18,7 +18,7 @@ TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 # 97: cluster-scoped kinds.
 
 
-def test_case_097_local_template_cannot_create_any_cluster_scoped_kind(permits: Permits) -> None:
+def test_local_template_cannot_create_any_cluster_scoped_kind(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     text = (
@@ -55,7 +55,7 @@ ROLE: Manifest = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata":
         ),
     ],
 )
-def test_case_097_cluster_scoped_target_is_refused_in_a_list_or_a_text_template(permits: Permits, group: Manifest) -> None:
+def test_cluster_scoped_target_is_refused_in_a_list_or_a_text_template(permits: Permits, group: Manifest) -> None:
     stage = permits.stage
     template = ref("copyhold.dev/v1alpha1", "ResourcePermitTemplate", stage.name("wraps"), permits.home)
     template["spec"] = {"impersonation": {"name": permits.account}, "resources": [config_map(), group]}
@@ -96,7 +96,7 @@ def test_the_items_of_a_typed_list_are_targets(permits: Permits) -> None:
 
 
 @pytest.mark.parametrize("text", CRAFTY)
-def test_case_101_parameter_is_inserted_as_a_literal_string(permits: Permits, text: str) -> None:
+def test_parameter_is_inserted_as_a_literal_string(permits: Permits, text: str) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: by-text}\ndata:\n"

@@ -1,4 +1,4 @@
-"""Known failures of other temporary access systems: leaked Secret values (case 103)."""
+"""Known failures of other temporary access systems: leaked Secret values."""
 
 import base64
 import json
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.e2e
 WAX = "wax-under-the-seal"
 
 
-def test_case_103_secret_target_is_not_in_the_status_events_or_log(permits: Permits, capsys: pytest.CaptureFixture[str]) -> None:
+def test_secret_target_is_not_in_the_status_events_or_log(permits: Permits, capsys: pytest.CaptureFixture[str]) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     asked = permits.asked(secretive(permits, "passes", {"password": "{{ context.it[0].data.password }}"}))
@@ -38,7 +38,7 @@ def test_case_103_secret_target_is_not_in_the_status_events_or_log(permits: Perm
         pytest.param(["{{ context.it[0].data.password }}"], id="a list"),
     ],
 )
-def test_case_103_invalid_secret_does_not_leak_through_the_server_error(
+def test_invalid_secret_does_not_leak_through_the_server_error(
     permits: Permits, capsys: pytest.CaptureFixture[str], data: Any
 ) -> None:
     stage = permits.stage
@@ -51,7 +51,7 @@ def test_case_103_invalid_secret_does_not_leak_through_the_server_error(
 
 
 @pytest.mark.parametrize("trial", [True, False], ids=["dry run", "activation"])
-def test_case_103_secret_does_not_leak_through_an_admission_policy_message(
+def test_secret_does_not_leak_through_an_admission_policy_message(
     permits: Permits, capsys: pytest.CaptureFixture[str], trial: bool
 ) -> None:
     stage = permits.stage

@@ -28,7 +28,7 @@ FOLLOWED = {
     "remedies/test_blocked.py::test_advice_works_for_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
     "remedies/test_blocked.py::test_a_target_without_server_side_apply_is_removed": "ApplyUnsupported",
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
-    "permits/test_acceptance_c.py::test_10_4_18_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
+    "permits/test_acceptance_c.py::test_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
     "permits/test_attacks_after_approval.py::test_a_binding_blocked_by_a_finalizer_is_emptied": "RevocationIncomplete",
     "permits/test_remaining_access.py::test_a_role_that_gains_secrets_is_recorded_and_announced_once": "GrantsWidened",
     "permits/test_remaining_access.py::"
@@ -54,8 +54,9 @@ FOLLOWED = {
     "stakater/v1/test_statuses.py::test_instance_waits_for_a_template_that_is_created_later": "TemplateNotFound",
     "stakater/v2/guides/test_deploying_private_helm_charts.py::"
     "test_the_advice_for_a_chart_that_cannot_be_pulled_works": "RepositoryUnreachable",
-    "stakater/v2/guides/test_orphan_resource_handling.py::"
-    "test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed": ("DisposalFailed"),
+    "stakater/v2/guides/test_orphan_resource_handling.py::test_a_refused_deletion_fails_the_instance_until_it_is_allowed": (
+        "DisposalFailed"
+    ),
     "stakater/v2/test_lifecycle.py::test_object_of_another_existing_instance_is_not_taken_over": "TakenOver",
     "stakater/v2/test_lifecycle_page.py::"
     "test_lifecycle_page_a_template_stays_while_three_instances_refer_to_it": "DeletionBlocked",

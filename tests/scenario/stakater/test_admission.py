@@ -60,7 +60,7 @@ def test_template_reference_of_an_instance_is_immutable(
 
 @pytest.mark.e2e
 @BOTH
-def test_case_a27_template_in_use_cannot_be_deleted(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
+def test_template_in_use_cannot_be_deleted(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     template = stage.template("app", config_map("x"), group=group)
     instance = stage.instance("app", template, stage.home)
     many = stage.cluster_instance("app", template, labelled(nowhere=stage.mark))

@@ -12,7 +12,6 @@ from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 
 async def test_copy_has_the_name_type_and_content_of_its_source(bench: Bench) -> None:
-    """Cases A11 and A13."""
     bench.secret("other/pull", token="t0ken")
     bench.world.put(CONFIG_MAPS, {**config("settings", a="1"), "metadata": {"name": "settings", "namespace": "other"}})
     bench.template(

@@ -16,7 +16,6 @@ REPOSITORY = {"name": "redis", "repoUrl": "https://charts.example.com", "version
 
 
 async def test_a_chart_is_rendered_with_values_settings_and_credentials(bench: Bench) -> None:
-    """Case A7."""
     bench.secret("other/creds", user="u", password="p")
     key = {"name": "creds", "namespace": "other"}
     repository = {**REPOSITORY, "username": {**key, "key": "user"}, "password": {**key, "key": "password"}}

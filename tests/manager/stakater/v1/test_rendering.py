@@ -49,7 +49,6 @@ async def test_a_template_without_resources_renders_nothing(bench: Bench) -> Non
 
 
 async def test_parameters_and_predefined_values_are_root_fields_of_a_go_template(bench: Bench) -> None:
-    """Case A10."""
     text = """
 apiVersion: v1
 kind: ConfigMap

@@ -32,7 +32,6 @@ def recorder() -> Recorder:
 
 
 async def test_a_release_has_the_name_of_its_instance_and_rendered_values(bench: Make, recorder: Recorder) -> None:
-    """Case B20."""
     found = await bench(charts=recorder).manifests(
         template(None, REPLICAS, helm=helm(valuesTemplate=VALUES)), instance({"name": "replicas", "value": "3"})
     )
@@ -90,7 +89,6 @@ async def test_values_that_are_not_a_mapping_fail_before_the_pull(
 async def test_credentials_come_from_the_namespace_of_the_template(
     bench: Make, recorder: Recorder, data: dict[str, str], expected: tuple[str, str, bytes]
 ) -> None:
-    """Case B21."""
     used = bench(secret("creds", "foo", **data), secret("creds", "team-a", username="wrong", password="wrong"), charts=recorder)
     await used.manifests(template(None, helm=helm(repository=AUTH)), instance())
     pulled = recorder.releases[0].chart
@@ -193,7 +191,6 @@ async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Chart
 
 @pytest.mark.e2e
 async def test_wrong_password_is_reported_as_unauthorized(bench: Make, charts: Charts, host: Host) -> None:
-    """Case B21."""
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}
     creds = secret("creds", "foo", username="robot", password="wrong")
     problem = await bench(creds, charts=charts).problem(template(None, helm=helm(repository=of_chart)), instance())

@@ -30,11 +30,11 @@ async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        pytest.param(template(POD, NAME), TemplateVerdict(dry_run=""), id="it renders (B1)"),
+        pytest.param(template(POD, NAME), TemplateVerdict(dry_run=""), id="it renders"),
         pytest.param(
             template(POD, OPEN, {"name": "port", "value": 1}),
             TemplateVerdict(open_parameters=("name",)),
-            id="a parameter has no value (B4)",
+            id="a parameter has no value",
         ),
         pytest.param(
             template("{{ if }}", OPEN),
@@ -67,7 +67,6 @@ async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
 async def test_go_template_is_parsed_and_rendered_if_its_literals_suffice(
     bench: Make, given: Manifest, expected: TemplateVerdict
 ) -> None:
-    """Specification 4.6."""
     assert await verdict(bench(), given) == expected
 
 
@@ -152,7 +151,6 @@ VALUES = "name: {{ .parameters.name }}"
 async def test_a_chart_is_pulled_and_rendered(
     bench: Make, given: Manifest, charts: Recorder, expected: TemplateVerdict, asked: tuple[int, list[str]]
 ) -> None:
-    """Specification 4.7."""
     assert await verdict(bench(charts=charts), given) == expected
     assert (len(charts.checked), [release.values for release in charts.releases]) == asked
 

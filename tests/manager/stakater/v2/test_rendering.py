@@ -29,7 +29,6 @@ SECRET_NAME = {"name": "name", "valueFrom": {"secretKeyRef": {"name": "db", "key
 
 
 async def test_a_template_renders_documents_for_an_instance(bench: Make) -> None:
-    """Case B5."""
     parameters = ({"name": "name"}, {"name": "port", "type": "number", "value": 8080})
     parent = instance({"name": "name", "value": "x"}, labels={"team": "red"})
     assert await bench().manifests(template(BUNDLE, *parameters), parent) == [
@@ -194,12 +193,12 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
 @pytest.mark.parametrize(
     ("objects", "parameter", "expected"),
     [
-        pytest.param([secret("db", password="p")], reference(secretKeyRef=KEY), "p", id="a Secret, decoded (B8)"),
+        pytest.param([secret("db", password="p")], reference(secretKeyRef=KEY), "p", id="a Secret, decoded"),
         pytest.param(
-            [secret("db", password="")], reference(secretKeyRef=KEY, default="changeme"), "", id="an empty value is used (B11)"
+            [secret("db", password="")], reference(secretKeyRef=KEY, default="changeme"), "", id="an empty value is used"
         ),
-        pytest.param([], reference(secretKeyRef=KEY, default="changeme"), "changeme", id="no Secret (B11)"),
-        pytest.param([secret("db")], reference(secretKeyRef=KEY, default="changeme"), "changeme", id="no such key (B11)"),
+        pytest.param([], reference(secretKeyRef=KEY, default="changeme"), "changeme", id="no Secret"),
+        pytest.param([secret("db")], reference(secretKeyRef=KEY, default="changeme"), "changeme", id="no such key"),
         pytest.param([secret("db", password=b"\xff")], reference(secretKeyRef=KEY, default="d"), "d", id="not UTF-8"),
         pytest.param([config_map("db", password="p")], reference(configMapKeyRef=KEY), "p", id="a ConfigMap"),
         pytest.param(
@@ -212,7 +211,7 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
             [INGRESS],
             reference(objectFieldRef={**WEB, "jsonPath": ".status.loadBalancer.ingress[0].ip"}),
             "10.0.0.1",
-            id="a field of one object (B9)",
+            id="a field of one object",
         ),
         pytest.param(
             [INGRESS],
@@ -229,7 +228,7 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
         pytest.param(
             [INGRESS], reference(objectFieldRef={**WEB, "jsonPath": ".status.none"}, default="d"), "d", id="no such field"
         ),
-        pytest.param([config_map("a")], reference(objectFieldRef=NAMES), ["a"], id="a single match is still a list (B10)"),
+        pytest.param([config_map("a")], reference(objectFieldRef=NAMES), ["a"], id="a single match is still a list"),
         pytest.param(
             [config_map("b"), config_map("c", "team-b"), config_map("a")],
             reference(objectFieldRef=NAMES),
@@ -404,7 +403,6 @@ metadata: {name: cluster-info, namespace: {{ .metadata.name }}}
 
 
 async def test_a_list_of_namespaces_fans_out(bench: Make) -> None:
-    """Case B33."""
     going = {
         **namespace("going", team="x"),
         "metadata": {"name": "going", "labels": {"team": "x"}, "deletionTimestamp": "2026-01-01"},

@@ -1,4 +1,4 @@
-"""Charts that instances of v1 render with the real helm: from a repository with a login, and from a registry (cases A7-A9)."""
+"""Charts that instances of v1 render with the real helm: from a repository with a login, and from a registry."""
 
 from dataclasses import asdict
 
@@ -55,7 +55,7 @@ def distributed(stage: TemplateStage, helm: Start, url: str, login: Login) -> No
     stage.ready(many)
 
 
-def test_case_a07_credentials_settings_and_values_reach_the_chart(stage: TemplateStage, helm: Start, serve: Serve) -> None:
+def test_credentials_settings_and_values_reach_the_chart(stage: TemplateStage, helm: Start, serve: Serve) -> None:
     login = Login()
     repository = Repository(login)
     repository.add(chart("redis", "14.6.0", templates={"settings.yaml": REDIS}), "redis", "14.6.0")
@@ -71,7 +71,7 @@ def test_case_a07_credentials_settings_and_values_reach_the_chart(stage: Templat
     assert live["data"] == {"port": "6379", "redisPort": "6379", "types": "int64 float64", "place": stage.home}
 
 
-def test_case_a08_a_chart_of_a_registry_is_rendered_into_each_namespace_that_matches(
+def test_a_chart_of_a_registry_is_rendered_into_each_namespace_that_matches(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
     login = Login()
@@ -83,7 +83,7 @@ def test_case_a08_a_chart_of_a_registry_is_rendered_into_each_namespace_that_mat
 
 
 @pytest.mark.essential
-def test_case_a09_a_chart_of_a_repository_is_rendered_into_each_namespace_that_matches(
+def test_a_chart_of_a_repository_is_rendered_into_each_namespace_that_matches(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
     login = Login()

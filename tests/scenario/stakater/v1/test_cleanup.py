@@ -68,9 +68,7 @@ def test_objects_are_deleted_with_their_cluster_instance(stage: TemplateStage, g
 
 @pytest.mark.e2e
 @GROUPS
-def test_case_a26_cluster_scoped_object_is_deleted_with_its_template_and_not_its_instance(
-    stage: TemplateStage, group: str
-) -> None:
+def test_cluster_scoped_object_is_deleted_with_its_template_and_not_its_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
     template = stage.template("role", role(stage), group=group)
     instance = stage.instance("role", template, stage.home)
@@ -99,7 +97,7 @@ def test_cascade_orphan_keeps_the_objects(stage: TemplateStage) -> None:
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("sync", [False, True])
-def test_case_a25_objects_are_deleted_from_a_namespace_that_leaves(stage: TemplateStage, sync: bool) -> None:
+def test_objects_are_deleted_from_a_namespace_that_leaves(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
     leaves, stays = (stage.namespace(word, mark=stage.mark) for word in ("leaves", "stays"))
     template = stage.template("settings", SETTINGS)
@@ -168,7 +166,7 @@ def test_unused_template_is_deleted_at_once(stage: TemplateStage) -> None:
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("sync", [False, True])
-def test_case_l4_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: TemplateStage, sync: bool) -> None:
+def test_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
     old = stage.template("settings", SETTINGS, role(stage), group=LEGACY)
     before = stage.instance("settings", old, stage.home, sync=sync)

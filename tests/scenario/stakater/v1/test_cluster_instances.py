@@ -1,4 +1,4 @@
-"""One Template for every namespace that matches a selector, as documented (cases A6, A15 to A17, A29)."""
+"""One Template for every namespace that matches a selector, as documented."""
 
 import pytest
 import yaml
@@ -58,7 +58,7 @@ def sealed_secret(namespace: str | None = None) -> Manifest:
     return ref("bitnami.com/v1alpha1", "SealedSecret", "docker-secret", namespace) | {"spec": sealed}
 
 
-def test_case_a06_documented_example_fails_until_its_template_declares_the_parameter(stage: TemplateStage) -> None:
+def test_documented_example_fails_until_its_template_declares_the_parameter(stage: TemplateStage) -> None:
     stage.marks = {LABEL: stage.mark}
     stage.manager()
     spaces = {word: stage.namespace(word, **{TENANT_LABEL: word}) for word in ("alpha", "beta", "gamma")}
@@ -92,7 +92,7 @@ def test_case_a06_documented_example_fails_until_its_template_declares_the_param
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("operator", ["matchLabels", "In", "Exists"])
-def test_case_a15_a_pull_secret_is_in_every_namespace_that_matches(stage: TemplateStage, operator: str) -> None:
+def test_a_pull_secret_is_in_every_namespace_that_matches(stage: TemplateStage, operator: str) -> None:
     key = f"kind-{stage.mark}"
     requirement = {"key": key, "operator": operator} | ({"values": ["build"]} if operator == "In" else {})
     selector = labelled(**{key: "build"}) if operator == "matchLabels" else {"matchExpressions": [requirement]}
@@ -105,7 +105,7 @@ def test_case_a15_a_pull_secret_is_in_every_namespace_that_matches(stage: Templa
 
 
 @pytest.mark.e2e
-def test_case_a16_instance_with_a_wrong_template_name_is_refused(stage: TemplateStage) -> None:
+def test_instance_with_a_wrong_template_name_is_refused(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("build", **{f"kind-{stage.mark}": "build"})
     selector = {"matchExpressions": [{"key": f"kind-{stage.mark}", "operator": "In", "values": ["build"]}]}
@@ -124,7 +124,7 @@ def test_case_a16_instance_with_a_wrong_template_name_is_refused(stage: Template
 
 
 @pytest.mark.e2e
-def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateStage) -> None:
+def test_a_custom_kind_is_distributed_like_any_other(stage: TemplateStage) -> None:
     """The guide has an unquoted `true` as the label value, which no API server accepts, so the test quotes it."""
     stage.create(sealed_secrets())
     eventually(lambda: stage.api.list("bitnami.com/v1alpha1", "SealedSecret").expect(200))
@@ -144,7 +144,7 @@ def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateSta
 
 @pytest.mark.e2e
 @pytest.mark.essential
-def test_case_a29_labelling_a_namespace_creates_all_objects_of_a_template(stage: TemplateStage) -> None:
+def test_labelling_a_namespace_creates_all_objects_of_a_template(stage: TemplateStage) -> None:
     space = stage.namespace("tenant")
     stage.manager()
     names = ("deny-all", "allow-same", "allow-ingress")

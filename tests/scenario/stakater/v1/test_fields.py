@@ -1,4 +1,4 @@
-"""Removing fields from a live Deployment, which has defaults and keyed lists (cases A22 to A24)."""
+"""Removing fields from a live Deployment, which has defaults and keyed lists."""
 
 from typing import Any
 
@@ -33,7 +33,7 @@ def variables_of(live: Manifest) -> list[Manifest]:
     return container.get("env") or []
 
 
-def test_case_a22_null_removes_a_field_and_omitting_it_does_not(stage: TemplateStage) -> None:
+def test_null_removes_a_field_and_omitting_it_does_not(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("web", app(CONTEXT, FIRST))
     stage.deployed(stage.instance("web", template, stage.home, sync=True))
@@ -65,7 +65,7 @@ def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, v
 
 
 @pytest.mark.e2e
-def test_case_a23_null_removes_all_nested_fields(stage: TemplateStage) -> None:
+def test_null_removes_all_nested_fields(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("web", app(CONTEXT, FIRST))
     stage.deployed(stage.instance("web", template, stage.home, sync=True))
@@ -76,7 +76,7 @@ def test_case_a23_null_removes_all_nested_fields(stage: TemplateStage) -> None:
 
 
 @pytest.mark.e2e
-def test_case_a24_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
+def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.manager()
     third = {"name": "THIRD", "value": "3"}
     stage.create(app(CONTEXT, FIRST, SECOND, namespace=stage.home))

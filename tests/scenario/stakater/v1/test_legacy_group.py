@@ -1,4 +1,4 @@
-"""The legacy API group tenantoperator.stakater.com, as documented (cases L1 to L3; L4 is in test_cleanup)."""
+"""The legacy API group tenantoperator.stakater.com, as documented."""
 
 import pytest
 
@@ -16,7 +16,7 @@ COLLECTION = 90
 """The timeout of garbage collection in seconds. A real collector discovers new kinds every 30 seconds."""
 
 
-def test_case_l1_a_group_instance_distributes_manifests_parameters_and_copies(stage: TemplateStage) -> None:
+def test_a_group_instance_distributes_manifests_parameters_and_copies(stage: TemplateStage) -> None:
     one, two = stage.namespace("n1"), stage.namespace("n2")
     credentials = {"type": "kubernetes.io/basic-auth", "stringData": {"username": "robot"}}
     stage.create(ref("v1", "Secret", "secret-s1", one) | credentials)
@@ -44,7 +44,7 @@ def test_case_l1_a_group_instance_distributes_manifests_parameters_and_copies(st
 
 
 @pytest.mark.e2e
-def test_case_l2_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage: TemplateStage) -> None:
+def test_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage: TemplateStage) -> None:
     """Template Operator's documentation shows them outside the spec, where the server drops them."""
     build, matched = stage.namespace("build"), stage.namespace("matched", kind=stage.mark)
     stage.manager()
@@ -64,7 +64,7 @@ def test_case_l2_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage
 
 
 @pytest.mark.e2e
-def test_case_l3_a_tenants_labelled_namespaces_have_the_mandatory_instance(stage: TemplateStage) -> None:
+def test_a_tenants_labelled_namespaces_have_the_mandatory_instance(stage: TemplateStage) -> None:
     """A GlobalTenantResource replaces the `templateInstances` field of a Tenant."""
     bluesky, alpha = stage.tenant("bluesky", mandatory=stage.mark), stage.tenant("alpha")
     build = stage.namespace("bluesky-build", bluesky, kind="build")

@@ -1,4 +1,4 @@
-"""Secrets and ConfigMaps that instances of v1 copy: sources, types and access (cases A11, A13, A14)."""
+"""Secrets and ConfigMaps that instances of v1 copy: sources, types and access."""
 
 import pytest
 
@@ -18,7 +18,7 @@ def mapped(name: str, namespace: str, kind: str = "secrets") -> Manifest:
     return {kind: [{"name": name, "namespace": namespace}]}
 
 
-def test_case_a11_objects_of_two_namespaces_are_copied_under_their_names(stage: TemplateStage) -> None:
+def test_objects_of_two_namespaces_are_copied_under_their_names(stage: TemplateStage) -> None:
     one, two = stage.namespace("n1"), stage.namespace("n2")
     stage.create(secret("secret-s1", one) | {"stringData": {"a": "1"}})
     stage.create(config_map("configmap-c1", {"b": "2"}, two))
@@ -32,7 +32,7 @@ def test_case_a11_objects_of_two_namespaces_are_copied_under_their_names(stage: 
 
 
 @pytest.mark.e2e
-def test_case_a13_a_secret_is_copied_with_its_type_into_every_namespace_that_matches(stage: TemplateStage) -> None:
+def test_a_secret_is_copied_with_its_type_into_every_namespace_that_matches(stage: TemplateStage) -> None:
     build = stage.namespace("build")
     stage.create(pull_secret(build))
     spaces = [stage.namespace(word, kind=stage.mark) for word in ("bluesky-anna-aurora-sandbox", "alpha-dave-aurora-sandbox")]
@@ -47,7 +47,7 @@ def test_case_a13_a_secret_is_copied_with_its_type_into_every_namespace_that_mat
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("group", [V1, LEGACY])
-def test_case_a14_an_instance_copies_within_its_tenant_and_keeps_the_type(stage: TemplateStage, group: str) -> None:
+def test_an_instance_copies_within_its_tenant_and_keeps_the_type(stage: TemplateStage, group: str) -> None:
     build = stage.namespace("build", **{TENANT_LABEL: stage.name("bluesky")})
     dev = stage.namespace("dev", **{TENANT_LABEL: stage.name("bluesky")})
     foreign = stage.namespace("foreign", **{TENANT_LABEL: stage.name("redsky")})

@@ -1,4 +1,4 @@
-"""Rendering in v1: all forms of parameters, and Go templates (cases A1 to A5, A10, A20, A21)."""
+"""Rendering in v1: all forms of parameters, and Go templates."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -21,7 +21,7 @@ from tests.support.templates import TemplateStage
 
 @pytest.mark.e2e(but="the default")
 @pytest.mark.parametrize("given", [{}, {"CIDR_IP": "172.16.0.0/12"}], ids=["the default", "what the instance sets"])
-def test_case_a01_expression_that_yaml_parses_as_a_string_stays_a_string(stage: TemplateStage, given: dict[str, str]) -> None:
+def test_expression_that_yaml_parses_as_a_string_stays_a_string(stage: TemplateStage, given: dict[str, str]) -> None:
     build = stage.namespace("build")
     stage.manager()
     template = stage.template("networkpolicy", deny_cross_traffic(), parameters=CIDR_PARAMETER)
@@ -32,7 +32,7 @@ def test_case_a01_expression_that_yaml_parses_as_a_string_stays_a_string(stage: 
 
 
 @pytest.mark.e2e
-def test_case_a02_numbers_are_parsed_and_names_contain_the_namespace(stage: TemplateStage) -> None:
+def test_numbers_are_parsed_and_names_contain_the_namespace(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("limits", limit_range(), parameters=LIMITS)
     instance = stage.instance("limits", template, stage.home, DEFAULT_CPU_LIMIT="1.5", DEFAULT_CPU_REQUESTS="1")
@@ -41,7 +41,7 @@ def test_case_a02_numbers_are_parsed_and_names_contain_the_namespace(stage: Temp
 
 
 @pytest.mark.e2e
-def test_case_a03_each_matching_namespace_is_rendered_separately(stage: TemplateStage) -> None:
+def test_each_matching_namespace_is_rendered_separately(stage: TemplateStage) -> None:
     tenants = [stage.name(word) for word in ("alpha", "beta", "gamma")]
     alpha, beta, gamma = (stage.namespace(f"of-{tenant}", **{TENANT_LABEL: tenant}) for tenant in tenants)
     stage.manager()
@@ -53,7 +53,7 @@ def test_case_a03_each_matching_namespace_is_rendered_separately(stage: Template
 
 
 @pytest.mark.e2e
-def test_case_a04_omitted_parameters_get_their_defaults(stage: TemplateStage) -> None:
+def test_omitted_parameters_get_their_defaults(stage: TemplateStage) -> None:
     stage.manager()
     instance = stage.instance("limits", stage.template("limits", limit_range(), parameters=LIMITS), stage.home)
     assert limits_of(stage, stage.home) == ("1", "500m")
@@ -61,7 +61,7 @@ def test_case_a04_omitted_parameters_get_their_defaults(stage: TemplateStage) ->
 
 
 @pytest.mark.e2e
-def test_case_a05_a_value_that_does_not_fit_its_validation_fails(stage: TemplateStage) -> None:
+def test_a_value_that_does_not_fit_its_validation_fails(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("limits", limit_range(), parameters=LIMITS)
     instance = stage.instance("limits", template, stage.home, DEFAULT_CPU_REQUESTS="abc")
@@ -76,7 +76,7 @@ def test_case_a05_a_value_that_does_not_fit_its_validation_fails(stage: Template
 
 
 @pytest.mark.e2e
-def test_case_a10_a_go_template_has_parameters_as_root_fields_and_the_functions_of_sprig(stage: TemplateStage) -> None:
+def test_a_go_template_has_parameters_as_root_fields_and_the_functions_of_sprig(stage: TemplateStage) -> None:
     text = """
 apiVersion: v1
 kind: ConfigMap
@@ -117,7 +117,7 @@ def test_failed_go_template_reports_the_stage(stage: TemplateStage, text: str, r
 
 
 @pytest.mark.e2e
-def test_case_a20_escaped_and_undeclared_references_stay_unchanged(stage: TemplateStage) -> None:
+def test_escaped_and_undeclared_references_stay_unchanged(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("env", config_map("env", {"a": "$${HOME}", "b": "${PATH}:${NAMESPACE}", "c": "${{X}}"}))
     stage.instance("env", template, stage.home)
@@ -127,7 +127,7 @@ def test_case_a20_escaped_and_undeclared_references_stay_unchanged(stage: Templa
 
 @pytest.mark.e2e
 @pytest.mark.parametrize(("written", "good"), [("${{REPLICA_COUNT}}", True), ("${REPLICA_COUNT}", False)])
-def test_case_a21_expression_yields_a_number_and_a_reference_a_string(stage: TemplateStage, written: str, good: bool) -> None:
+def test_expression_yields_a_number_and_a_reference_a_string(stage: TemplateStage, written: str, good: bool) -> None:
     labels = {"matchLabels": {"app": "web"}}
     pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "nginx"}]}}
     deployment = {

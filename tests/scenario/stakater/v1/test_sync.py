@@ -65,7 +65,7 @@ def test_without_sync_deployed_objects_are_not_updated_or_repaired(stage: Templa
 
 
 @pytest.mark.e2e
-def test_case_a28_without_sync_each_namespace_keeps_its_first_rendering(stage: TemplateStage) -> None:
+def test_without_sync_each_namespace_keeps_its_first_rendering(stage: TemplateStage) -> None:
     stage.manager()
     early = stage.namespace("early", mark=stage.mark)
     template = stage.template("settings", SETTINGS)
@@ -164,7 +164,7 @@ def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
 
 
 @pytest.mark.e2e
-def test_case_a18_service_account_is_recreated_but_not_repaired(stage: TemplateStage) -> None:
+def test_service_account_is_recreated_but_not_repaired(stage: TemplateStage) -> None:
     """Other controllers write to ServiceAccounts."""
     running = stage.manager()
     space = stage.namespace("there", mark=stage.mark)
@@ -197,7 +197,7 @@ def test_case_a18_service_account_is_recreated_but_not_repaired(stage: TemplateS
         ),
     ],
 )
-def test_case_a19_object_that_ignores_updates_is_written_only_after_a_spec_change_or_deletion(
+def test_object_that_ignores_updates_is_written_only_after_a_spec_change_or_deletion(
     stage: TemplateStage, target: Manifest, edit: Manifest
 ) -> None:
     running = stage.manager()
@@ -228,7 +228,7 @@ def test_case_a19_object_that_ignores_updates_is_written_only_after_a_spec_chang
 
 
 @pytest.mark.e2e
-def test_case_a12_copies_follow_their_sources(stage: TemplateStage) -> None:
+def test_copies_follow_their_sources(stage: TemplateStage) -> None:
     stage.manager()
     body = {"type": "kubernetes.io/basic-auth", "stringData": {"username": "robot", "password": "one"}}
     source = stage.create(ref("v1", "Secret", "registry", stage.home) | body)

@@ -1,4 +1,4 @@
-"""Adoption in v2, and the deletion of an instance whose status was wiped (cases B30-B32)."""
+"""Adoption in v2, and the deletion of an instance whose status was wiped."""
 
 import pytest
 
@@ -10,7 +10,7 @@ from tests.support.v2 import config, documents, settings
 REVERT = {"mode": "revert"}
 
 
-def test_case_b30_an_object_that_is_annotated_for_an_instance_is_taken_over_by_it(stage: TemplateStage) -> None:
+def test_an_object_that_is_annotated_for_an_instance_is_taken_over_by_it(stage: TemplateStage) -> None:
     stage.manager()
     reference = {f"{V2}/instance-ref": f"{stage.home}/{stage.name('app')}"}
     before = stage.api.create(config_map("app", {"a": "1"}, stage.home, annotations=reference)).expect(201).body
@@ -24,7 +24,7 @@ def test_case_b30_an_object_that_is_annotated_for_an_instance_is_taken_over_by_i
 
 
 @pytest.mark.e2e
-def test_case_b31_object_of_the_same_name_is_adopted_and_deleted_with_the_instance(stage: TemplateStage) -> None:
+def test_object_of_the_same_name_is_adopted_and_deleted_with_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     app = config("app", stage.home)
     before = stage.api.create(config_map("app", {"a": "theirs", "b": "kept"}, stage.home)).expect(201).body["metadata"]
@@ -42,7 +42,7 @@ def test_case_b31_object_of_the_same_name_is_adopted_and_deleted_with_the_instan
 
 
 @pytest.mark.e2e
-def test_case_b32_instance_with_a_wiped_status_still_deletes_all_its_objects(stage: TemplateStage) -> None:
+def test_instance_with_a_wiped_status_still_deletes_all_its_objects(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")))
     instance = stage.v2_instance("app", template, stage.home)

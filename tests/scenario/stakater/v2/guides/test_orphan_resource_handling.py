@@ -34,7 +34,7 @@ def lists(stage: TemplateStage, instance: Manifest, wanted: dict[str, str]) -> N
     stage.becomes(instance, lambda live: entries(live) == wanted)
 
 
-def test_case_b27_a_dropped_object_is_deleted_after_the_others_are_applied(stage: TemplateStage) -> None:
+def test_a_dropped_object_is_deleted_after_the_others_are_applied(stage: TemplateStage) -> None:
     """Scenario 1 of the guide."""
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(DEPLOYMENT, SERVICE, settings("settings")), sync=REVERT)
@@ -76,9 +76,7 @@ def test_case_b27_a_dropped_object_is_deleted_after_the_others_are_applied(stage
         pytest.param(documents(settings("two"), settings("UPPER")), {"Applied": ("False", "ApplyFailed")}, id="an invalid name"),
     ],
 )
-def test_case_b28_a_broken_template_changes_no_object(
-    stage: TemplateStage, broken: str, wanted: dict[str, tuple[str, str]]
-) -> None:
+def test_a_broken_template_changes_no_object(stage: TemplateStage, broken: str, wanted: dict[str, tuple[str, str]]) -> None:
     """Scenario 2 of the guide."""
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("one"), sync=REVERT)
@@ -99,7 +97,7 @@ def test_case_b28_a_broken_template_changes_no_object(
 
 
 @pytest.mark.e2e
-def test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed(stage: TemplateStage) -> None:
+def test_a_refused_deletion_fails_the_instance_until_it_is_allowed(stage: TemplateStage) -> None:
     """Scenario 3 of the guide."""
     stage.manager()
     leftover, current = config("leftover-config", stage.home), config("current-config", stage.home)
