@@ -94,7 +94,7 @@ def _recreate(it):
 
 
 @pytest.mark.e2e(but="_created-deleted-")
-@pytest.mark.essential
+@pytest.mark.essential(only="_created-deleted-")
 @pytest.mark.parametrize(
     ("situation", "result", "reason"),
     [

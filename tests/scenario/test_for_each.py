@@ -63,7 +63,7 @@ def settle(manager):
 
 
 @pytest.mark.e2e(but="AllNamespaces")
-@pytest.mark.essential
+@pytest.mark.essential(only="AllNamespaces")
 @pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
 def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rendered, scope):
     space = stage.namespace("a")
@@ -89,7 +89,7 @@ def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rend
 
 
 @pytest.mark.e2e(but="template")
-@pytest.mark.essential
+@pytest.mark.essential(only="template")
 @pytest.mark.parametrize("query", [{}, {"where": "item.data.v != ''"}], ids=["template", "where"])
 def test_a_failed_item_keeps_its_targets_while_the_others_are_applied_and_pruned(stage, query):
     space = stage.namespace("a")
@@ -266,7 +266,7 @@ def test_a_target_does_not_become_an_item(stage):
 
 
 @pytest.mark.e2e(but="True")
-@pytest.mark.essential
+@pytest.mark.essential(only="True")
 @pytest.mark.parametrize("status", [True, False])
 def test_a_change_of_status_renders_only_if_the_query_asks_for_it(stage, rendered, status):
     space = stage.namespace("a")

@@ -22,7 +22,7 @@ def lagging(stage):
 
 
 @pytest.mark.e2e(but="edit")
-@pytest.mark.essential
+@pytest.mark.essential(only="edit")
 @pytest.mark.parametrize("how", ["edit", "delete"])
 def test_a_generated_password_moves_with_its_content(stage, how):
     it = Edits(stage)
@@ -87,7 +87,7 @@ def test_a_parent_that_fails_to_render_keeps_the_data_that_it_names(stage):
 
 
 @pytest.mark.e2e(but="all names-it shares the object without the verb create")
-@pytest.mark.essential
+@pytest.mark.essential(only="all names-it shares the object without the verb create")
 @pytest.mark.parametrize(
     ("target", "verbs", "policy", "kept"),
     [

@@ -85,7 +85,7 @@ def test_the_keys_of_a_config_map_include_binary_ones(stage):
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.essential(only="item0-`as` renames a single copy")
 @pytest.mark.parametrize(
     ("item", "message"),
     [

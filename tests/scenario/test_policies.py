@@ -68,7 +68,7 @@ def test_each_group_has_its_own_policy(stage: Stage) -> None:
 @pytest.mark.parametrize(
     "whole", [pytest.param(False, id="the group is removed"), pytest.param(True, id="the parent is deleted")]
 )
-@pytest.mark.essential
+@pytest.mark.essential(only="the group is removed")
 def test_created_and_adopted_targets_are_removed_or_orphaned_by_policy(stage: Stage, whole: bool) -> None:
     before = {name: stage.create(here(stage, name, theirs="1")) for name in ("adopted-remove", "adopted-orphan")}
     stage.manager()

@@ -57,7 +57,7 @@ def named(account: Identity) -> Manifest:
 
 @pytest.mark.e2e(but="created")
 @pytest.mark.parametrize("origin", ["created", "adopted"])
-@pytest.mark.essential
+@pytest.mark.essential(only="created")
 def test_tenant_owner_cannot_change_or_delete_a_protected_target(stage: Stage, origin: str) -> None:
     alice = someone(stage)
     if origin == "adopted":

@@ -47,7 +47,7 @@ def test_a_mounted_config_map_stays_until_the_deployment_is_healthy(stage):
 
 
 @pytest.mark.e2e(but="1-False")
-@pytest.mark.essential
+@pytest.mark.essential(only="1-False")
 @pytest.mark.parametrize(("value", "kept"), [("1", False), ("2", True)])
 def test_conflict_caused_by_a_tenant_does_not_delay_the_revocation_of_access(stage, value, kept):
     it = Edits(stage)
@@ -134,7 +134,7 @@ def test_recreate_works_where_the_old_object_fills_a_quota(stage, server):
 
 
 @pytest.mark.e2e(but="stopped")
-@pytest.mark.essential
+@pytest.mark.essential(only="stopped")
 @pytest.mark.parametrize("state", ["stopped", "conflict", "dependency", "unrendered", "deselected"])
 def test_change_to_orphan_takes_effect_in_every_state(stage, state):
     it = Edits(stage)

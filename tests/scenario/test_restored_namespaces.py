@@ -104,7 +104,7 @@ def test_a_namespace_without_labels_waits_and_then_gets_a_new_password(stage: St
 
 
 @pytest.mark.e2e(but="namespace")
-@pytest.mark.essential
+@pytest.mark.essential(only="namespace")
 @pytest.mark.parametrize("git", ["namespace", "namespace and parent", "cordoned"])
 def test_an_update_puts_the_saved_password_back_after_git_was_first(stage: Stage, git: str) -> None:
     site = Site(stage)

@@ -35,7 +35,7 @@ def test_a_manual_stage_with_a_misspelt_selector_stops_the_namespaces_after_it(s
 
 
 @pytest.mark.e2e(but="the first wave")
-@pytest.mark.essential
+@pytest.mark.essential(only="the first wave")
 @pytest.mark.parametrize("size", [1, 2], ids=["the first wave", "the last wave"])
 def test_a_new_namespace_gets_all_targets_but_the_one_that_halted_the_rollout(stage, size):
     fleet, manager = running(stage, 2, version("1", other("1")), batchSize=size)
@@ -83,7 +83,7 @@ FAILING = {"unhealthy": version("bad"), "refused": group(config_map("app", {"v":
 
 
 @pytest.mark.e2e(but="unhealthy")
-@pytest.mark.essential
+@pytest.mark.essential(only="unhealthy")
 @pytest.mark.parametrize("failure", FAILING)
 def test_a_halt_of_release_0_2_0_outlasts_an_unrelated_edit_during_the_upgrade(stage, failure):
     first, second = (group(other(value), policy=CHECKED) for value in "12")

@@ -88,6 +88,7 @@ def _exact(found: Any, wanted: Any) -> bool:
 
 
 @pytest.mark.parametrize("case", list(_cases()))
+@pytest.mark.soak
 def test_conformance_case_passes(case: dict[str, Any]) -> None:
     environment = Environment(
         {name: _type(kind) for name, kind in case["env"].items()},

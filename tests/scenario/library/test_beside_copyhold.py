@@ -55,7 +55,7 @@ def many(monkeypatch: pytest.MonkeyPatch) -> Group:
 
 
 @pytest.mark.e2e(but="own credentials")
-@pytest.mark.essential
+@pytest.mark.essential(only="own credentials")
 @pytest.mark.parametrize("account", ["operator", "deployer"], ids=["own credentials", "impersonated"])
 def test_the_documented_permissions_protect_a_target(installed: Shop, account: str) -> None:
     shop, (everywhere, here) = installed, documented_rules(account)

@@ -99,7 +99,7 @@ def test_an_orphaning_deletion_is_saved_before_the_first_target_is_written(shop:
     assert shop.find("data") is not None
 
 
-@pytest.mark.essential
+@pytest.mark.essential(only="orphan")
 @pytest.mark.parametrize("orphaning", [True, False], ids=["orphan", "background"])
 def test_a_lost_owner_reference_shows_an_orphaning_deletion_that_no_caller_has_seen(shop: Shop, orphaning: bool) -> None:
     shop.log_in(*TARGET_RULES)

@@ -11,7 +11,7 @@ from tests.support.stage import config_map
 from tests.support.workloads import deployment, report
 
 
-@pytest.mark.essential
+@pytest.mark.essential(only="Owner")
 @pytest.mark.parametrize("creation", ["Owner", "Merge"])
 def test_a_child_from_before_the_move_is_taken_over_as_created(shop, creation):
     owner, policy = shop.owner(), replace(OPEN, creation=creation)

@@ -63,7 +63,7 @@ def test_the_deletion_of_an_owner_does_not_outdate_its_copy(shop):
     assert not exists(shop.stage, claim(namespace=shop.home))
 
 
-@pytest.mark.essential
+@pytest.mark.essential(only="ended")
 @pytest.mark.parametrize("content", ["ended", "orphan", "unconfirmed", "lasting", "of another owner"])
 def test_until_ends_access_and_keeps_a_namespace_with_a_target_that_stays(shop, clock, content):
     owner = shop.owner()

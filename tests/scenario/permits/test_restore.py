@@ -24,7 +24,7 @@ def without_exclusion(saved: Manifest) -> Manifest:
 
 
 @pytest.mark.e2e(but="True")
-@pytest.mark.essential
+@pytest.mark.essential(only="True")
 @pytest.mark.parametrize("protect", [True, False])
 def test_a_restored_binding_is_revoked_at_once(permits: Permits, search: Search, protect: bool) -> None:
     stage = permits.stage
@@ -84,7 +84,7 @@ def test_an_update_does_not_end_the_access_of_an_active_permit(
 
 
 @pytest.mark.e2e(but="False")
-@pytest.mark.essential
+@pytest.mark.essential(only="False")
 @pytest.mark.parametrize("replaced", [False, True])
 def test_a_restored_namespace_loses_only_the_label_of_the_permit(permits: Permits, search: Search, replaced: bool) -> None:
     stage = permits.stage

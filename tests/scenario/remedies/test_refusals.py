@@ -46,7 +46,7 @@ SOAK = pytest.mark.soak
 
 
 @pytest.mark.e2e(but="other field-GlobalTenantResource")
-@pytest.mark.essential
+@pytest.mark.essential(only="other field-GlobalTenantResource")
 @pytest.mark.parametrize("kind", [GLOBAL, pytest.param(LOCAL, marks=SOAK)])
 @pytest.mark.parametrize(
     ("protection", "send", "advice", "policy"),

@@ -34,7 +34,7 @@ BLOCKED = {"dependsOn": [{"name": "missing"}]}
 
 
 @pytest.mark.e2e(but="dependency")
-@pytest.mark.essential
+@pytest.mark.essential(only="dependency")
 @pytest.mark.parametrize("obstacle", ["dependency", "target"])
 def test_neither_a_dependency_nor_another_target_delays_a_revocation(stage, obstacle):
     stage.manager(patience=0.01)

@@ -33,7 +33,7 @@ def while_source_exists(target, namespace=None, **fields):
 
 
 @pytest.mark.e2e(but="Namespace")
-@pytest.mark.essential
+@pytest.mark.essential(only="Namespace")
 @pytest.mark.parametrize("kind", ["Namespace", "Tenant"])
 def test_a_claim_stays_if_only_the_cache_lacks_its_label(stage, kind):
     def unseen(resource, event):
@@ -125,7 +125,7 @@ def test_the_budget_ignores_configuration_that_follows_its_namespace(stage, monk
 
 
 @pytest.mark.e2e(but="field")
-@pytest.mark.essential
+@pytest.mark.essential(only="field")
 @pytest.mark.parametrize("setting", ["field", "unapplied field", "flag"])
 def test_a_deleted_parent_waits_for_the_confirmation(stage, setting):
     stage.manager(confirm_data_deletion=setting == "flag")

@@ -15,7 +15,7 @@ def set_by_hand(stage, space, *names):
 
 
 @pytest.mark.e2e(but="conflict")
-@pytest.mark.essential
+@pytest.mark.essential(only="conflict")
 @pytest.mark.parametrize("policy", [OPEN, OPEN | ONCE, OPEN | ONCE | {"force": True}], ids=["conflict", "condition", "force"])
 def test_the_people_that_a_user_has_added_stay(stage, policy):
     manager = stage.manager(patience=0)

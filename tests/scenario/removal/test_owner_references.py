@@ -30,7 +30,7 @@ def refer(stage, space, dependent, *owners):
 
 
 @pytest.mark.e2e(but="together")
-@pytest.mark.essential
+@pytest.mark.essential(only="together")
 @pytest.mark.parametrize("when", ["together", "earlier"])
 def test_an_orphan_loses_only_its_references_to_targets_that_may_be_deleted(stage, when):
     stage.manager(patience=0)

@@ -67,7 +67,7 @@ def with_metadata(saved: Manifest, **fields: object) -> Manifest:
 
 
 @pytest.mark.e2e(but="v1")
-@pytest.mark.essential
+@pytest.mark.essential(only="v1")
 @pytest.mark.parametrize("kind", CASES)
 def test_a_restore_in_veleros_order_keeps_the_password(stage: TemplateStage, kind: str) -> None:
     with template_webhook(stage):

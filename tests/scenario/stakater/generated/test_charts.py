@@ -62,7 +62,7 @@ def publish(stage: TemplateStage, helm: Start, serve: Serve) -> Publish:
     return publish
 
 
-@pytest.mark.essential
+@pytest.mark.essential(only="v1")
 @KINDS
 def test_lookup_keeps_the_password_and_its_checksum_until_a_rotation(publish: Publish, kind: str) -> None:
     database = publish(kind).install()
@@ -202,7 +202,7 @@ def test_a_binding_for_the_installation_is_pruned_at_the_next_rendering(
     stage.there(created["setup"])
 
 
-@pytest.mark.essential
+@pytest.mark.essential(only="v1")
 @KINDS
 def test_lookup_finds_nothing_but_the_instances_own_content(stage: TemplateStage, publish: Publish, kind: str) -> None:
     database = publish(

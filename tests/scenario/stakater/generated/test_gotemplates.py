@@ -31,7 +31,7 @@ def is_consistent(content: dict[str, str]) -> bool:
 
 
 @pytest.mark.e2e(but="v1")
-@pytest.mark.essential
+@pytest.mark.essential(only="v1")
 @KINDS
 def test_a_restart_and_repairs_keep_the_values(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
