@@ -21,6 +21,7 @@ Scope = Mapping[str, Value]
 _NAME = "template"
 _OPENING = re.compile(r"\{(?=[{%#]|\Z)")
 _RESERVED = {*VARIABLES, *GLOBALS, *CLOCKED, *keyword.kwlist, "loop", "self", "true", "false", "none", "recursive"}
+_RESERVED.remove("item")  # no converted group has forEach
 
 
 def translate(source: GoText) -> tuple[str, list[str], list[str]]:
