@@ -68,6 +68,15 @@ nav:
           - reference/api/templates.stakater.com.md
           - reference/api/tenantoperator.stakater.com.md
           - reference/api/templates.v2.stakater.com.md
+      - Rules and limits:
+          - reference/parents.md
+          - reference/policies.md
+          - reference/deletion.md
+          - reference/transfers.md
+          - reference/fairness.md
+          - reference/health.md
+          - reference/copies.md
+          - reference/permits.md
       - reference/templates.md
       - reference/queries.md
       - reference/cel.md

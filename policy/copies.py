@@ -1,4 +1,4 @@
-"""The rules for the fields that a copy does not inherit from its source. docs/concepts/copies.md lists the same rules."""
+"""The rules for the fields that a copy does not inherit from its source. docs/reference/copies.md lists the same rules."""
 
 import re
 from collections.abc import Callable, Collection, Iterator

@@ -1,4 +1,4 @@
-"""Judges the health of a live object for `policy.wait`. The rules of built-in kinds follow kstatus (docs/concepts/health.md)."""
+"""Judges the health of a live object for `policy.wait`. The rules of built-in kinds follow kstatus (docs/reference/health.md)."""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace

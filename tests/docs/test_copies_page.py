@@ -1,9 +1,9 @@
-"""docs/concepts/copies.md lists exactly the rules that the code applies."""
+"""docs/reference/copies.md lists exactly the rules that the code applies."""
 
 from policy.copies import IN_EVERY_NAMESPACE, RULES, CopyRule
 from tests.docs.pages import DOCS, table
 
-PAGE = (DOCS / "concepts/copies.md").read_text()
+PAGE = (DOCS / "reference/copies.md").read_text()
 
 
 def code(words: tuple[str, ...]) -> str:

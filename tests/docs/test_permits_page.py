@@ -18,7 +18,7 @@ from policy.permits.grants import LISTS, TEXTS
 from tests.docs.pages import DOCS, table
 from tests.support.rendering import Shared
 
-TEXT = (DOCS / "concepts/permits.md").read_text()
+TEXT = (DOCS / "reference/permits.md").read_text()
 [TEMPLATE] = [yaml.safe_load(found) for found in re.findall(r"^```yaml\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)]
 ACTORS = [{"type": kind} for kind in ("User", "ServiceAccount", "System")]
 
