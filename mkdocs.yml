@@ -5,11 +5,15 @@ use_directory_urls: false # the site also works from a folder, without a web ser
 theme:
   name: material
   font: false # no request to a font service
-  features: [content.code.copy, navigation.sections, navigation.top]
+  # toc.integrate removes the right sidebar, so that 100 characters of code fit the column.
+  features: [content.code.copy, navigation.sections, navigation.top, toc.integrate]
+
+extra_css: [site.css]
 
 markdown_extensions:
   - tables
-  - pymdownx.highlight
+  - pymdownx.highlight:
+      pygments_lang_class: true # for site.css
   - pymdownx.superfences
   - toc:
       permalink: true

@@ -17,6 +17,9 @@ This page has the same content as `copyhold COMMAND --help`.
 The `permit` commands also run as `kubectl permit`, if the program `kubectl-permit` is on your path.
 """
 
+CODE_WIDTH = 100
+"""The characters of a code block that fit the column of the manual's web site."""
+
 
 def contexts(context: click.Context | None = None) -> Iterator[click.Context]:
     """A context for `copyhold` and for each command below it, in alphabetical order."""
@@ -57,8 +60,13 @@ def _block(paragraph: str) -> str:
     """Format the examples or the exit codes."""
     _, title, *lines = (line.strip() for line in paragraph.splitlines())
     if title.startswith("Example"):
-        return "\n".join(["```sh", *lines, "```"])
+        return "\n".join(["```sh", *map(_wrapped, lines), "```"])
     return _table("Exit code | Meaning", [(line[0], line[1:].strip()) for line in lines])
+
+
+def _wrapped(example: str) -> str:
+    """Put each option on its own line if the example is wider than the manual's column."""
+    return example if len(example) <= CODE_WIDTH else example.replace(" --", " \\\n  --")
 
 
 def _table(head: str, rows: list[tuple[str, str]]) -> str:

@@ -60,6 +60,8 @@ def steps(page: str) -> Iterator[Step]:
             if command:
                 yield Step(command, tuple(shown), at)
             command, shown, at = re.sub(r"\s+# .*$", "", line[2:]), [], number
+        elif command.endswith("\\"):
+            command = command.removesuffix("\\") + line.strip()
         elif inside and line.strip():
             assert command, f"line {number}: output without a command"
             shown.append(line)

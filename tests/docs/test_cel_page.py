@@ -41,11 +41,11 @@ def blocks(language: str) -> Iterator[tuple[int, str]]:
 
 
 def rows() -> Iterator[Row]:
-    """The rows `expression -> outcome` of the page."""
+    """The rows `expression -> outcome` of the page. An indented line continues a row."""
     for start, block in blocks("cel"):
-        for offset, line in enumerate(block.splitlines()):
-            expression, outcome = SEPARATOR.split(line)
-            yield Row(start + offset, expression, outcome)
+        for row in re.finditer(r".+(?:\n .+)*", block):
+            expression, outcome = SEPARATOR.split(row[0])
+            yield Row(start + block.count("\n", 0, row.start()), expression, outcome)
 
 
 ROWS = list(rows())

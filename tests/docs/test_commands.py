@@ -140,6 +140,11 @@ def test_console_blocks_are_parsed_into_commands_and_output() -> None:
     assert list(steps(PAGE)) == [Step("one", ("first    3s", "...", "third"), 3), Step("two", (), 7)]
 
 
+def test_a_backslash_continues_a_command() -> None:
+    page = "```console\n$ one \\\n    --two \\\n    --three\ndone\n```\n"
+    assert list(steps(page)) == [Step("one --two --three", ("done",), 2)]
+
+
 def test_sections_are_split_at_headings_and_keep_line_numbers() -> None:
     found = list(sections(f"# Page\n{PAGE}## Second\n```console\n$ three\n```\n"))
     assert [[(step.command, step.line) for step in section] for section in found] == [[("one", 4), ("two", 8)], [("three", 15)]]
