@@ -91,6 +91,7 @@ nav:
       - reference/python.md
       - reference/files.md
       - reference/embedded-cluster.md
+      - reference/stability.md
       - performance.md
       - reference/glossary.md
   - Design:
