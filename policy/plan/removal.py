@@ -1,4 +1,4 @@
-"""The rule through which every delete and release passes. docs/concepts/deletion.md explains it.
+"""The rule through which every delete and release passes. docs/reference/deletion.md lists its cases.
 
 `decide` proposes how a target is pruned, and `prune_budget` counts the proposals. This rule decides whether that happens now.
 `data.py` then checks what a deletion would lose, and `access.py` ends the access in the bindings that stay.
