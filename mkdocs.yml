@@ -96,4 +96,5 @@ nav:
       - reference/glossary.md
   - Design:
       - architecture.md
+      - api-server.md
       - adr/README.md
