@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import signal
 import subprocess
 from collections.abc import Iterator
@@ -60,11 +61,20 @@ def steps(page: str) -> Iterator[Step]:
             if command:
                 yield Step(command, tuple(shown), at)
             command, shown, at = re.sub(r"\s+# .*$", "", line[2:]), [], number
-        elif command.endswith("\\"):
-            command = command.removesuffix("\\") + line.strip()
+        elif inside and _continues(command):
+            command += f"\n{line}"
         elif inside and line.strip():
             assert command, f"line {number}: output without a command"
             shown.append(line)
+
+
+def _continues(command: str) -> bool:
+    """Whether a shell would read another line, because of a final backslash or an open quote."""
+    try:
+        shlex.split(command)
+    except ValueError:
+        return True
+    return False
 
 
 def shows(output: str, shown: tuple[str, ...]) -> bool:

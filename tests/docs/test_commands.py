@@ -140,9 +140,9 @@ def test_console_blocks_are_parsed_into_commands_and_output() -> None:
     assert list(steps(PAGE)) == [Step("one", ("first    3s", "...", "third"), 3), Step("two", (), 7)]
 
 
-def test_a_backslash_continues_a_command() -> None:
-    page = "```console\n$ one \\\n    --two \\\n    --three\ndone\n```\n"
-    assert list(steps(page)) == [Step("one --two --three", ("done",), 2)]
+@pytest.mark.parametrize("command", ["one \\\n  two \\\n  three", "one '{\n  }'"], ids=["backslash", "quote"])
+def test_a_command_can_have_several_lines(command: str) -> None:
+    assert list(steps(f"```console\n$ {command}\nfirst\n```\n")) == [Step(command, ("first",), 2)]
 
 
 def test_sections_are_split_at_headings_and_keep_line_numbers() -> None:
