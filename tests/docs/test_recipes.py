@@ -6,7 +6,7 @@ import orjson
 import pytest
 
 from tests.docs.console import Step, Terminal, sections
-from tests.docs.pages import DOCS
+from tests.docs.pages import DOCS, blocks
 from tests.docs.test_commands import environment as environment
 from tests.support.api import ref
 from tests.support.stage import RBAC
@@ -46,6 +46,10 @@ def test_the_recipes_work_on_the_embedded_cluster(environment, tmp_path):
     with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:
         terminal.run(Step("copyhold up", (), 0))
         follow_recipes(terminal)
+
+
+def test_lines_of_code_have_fewer_than_eighty_characters():
+    assert [line for block in blocks(PAGE) for line in block.text.splitlines() if len(line) >= 80] == []
 
 
 def test_the_pull_secret_needs_at_most_twelve_lines():
