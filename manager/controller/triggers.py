@@ -203,6 +203,9 @@ class Triggers:
         for world in worlds:
             units.update(name for name in namespaces if covers(intent, world, name, reserved=self.reserved))
 
+        if scope.kind == ScopeKind.TENANT and any(group.for_each for group in intent.groups):
+            units |= change.with_other_members()
+
         if tenants and scope.kind in WITH_TENANTS:
             if scope.kind == ScopeKind.TENANT:
                 return units | tenants
@@ -369,6 +372,11 @@ class _Change:
         for world in worlds:
             tenants.update(name for name in self.tenants if _sees_tenant(scope, world, name))
         return tenants
+
+    def with_other_members(self) -> set[str]:
+        """The Tenants that a namespace has joined or left."""
+        owners = ((self.before.owner.get(name), self.now.owner.get(name)) for name in self.namespaces)
+        return {tenant for before, now in owners if before != now for tenant in (before, now) if tenant}
 
     def only_status(self, tenant: str) -> bool:
         """Whether only the status of a Capsule Tenant has changed. Capsule writes it for each new namespace."""

@@ -23,13 +23,13 @@ class Bases:
         self._digests: dict[tuple[str, frozenset[int]], str] = {}  # most units have the very same shared sources
 
     def note(self, subject: Subject, purpose: Purpose, namespace: str, items: list[Manifest]) -> None:
-        """A group has read these objects in this namespace. With scope None, no other unit has the same items."""
+        """A group has read these objects in this namespace."""
         unit = subject.unit
         is_local = bool(namespace) and namespace == unit.namespace
         if subject.item:
             if not is_local:
                 self._with_shared.add(part(unit.key, subject.item))
-        elif is_local or (purpose is Purpose.ITEMS and not unit.key):
+        elif is_local or (purpose is Purpose.ITEMS and _has_own_items(subject, namespace)):
             self._local.add((unit.key, subject.ref.path))
         else:
             self._shared[unit.key, subject.ref.path].append(items)
@@ -49,10 +49,16 @@ class Bases:
         inputs = ref.path, frozenset(map(id, shared))
         if inputs not in self._digests:
             status = any(query.status for query in group.queries.values())
-            versions = sorted(_version(item["metadata"], status=status) for items in shared for item in items)
+            versions = sorted({_version(item["metadata"], status=status) for items in shared for item in items})
             self._digests[inputs] = intern(digest_of([content_digest(group), versions]))
         self._current.add((unit.key, self._digests[inputs]))
         return ref._replace(basis=self._digests[inputs])
+
+
+def _has_own_items(subject: Subject, namespace: str) -> bool:
+    """Whether no other unit reads the items of this namespace."""
+    query = subject.group.for_each
+    return not subject.unit.key or bool(namespace and query and not query.namespace)
 
 
 def _version(metadata: Manifest, *, status: bool) -> str:

@@ -113,7 +113,7 @@ async def render(
 def _note_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answer) -> None:
     unit, group, ref, item = origin.subject
     for key, problem in origin.undecided:
-        result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item))
+        result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item, only=key))
         result.failed_items.targets.add(key)
 
     if isinstance(answer, RenderedInstance):

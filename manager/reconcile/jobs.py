@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import reduce
 from itertools import chain
 from typing import NamedTuple
@@ -60,9 +60,18 @@ class Jobs:
         if (query := subject.group.for_each) is None:
             return [await self._job(subject, variables, _Context({}))]
         try:
-            return await self._for_each(subject, query, variables)
+            queries = await self._within_tenant(subject.unit, query)
+            return [job for each in queries for job in await self._for_each(subject, each, variables)]
         except Problem as problem:
             return [_failure(subject, problem)]
+
+    async def _within_tenant(self, unit: Unit, query: Query) -> list[Query]:
+        """With scope Tenant, one query for each namespace of the Tenant. It must not get the items of other Tenants."""
+        if unit.namespace or not unit.tenant or query.namespace:
+            return [query]
+        if not (await self._inputs.resource(query.api_version, query.kind)).namespaced:
+            return [query]
+        return [replace(query, namespace=name) for name in self._inputs.tenancy.members(unit.tenant)]
 
     async def _for_each(self, subject: Subject, written: Query, variables: Manifest) -> list[Prepared]:
         inputs = self._inputs

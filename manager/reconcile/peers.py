@@ -168,6 +168,8 @@ class Peers:
             if desired.policy.condition not in idle and _can_join(desired, removals[key], kin=kin):
                 keys.append(key)
         for key, problem in found.unknown.items():
+            if key in found.unlikely and not has_data(removals[key].item.record):
+                continue  # one odd item of the other parent must not keep all targets of that kind
             named_by_kin = kin and key in named
             if named_by_kin or isinstance(problem, Unavailable):
                 keys.append(key)

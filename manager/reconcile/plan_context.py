@@ -112,6 +112,7 @@ class UnitProblem:
     ref: Ref | None = None  # the manifest that has the problem
     group: GroupRef = NO_GROUP
     item: str = ""  # of `forEach`
+    only: Key | None = None  # the only target that is unknown
 
     @property
     def subject(self) -> str:

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 
 from apis.intent import Intent, Rollout
 from apis.meta import Key
@@ -17,7 +18,7 @@ from manager.reconcile.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.sources import Reads
 from manager.reconcile.state import WHOLE, ParentState, RolloutState
-from manager.reconcile.survey import Survey, can_halt
+from manager.reconcile.survey import Survey, failing_objects
 from policy.kube.timestamps import parse_time
 from policy.plan.batching import batch_size
 from policy.plan.changes import with_record
@@ -79,6 +80,8 @@ class Waves:
             await self._update_baselines(stored, Progress())
             return
 
+        if stored.phase is Phase.COMPLETE:
+            state.excused = failing_objects(state.last_plan.all_problems(), state.records)
         self._fresh = self._fresh or not stored.digests.revision
         survey = await self._survey(intent, intent.rollout, self.reads)
         superseded = False
@@ -167,7 +170,7 @@ class Waves:
     async def _survey(self, intent: Intent, spec: Rollout, reads: Reads) -> Survey:
         ctx = self._ctx
         state = self._state
-        survey = Survey(intent, spec)
+        survey = Survey(intent, spec, state.excused)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
         size = batch_size(intent, state.records, state.inventory.layout)
@@ -271,7 +274,7 @@ class Waves:
             failure
             for failure in self._state.last_plan.all_problems()
             if not rollout.survey.is_immediate(failure.group.path)
-            and can_halt(failure, self._state.records.parts)
+            and rollout.survey.can_halt(failure, self._state.records.parts)
             and (failure.unit not in waiting or failure.unit in rollout.progress.failures)
         ]
 
@@ -286,7 +289,9 @@ class Waves:
             return record.unit in progress.health.recovering or is_outdated(record.key)
 
         problems = ((failure.unit, failure.problem.reason) for failure in self._problems(rollout))
-        unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), may_recover)
+        leaving = state.leaving
+        is_excused = partial(rollout.survey.is_excused, leaving=leaving)
+        unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_excused)
         current = progress.position.current
         if not state.health or not current:
             return Evidence(unready)

@@ -7,11 +7,13 @@ from datetime import datetime
 from apis.intent import Group, Intent, NameFilter
 from apis.kind import Parent
 from apis.meta import Key
+from apis.parts import item_key
 from apis.problems import Problem
 from apis.reasons import Reason
+from manager.common.pacing import paced
 from manager.kube.interfaces import Actor
 from manager.reconcile.desired import render
-from manager.reconcile.plan_context import PlanContext, frozen_units
+from manager.reconcile.plan_context import PlanContext, UnitProblem, frozen_units
 from manager.reconcile.sources import Inputs, Reads, Source
 from policy.account import account
 from policy.plan.decide import Owner
@@ -31,6 +33,7 @@ class Sample:
 
     desired: dict[Key, Desired] = field(default_factory=dict)
     unknown: dict[Key, Problem] = field(default_factory=dict)
+    unlikely: set[Key] = field(default_factory=set)  # they are unknown only because of items with unrelated names
     sources: dict[Source, set[str]] = field(default_factory=dict)
 
 
@@ -55,11 +58,27 @@ async def sample(
         names = {unit.key for unit in units}
         failed = await _render(plan_ctx, parent, intent, groups, units, keys, now, found)
     except Problem as problem:
-        failed = {} if problem.reason == Reason.NO_TENANT else dict.fromkeys(names, problem)
+        failed = [] if problem.reason == Reason.NO_TENANT else [UnitProblem(name, problem) for name in names]
     if failed:
-        failed[""] = next(iter(failed.values()))
-        found.unknown = {key: failed[unit] for key in keys - found.desired.keys() if (unit := unit_for(intent, key)) in failed}
+        await _note_unknown(found, intent, keys - found.desired.keys(), failed)
     return found
+
+
+async def _note_unknown(found: Sample, intent: Intent, keys: Set[Key], failures: list[UnitProblem]) -> None:
+    by_unit = {"": failures}
+    for failure in failures:
+        if failure.unit:
+            by_unit.setdefault(failure.unit, []).append(failure)
+
+    async for key in paced(keys):
+        for failure in by_unit.get(unit_for(intent, key), ()):
+            if failure.only not in (None, key):
+                continue
+            found.unknown[key] = failure.problem
+            if failure.only or not failure.item or item_key(failure.item).name in key.name:
+                found.unlikely.discard(key)
+                break
+            found.unlikely.add(key)
 
 
 async def _render(
@@ -71,13 +90,13 @@ async def _render(
     keys: Set[Key],
     now: datetime,
     found: Sample,
-) -> dict[str, Problem]:
+) -> list[UnitProblem]:
     # The other groups are emptied instead of removed, because messages name a group by its position.
     empty = Group("", namespace_names=_NOWHERE)
     intent = replace(whole, groups=tuple(group if group in groups else empty for group in whole.groups))
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     reads = Reads()
-    failed = dict[str, Problem]()
+    failed = list[UnitProblem]()
     frozen = frozen_units(plan_ctx, parent, intent)
     for at in range(0, len(units), UNITS):
         inputs = Inputs(
@@ -94,5 +113,5 @@ async def _render(
         part = [unit for unit in units[at : at + UNITS] if unit.key not in frozen]
         rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), part, {}, now)
         found.desired |= {key: target for key, target in rendering.desired.items() if key in keys}
-        failed |= {failure.unit: failure.problem for failure in rendering.problems}
+        failed += rendering.problems
     return failed

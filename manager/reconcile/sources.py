@@ -144,7 +144,8 @@ class Inputs:
         elif query.name and not screened.items:
             self._report_missing(query, namespace, place, purpose)
         self._note_use(source, SourceUse(place, copied or (bool(namespace) and not follows)), screened)
-        if not screened.items and not screened.looped:
+        has_own_output = bool(items) and not (copied or query.name)
+        if not screened.items and not screened.looped and not has_own_output:
             self.found(unit, query_finding(place, query, namespace, found=False, copied=copied), subject.item)
         return screened
 

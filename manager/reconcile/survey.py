@@ -1,12 +1,14 @@
 """Surveys all units before a parent with `spec.rollout` writes anything, and pins the inputs of its plans."""
 
 from collections import defaultdict
-from collections.abc import Container
+from collections.abc import Container, Iterable
 
 from apis.intent import Intent, Rollout
 from apis.kind import Parent
-from apis.meta import GROUP
+from apis.meta import GROUP, Key
+from apis.parts import is_single
 from apis.problems import Problem
+from apis.record import Record
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source, SourceReader
@@ -20,8 +22,9 @@ from policy.tenancy import served_labels
 class Survey(Findings):
     """The findings from the planner's proposals. Call `add` for each batch, and then `conclude`."""
 
-    def __init__(self, intent: Intent, spec: Rollout) -> None:
+    def __init__(self, intent: Intent, spec: Rollout, excused: frozenset[str | Key] = frozenset()) -> None:
         super().__init__(intent, spec)
+        self.excused = excused  # the `failing_objects` before the rollout
         self._account = ""
         self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
@@ -60,14 +63,35 @@ class Survey(Findings):
     def planned(self, proposal: Proposal) -> Planned:
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
-        recorded = {record.part for each in proposal.plan.decisions if (record := each.item.record)} if proposal.problems else ()
-        problems = (problem for problem in proposal.problems if can_halt(problem, recorded))
-        return Planned(proposal.plan, served, [(problem.unit, problem.group.path) for problem in problems])
+        plan = proposal.plan
+        if self.excused:
+            plan = plan.having(
+                each for each in plan.decisions if each.item.known or self.excused.isdisjoint((each.source.part, each.key))
+            )
+        recorded = {record.part for each in plan.decisions if (record := each.item.record)} if proposal.problems else ()
+        problems = (problem for problem in proposal.problems if self.can_halt(problem, recorded))
+        return Planned(plan, served, [(problem.unit, problem.group.path) for problem in problems])
+
+    def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
+        """An item that had failed before, or has never had a target, says nothing about a change."""
+        if _subject(problem) in self.excused:
+            return False
+        return not problem.item or problem.part in recorded_parts
+
+    def is_excused(self, record: Record, leaving: Container[Key]) -> bool:
+        """Whether a target is still kept or still absent, as before the rollout."""
+        is_untouched = record.key in leaving or not record.uid
+        return is_untouched and not self.excused.isdisjoint((record.part, record.key))
 
 
-def can_halt(problem: UnitProblem, recorded_parts: Container[str]) -> bool:
-    """An item that has never had a target says nothing about a change, and must not stop the other teams."""
-    return not problem.item or problem.part in recorded_parts
+def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> frozenset[str | Key]:
+    """The parts and the copies that fail because of a single object. They must not stop a rollout for the other teams."""
+    refused = (record.part for record in records.failed.values() if is_single(record.item) and not record.uid)
+    return frozenset(map(_subject, (problem for problem in problems if problem.item or problem.only))).union(refused)
+
+
+def _subject(problem: UnitProblem) -> str | Key:
+    return problem.only or problem.part
 
 
 def _has_several_units(readers: set[SourceReader]) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from apis.meta import Manifest
+from apis.parts import is_single
 from apis.record import Record
 from policy.kube.conditions import cut
 
@@ -53,7 +54,8 @@ def located(place: str, message: str) -> str:
 
 def line(record: Record) -> str:
     """The text for one failed target."""
-    return f"{record.ref}: {_cause(record)}"
+    item = f" (for {record.item})" if is_single(record.item) else ""
+    return f"{record.ref}{item}: {_cause(record)}"
 
 
 def _cause(record: Record) -> str:

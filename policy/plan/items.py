@@ -79,7 +79,8 @@ def without_rivals(
     for key, by_item in by_key.items():
         record = records.get(key)
         has_failed_owner = bool(record and record.item and record.item not in by_item and failed.keep(record))
-        winners = _winners(by_item, record, has_failed_owner=has_failed_owner)
+        candidates = {item: found for item, found in by_item.items() if not _takes_data(found[0], record)}
+        winners = _winners(candidates, record, has_failed_owner=has_failed_owner)
         stays_shared = record is not None and record.item == SEVERAL and len(by_item) > 1
         is_shared = len(winners) > 1 or has_failed_owner or stays_shared
         for item, renderings in by_item.items():
@@ -99,16 +100,39 @@ def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *,
         chosen = contents[""]
     elif record is not None and record.item in contents:
         chosen = contents[record.item]
-    elif len(set(contents.values())) == 1 and not is_kept:
+    elif len(set(contents.values())) == 1 and not is_kept and not _mixes_data(by_item):
         return dict.fromkeys(contents)
     else:
         chosen = frozenset({record.payload if record else ""})
+        was_shared = record is not None and record.item == SEVERAL and not has_data(record)
+        if was_shared and chosen not in contents.values():  # no item wants the old content, which may grant access
+            chosen = contents[min(contents)]
     return dict.fromkeys(item for item, content in contents.items() if content == chosen)
+
+
+def _is_private(rendering: Desired) -> bool:
+    """Whether equal manifests stand for different data."""
+    return rendering.generated or rendering.ref.kind in ("PersistentVolume", "PersistentVolumeClaim", "StatefulSet")
+
+
+def _takes_data(rendering: Desired, record: Record | None) -> bool:
+    """Whether an item would get the data of an item of another namespace."""
+    if record is None or not (record.uid and is_single(record.item) and rendering.item):
+        return False
+    if item_key(record.item).namespace == item_key(rendering.item).namespace:
+        return False
+    return _is_private(rendering) or (has_data(record) and rendering.digest != record.payload)
+
+
+def _mixes_data(by_item: Mapping[str, Sequence[Desired]]) -> bool:
+    return len({item_key(item).namespace for item, found in by_item.items() if _is_private(found[0])}) > 1
 
 
 def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
     other = rival.item if rival is not None and is_single(rival.item) else "another item or group"
     remedy = "put the item's name and namespace into the target's name"
+    if isinstance(rival, Record) and has_data(rival):
+        remedy += "; if that other item is deleted, the present target is then deleted with its data"
     return Invalid(Reason.DUPLICATE_TARGET, f"{rendering.sources[0]}: {rendering.ref} is also a target of {other}: {remedy}")
 
 

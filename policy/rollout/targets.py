@@ -194,6 +194,7 @@ def unready_units(
     problems: Iterable[tuple[str, Reason]],
     delayed: Set[Key],
     may_recover: Callable[[Record], bool],
+    is_excused: Callable[[Record], bool] = lambda _record: False,
 ) -> dict[str, Unready]:
     """The units that are not Ready, with the reasons. `problems` are the render problems, by unit.
 
@@ -204,14 +205,14 @@ def unready_units(
     unready: dict[str, Unready] = {}
     for key in leaving:
         record = records[key]
-        if record.reason in done or record.unit == SHARED:
+        if record.reason in done or record.unit == SHARED or is_excused(record):
             continue
         if counts(record) or key in delayed:
             unready[record.unit] = Unready.NOT_YET
 
     failed = list(problems)
     for key, record in records.failed.items():
-        if key not in delayed and counts(record):
+        if key not in delayed and counts(record) and not is_excused(record):
             recovering = record.reason == Reason.UNHEALTHY and may_recover(record)
             failed.append((record.unit, Reason.PROGRESSING if recovering else record.reason))
 

@@ -35,6 +35,11 @@ def test_a_source_for_which_where_fails_does_not_keep_the_copies_of_others(stage
     annotate(stage, withdrawn, b)
     eventually(lambda: set(stage.items(parent)) == {f"Secret {a}/odd", f"Secret {b}/withdrawn"})
 
+    other = stage.global_resource("other", group(secret("third", b)), scope="None")
+    stage.ready(other)
+    stage.delete(other)
+    stage.gone(secret("third", b))
+
 
 @pytest.mark.essential
 def test_a_tls_secret_with_a_renamed_key_is_opaque(stage):

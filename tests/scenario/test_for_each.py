@@ -307,17 +307,60 @@ def test_the_queries_of_a_group_can_refer_to_each_other(stage):
     has(stage, "x-d", space, "wanted")
 
 
-def test_an_item_without_targets_does_not_halt_a_rollout(stage):
+def test_items_that_failed_before_do_not_halt_a_rollout(stage):
     spaces = [stage.namespace(name) for name in "ab"]
     for space in spaces:
         item(stage, "x", space)
+    broken = item(stage, "broken", spaces[0])
     stage.manager()
     stage.ready(parent := distribute(stage, each(stage), *spaces, rollout={"batchSize": 1}))
     for space in spaces:
         item(stage, "odd", space, other="1")
-    fails_with(stage, parent, "/odd")
+    change(stage, broken, v=None, other="1")
+    item(stage, "n" * 253, spaces[0])
+    for text in ("/odd", "/broken", "failed to apply"):
+        fails_with(stage, parent, text)
 
     edited = each(stage, config_map("{{ item.metadata.name }}-d", {"v": "{{ item.data.v }}!"}))
     stage.edit(parent, resources=[edited | {"namespaceNames": {"include": spaces}}])
     for space in spaces:
         has(stage, "x-d", space, "1!")
+
+
+def test_an_edit_that_breaks_the_items_halts_a_rollout(stage):
+    spaces = [stage.namespace(name) for name in "ab"]
+    item(stage, "x", spaces[0])
+    item(stage, "x", spaces[1], v="1", w="2")
+    stage.manager()
+    stage.ready(parent := distribute(stage, each(stage), *spaces, rollout={"batchSize": 1}))
+    edited = each(stage, config_map("{{ item.metadata.name }}-d", {"v": "{{ item.data.w }}"}))
+    stage.edit(parent, resources=[edited | {"namespaceNames": {"include": spaces}}])
+    fails_with(stage, parent, "rollout halted")
+    has(stage, "x-d", spaces[1], "1")
+
+
+def test_a_failed_item_delays_only_its_own_hand_over_from_another_parent(stage):
+    space = stage.namespace("a")
+    item(stage, "odd", space, other="1")
+    stage.manager()
+    fixed = group(config_map("odd-d"), config_map("unrelated-d"), namespaceNames={"include": [space]})
+    stage.ready(earlier := stage.global_resource("earlier", fixed, scope="AllNamespaces"))
+    fails_with(stage, distribute(stage, each(stage), space), "/odd")
+    stage.edit(earlier, resources=[fixed | {"targets": [config_map("last")]}])
+    stage.gone(config_map("unrelated-d", None, space))
+    eventually(lambda: stage.items(earlier)[f"ConfigMap {space}/odd-d"]["status"]["reason"] == "HandoverPending")
+
+
+def test_with_scope_tenant_the_items_are_those_of_its_namespaces(stage):
+    solar, wind = (stage.tenant(name, of=stage.mark) for name in ("solar", "wind"))
+    space = stage.namespace("a", solar)
+    source = item(stage, "x", space)
+    stage.manager()
+    one = each(stage, derived("{{ tenant.metadata.name }}", stage.home))
+    stage.ready(parent := stage.global_resource("p", one, scope="Tenant", tenantSelector={"matchLabels": {"of": stage.mark}}))
+    assert set(stage.items(parent)) == {f"ConfigMap {stage.home}/{solar}"}
+
+    stage.api.merge_patch(ref("v1", "Namespace", space), {"metadata": {"labels": {"copyhold.dev/tenant": wind}}}).expect(200)
+    stage.gone(config_map(solar, None, stage.home))
+    change(stage, source, v="2")
+    has(stage, wind, stage.home, "2")

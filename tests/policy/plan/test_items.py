@@ -80,6 +80,7 @@ def test_a_failed_item_keeps_an_earlier_target_in_its_central_namespace():
         ({A: "1", B: "old"}, A, (), {(A, "1")}, {B}),
         ({A: "1", B: "old"}, "*", (), {("*", "old")}, {A}),
         ({A: "old", "": "1"}, A, (), {("", "1")}, {A}),
+        ({A: "1", B: "2"}, "*", (), {("*", "1")}, {B}),
         ({B: "1"}, A, (), {(B, "1")}, set()),
         ({B: "1"}, A, (A,), set(), {B}),
         ({B: "old"}, A, (A,), {("*", "old")}, set()),
@@ -122,3 +123,14 @@ def test_the_namespaces_of_an_item(namespace, stated, confined, refusal):
     unit = Unit("solar-dev", "solar", "solar-dev")
     with pytest.raises(Problem, match=refusal) if refusal else nullcontext():
         check_namespace(target, group(namespace=stated), unit, world, frozenset({"copyhold"}), confined=confined)
+
+
+@pytest.mark.parametrize(
+    ("items", "owner", "accepted"),
+    [([B], A, {B}), (["Secret other/a"], A, set()), ([A, "Secret other/a"], A, {A}), ([A, "Secret other/a"], None, set())],
+)
+def test_a_claim_does_not_reach_an_item_of_another_namespace(items, owner, accepted):
+    claim = want(kind="PersistentVolumeClaim")
+    records = {claim.key: record(claim, item=owner)} if owner else {}
+    winners, _ = without_rivals([replace(claim, item=item) for item in items], records, failing())
+    assert {one.item for one in winners} == accepted
