@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.deploy.image import ROOT
+from tests.deploy.image import ROOT, make_dist
 from tests.deploy.pods.cluster import Cluster, running_cluster
 from tests.deploy.pods.images import Image
 from tests.support.helm import Helm
@@ -50,3 +50,15 @@ def cluster(kubectl: Path, helm: Helm, image: Image, tmp_path: Path) -> Iterator
     with running_cluster(kubectl.parent, helm.program, tmp_path) as cluster:
         cluster.kubelet.load(image)
         yield cluster
+
+
+@pytest.fixture(scope="module")
+def dist(helm: Helm, kubectl: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The files of `make dist`."""
+    return make_dist(tmp_path_factory.mktemp("dist"), helm.program, kubectl)
+
+
+@pytest.fixture
+def chart(dist: Path) -> Path:
+    """The packaged chart."""
+    return next(dist.glob("*.tgz"))

@@ -4,7 +4,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.deploy.image import make_dist
 from tests.deploy.pods.cluster import NAMESPACE, Cluster
 from tests.deploy.pods.workload import (
     BINDING,
@@ -20,23 +19,12 @@ from tests.deploy.pods.workload import (
     ready,
 )
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.helm import Helm
 from tests.support.rbac import allowed
 
 pytestmark = pytest.mark.soak
 
 ADMISSION = "admissionregistration.k8s.io/v1"
 REFUSED = f"cannot impersonate ServiceAccount {HOME}/{{}}: use another ServiceAccount, or grant the verb impersonate"
-
-
-@pytest.fixture(scope="module")
-def dist(helm: Helm, kubectl: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return make_dist(tmp_path_factory.mktemp("dist"), helm.program, kubectl)
-
-
-@pytest.fixture
-def chart(dist: Path) -> Path:
-    return next(dist.glob("*.tgz"))
 
 
 def reports(api: Api, parent: Manifest, status: str, text: str = "") -> bool:

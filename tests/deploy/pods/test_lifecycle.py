@@ -20,7 +20,6 @@ from tests.deploy.pods.workload import (
     populate,
 )
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.helm import CHART
 from tests.support.required_programs import found
 
 pytestmark = pytest.mark.soak
@@ -46,7 +45,12 @@ def test_installed_pods_manage_targets_and_permits_with_only_the_charts_permissi
 
 @pytest.mark.parametrize("release", RELEASED)
 def test_upgrade_and_rollback_keep_all_objects_and_the_permit(
-    release: str, cluster: Cluster, image: Image, pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory
+    release: str,
+    cluster: Cluster,
+    image: Image,
+    chart: Path,
+    pytestconfig: pytest.Config,
+    tmp_path_factory: pytest.TempPathFactory,
 ) -> None:
     source = found(pytestconfig, lambda: checkout(RELEASED[release], tmp_path_factory.mktemp("released")))
     released = Image(source, tmp_path_factory.mktemp("image"))
@@ -56,7 +60,7 @@ def test_upgrade_and_rollback_keep_all_objects_and_the_permit(
     api = cluster.api
     populate(api)
     before = contents(api)
-    for command, expected in ((("upgrade", str(CHART), "--reset-then-reuse-values"), image), (("rollback",), released)):
+    for command, expected in ((("upgrade", str(chart), "--reset-then-reuse-values"), image), (("rollback",), released)):
         cluster.helm(*command)
         cluster.wait_for_rollout()
         assert [pod["spec"]["containers"][0]["image"] for pod in api.list("v1", "Pod").body["items"]] == [expected.name] * 2
