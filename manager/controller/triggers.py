@@ -310,11 +310,14 @@ class Triggers:
         if source not in self._readers:
             return
         item = str(Key(source.resource.group, source.resource.kind, namespace, name)) if source.has_items else ""
-        for uid in sorted(self._readers[source].find(("", namespace))):
-            if "" not in self.sources[source][uid]:
-                self.queue.follow(uid, part(namespace, item))
-            else:
+        units = {namespace, self.cache.tenancy.owner.get(namespace, namespace)} if item else {namespace}
+        for uid in sorted(self._readers[source].find(("", *units))):
+            readers = self.sources[source][uid]
+            if "" in readers:
                 self.queue.follow(uid, part(ANY_UNIT, item) if item else None)
+                continue
+            for unit in units & readers:
+                self.queue.follow(uid, part(unit, item))
 
     def source_seen(self, source: Source) -> None:
         """The watch of a source has started: queue its readers, because it may have changed since they read it."""

@@ -29,7 +29,7 @@ class Bases:
         if subject.item:
             if not is_local:
                 self._with_shared.add(part(unit.key, subject.item))
-        elif is_local or (purpose is Purpose.ITEMS and _has_own_items(subject, namespace)):
+        elif is_local or (purpose is Purpose.ITEMS and (not unit.key or subject.owns_items_in(namespace))):
             self._local.add((unit.key, subject.ref.path))
         else:
             self._shared[unit.key, subject.ref.path].append(items)
@@ -53,12 +53,6 @@ class Bases:
             self._digests[inputs] = intern(digest_of([content_digest(group), versions]))
         self._current.add((unit.key, self._digests[inputs]))
         return ref._replace(basis=self._digests[inputs])
-
-
-def _has_own_items(subject: Subject, namespace: str) -> bool:
-    """Whether no other unit reads the items of this namespace."""
-    query = subject.group.for_each
-    return not subject.unit.key or bool(namespace and query and not query.namespace)
 
 
 def _version(metadata: Manifest, *, status: bool) -> str:

@@ -6,6 +6,7 @@ from functools import partial
 from apis.intent import ScopeKind
 from apis.kind import Parent
 from apis.meta import Key
+from apis.parts import item_key
 from apis.record import SHARED
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import sample
@@ -34,6 +35,7 @@ async def confirm_removals(
     by_tenant = intent.scope.kind == ScopeKind.TENANT
     of_any_namespace = not by_tenant and any(record.cluster_scoped or record.unit == SHARED for record in records)
     names |= {record.unit for record in records if record.item and record.unit and not by_tenant}
+    names |= {item_key(record.item).namespace for record in records} - {""}
     current = await plan_ctx.refresh(None if of_any_namespace else names, all_tenants=risks_data or by_tenant or bool(left))
     if current.tenancy is planned:
         return current, set()
@@ -51,6 +53,8 @@ async def confirm_removals(
 
 def _is_changed(planned: Tenancy, current: Tenancy, unit: Unit) -> bool:
     def inputs(world: Tenancy) -> object:
+        if not unit.namespace:
+            return world.tenants.get(unit.tenant), world.members(unit.tenant)
         return world.namespaces.get(unit.namespace), world.owner.get(unit.namespace), world.tenants.get(unit.tenant)
 
     return inputs(planned) != inputs(current)

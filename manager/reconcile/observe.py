@@ -21,12 +21,13 @@ from manager.reconcile.succession import with_succession
 from policy.plan.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
+from policy.plan.items import has_left_tenant
 from policy.plan.mentions import has_unknown_unit
 from policy.plan.restored_instances import earlier_instance, may_be_restored
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.tenancy import WITH_TENANTS, is_outside, lacks_tenant, terminating
+from policy.tenancy import WITH_TENANTS, lacks_tenant, terminating
 
 
 async def observe_targets(
@@ -83,7 +84,7 @@ def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, recor
         return False
     if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(plan_ctx.tenancy, record.unit):
         return False
-    if record.item and is_outside(intent, plan_ctx.tenancy, record.ref.namespace):
+    if has_left_tenant(record, intent, plan_ctx.tenancy):
         return True
     if rendering.failed_items.keep(record):
         return False

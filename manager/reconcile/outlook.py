@@ -28,7 +28,7 @@ from manager.reconcile.state import ParentState
 from manager.transport.client import REVOKING
 from policy.kube.contents import is_binding
 from policy.plan.access import Unfinished
-from policy.plan.batching import batch_size
+from policy.plan.batching import forecast_size
 from policy.plan.changes import with_change, withdrawal
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.departure import departures
@@ -100,7 +100,7 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     if plan_ctx.memory is not None:  # a revocation has the same limit, but waits for no other plan
         plan_ctx = replace(plan_ctx, memory=PlanMemory(plan_ctx.memory.most))
     units = sorted(all_units(plan_ctx, state, intent))
-    size = batch_size(intent, state.records, state.inventory.layout)
+    size = forecast_size(intent, state.records, state.inventory.layout)
     reads = Reads()
     wanted = set[Key]()
     bindings = []

@@ -20,7 +20,7 @@ from manager.reconcile.sources import Reads
 from manager.reconcile.state import WHOLE, ParentState, RolloutState
 from manager.reconcile.survey import Survey, failing_objects
 from policy.kube.timestamps import parse_time
-from policy.plan.batching import batch_size
+from policy.plan.batching import forecast_size
 from policy.plan.changes import with_record
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
@@ -173,7 +173,7 @@ class Waves:
         survey = Survey(intent, spec, state.excused)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
-        size = batch_size(intent, state.records, state.inventory.layout)
+        size = forecast_size(intent, state.records, state.inventory.layout)
         for at in range(0, len(units), size):
             request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
             proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)

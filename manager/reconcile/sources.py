@@ -126,6 +126,7 @@ class Inputs:
 
         # Queries in each unit's own namespace share one cluster-wide watch.
         follows = not query.namespace and namespace == unit.namespace and bool(unit.namespace)
+        follows = follows or (source.has_items and subject.owns_items_in(namespace))
         watched = replace(source, namespace="") if follows else source
         newest = self.intent.rollout is not None and subject.group.policy.rollout is Pace.IMMEDIATE
         if self.common is not None and not follows and not newest:  # a rollout pins these

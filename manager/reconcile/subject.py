@@ -15,6 +15,11 @@ class Subject(NamedTuple):
     ref: GroupRef
     item: str = ""
 
+    def owns_items_in(self, namespace: str) -> bool:
+        """Whether `forEach` reads this namespace because it belongs to the unit."""
+        query = self.group.for_each
+        return bool(namespace) and query is not None and not query.namespace
+
 
 class Purpose(Enum):
     """The field of a group that has a query."""

@@ -300,6 +300,10 @@ def query_text(run: Run, place: str, source: str) -> str:
         raise Invalid(
             Reason.RENDER_FAILED, f"{place}: renders an empty name, which would select all objects: make it render a name"
         )
+    if not rendered and place.endswith(".namespace") and "item" in leaf.template.names:
+        raise Invalid(
+            Reason.RENDER_FAILED, f"{place}: renders an empty name, which could select all namespaces: correct the item"
+        )
     if not rendered and place.endswith(".as"):
         raise Invalid(Reason.RENDER_FAILED, f"{place}: renders an empty name: make it render the name of the copy")
     return rendered

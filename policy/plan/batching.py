@@ -1,5 +1,6 @@
 """Decides how many units of a large parent are planned at a time, and whether their plan is independent of the other units."""
 
+import sys
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from itertools import islice, pairwise
@@ -34,6 +35,12 @@ def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
     targets = max(BATCH, len(records) // 4) if layout.by is ShardBy.NAME else BATCH
     declared = sum(len(group.targets) + len(group.copies) for group in intent.groups)
     return max(targets // max(FEWEST, declared, len(records) // max(len(records.units), 1)), 1)
+
+
+def forecast_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
+    """`batch_size` for plans that write nothing, and so never widen. Items with central targets must see their rivals."""
+    may_have_rivals = bool(records.elsewhere) and any(group.for_each for group in intent.groups)
+    return sys.maxsize if may_have_rivals else batch_size(intent, records, layout)
 
 
 def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:

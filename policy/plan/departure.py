@@ -5,6 +5,7 @@ from functools import cache
 
 from apis.intent import Intent, ScopeKind
 from apis.record import SHARED, Record
+from policy.plan.items import has_left_tenant
 from policy.plan.mentions import may_name_namespace
 from policy.tenancy import WITH_TENANTS, Tenancy, covers, is_outside, matches, selects_tenant
 
@@ -35,11 +36,11 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
         unit = record.unit
         if unknown or scope.kind == ScopeKind.NONE:
             return False
+        if has_left_tenant(record, intent, world):
+            return True
         if scope.kind == ScopeKind.TENANT:
             is_tenant = unit != "" and unit == record.tenant
             return is_tenant and not is_selected(unit)
-        if record.item and is_outside(intent, world, record.ref.namespace):
-            return True
         if record.ref.namespace and intent.instance is None and not may_be_central(record):
             return is_outside(intent, world, record.ref.namespace) or not is_served(record.ref.namespace)
         is_namespace = unit not in ("", SHARED) and (unit != record.tenant or unit in world.namespaces)

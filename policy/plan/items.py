@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, split_api_version
@@ -10,10 +11,10 @@ from apis.parts import SEVERAL, is_single, item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from policy.kube.contents import has_data
+from policy.kube.contents import grants_access, has_data
 from policy.plan.mentions import Mention, Mentions, may_name_namespace
 from policy.ssa.payload import Desired
-from policy.tenancy import Tenancy, Unit, is_reserved
+from policy.tenancy import Tenancy, Unit, is_outside, is_reserved
 
 
 class FailedItems:
@@ -23,39 +24,72 @@ class FailedItems:
         queries = filter(None, (group.for_each for group in (intent.groups if intent else ())))
         self._kinds = {(split_api_version(query.api_version)[0], query.kind) for query in queries}
         self._units: dict[str, set[str]] = {}  # by item
-        self._groups: dict[int, tuple[Group, Mentions, set[str]]] = {}
+        self._groups: dict[int, _FailedGroup] = {}
+        self._by_tenant = intent is not None and intent.scope.kind is ScopeKind.TENANT
         self.targets: set[Key] = set()  # those that a failure names
 
     def add(self, unit: str, item: str, group: Group) -> None:
         """Record a failure."""
         self._units.setdefault(item, {SHARED}).add(unit)
         if id(group) not in self._groups:
-            self._groups[id(group)] = group, Mentions(group), {SHARED}
-        self._groups[id(group)][2].add(unit)
+            self._groups[id(group)] = _FailedGroup(group, Mentions(group), {SHARED}, set())
+        self._groups[id(group)].units.add(unit)
+        self._groups[id(group)].items.add(item_key(item))
 
     def keep(self, record: Record) -> bool:
         """Whether a failed item may want this target. A record from before an edit does not name its present item."""
         if record.key in self.targets:
             return True
-        if is_single(record.item) and item_key(record.item)[:2] in self._kinds:
-            return _overlaps(self._units.get(record.item, set()), record.unit)
+        if not is_single(record.item) or item_key(record.item)[:2] not in self._kinds:
+            return any(group.may_want(record) for group in self._groups.values())
+        if _is_movable_data(record, by_tenant=self._by_tenant):
+            return record.item in self._units
+        return _overlaps(self._units.get(record.item, set()), record.unit)
 
+
+class _FailedGroup(NamedTuple):
+    group: Group
+    mentions: Mentions
+    units: set[str]
+    items: set[Key]
+
+    def may_want(self, record: Record) -> bool:
+        """Data stays in any doubt. Access stays only if something relates it to a failed item."""
+        key = record.key
+        may_reach = _overlaps(self.units, record.unit) or (not record.item and may_name_namespace(self.group, key.namespace))
         least = Mention.POSSIBLE if has_data(record) or record.item else Mention.PATTERN
-        for group, mentions, units in self._groups.values():
-            may_reach = _overlaps(units, record.unit) or (not record.item and may_name_namespace(group, record.ref.namespace))
-            if may_reach and mentions(record.key) >= least:
-                return True
-        return False
+        if not may_reach or self.mentions(key) < least:
+            return False
+        if has_data(record) or not (grants_access(key) or key.kind == "Secret"):
+            return True
+        return any(item.name in key.name or (record.item and item.namespace == key.namespace) for item in self.items)
+
+
+def _is_movable_data(record: Record, *, by_tenant: bool) -> bool:
+    """Whether a target is data whose item can pass to another unit: with its namespace, or by an edit of the scope."""
+    return has_data(record) and (by_tenant or record.unit == record.tenant)
 
 
 def may_be_kept_elsewhere(record: Record, intent: Intent) -> bool:
-    """Whether a failed item of another unit could keep a target. Its record is then older than an edit."""
+    """Whether a failed item of another unit could keep a target."""
     groups = [group for group in intent.groups if group.for_each]
+    scope = intent.scope.kind
     if not record.unit:
-        return bool(groups) and intent.scope.kind is not ScopeKind.NONE
+        return bool(groups) and scope is not ScopeKind.NONE
     if record.item:
-        return intent.scope.kind is ScopeKind.NONE
+        return scope is ScopeKind.NONE or _is_movable_data(record, by_tenant=scope is ScopeKind.TENANT)
     return any(may_name_namespace(group, record.ref.namespace) for group in groups)
+
+
+def has_left_tenant(record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether an item's target is certainly outside its Tenant. With scope Tenant, data waits for a complete rendering."""
+    if intent.scope.kind is not ScopeKind.TENANT:
+        return bool(record.item) and is_outside(intent, world, record.ref.namespace)
+    if has_data(record) or not is_single(record.item) or record.unit != record.tenant or not record.unit:
+        return False
+    item = item_key(record.item)
+    is_named = any(group.for_each and group.for_each.namespace for group in intent.groups)
+    return not is_named and item.namespace in world.namespaces and world.owner.get(item.namespace) != record.unit
 
 
 def _overlaps(units: set[str], unit: str) -> bool:
@@ -100,7 +134,9 @@ def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *,
         chosen = contents[""]
     elif record is not None and record.item in contents:
         chosen = contents[record.item]
-    elif len(set(contents.values())) == 1 and not is_kept and not _mixes_data(by_item):
+    elif _mixes_data(by_item):
+        return {}
+    elif len(set(contents.values())) == 1 and not is_kept:
         return dict.fromkeys(contents)
     else:
         chosen = frozenset({record.payload if record else ""})
@@ -117,8 +153,10 @@ def _is_private(rendering: Desired) -> bool:
 
 def _takes_data(rendering: Desired, record: Record | None) -> bool:
     """Whether an item would get the data of an item of another namespace."""
-    if record is None or not (record.uid and is_single(record.item) and rendering.item):
+    if record is None or not (record.uid and record.item and rendering.item):
         return False
+    if record.item == SEVERAL:
+        return _is_private(rendering) and record.unit != SHARED and not _overlaps({record.unit}, rendering.unit)
     if item_key(record.item).namespace == item_key(rendering.item).namespace:
         return False
     return _is_private(rendering) or (has_data(record) and rendering.digest != record.payload)
@@ -157,7 +195,7 @@ def _states(group: Group, namespace: str) -> bool:
     return re.search(pattern, f"{group.targets} {group.template}") is not None
 
 
-def may_replace(new: Record, withdrawn: Record) -> bool:
+def may_replace(new: Record | Desired, withdrawn: Record) -> bool:
     """Whether a target of the same unit may be the replacement of a withdrawn one. That of another item is not."""
     if new.item == withdrawn.item or SEVERAL in (new.item, withdrawn.item):
         return True

@@ -10,6 +10,7 @@ from apis.meta import Key, Manifest, text_at
 from apis.record import Record
 from policy.kube.contents import is_binding
 from policy.plan.decision import Decision, Owner
+from policy.plan.items import may_replace
 from policy.plan.write_options import has_merged
 from policy.ssa.entries import below, entries_of, pinned
 from policy.ssa.merge_lists import Member, own_entries
@@ -136,21 +137,22 @@ class Replacements:
     """The new bindings that do not exist yet. One replaces another binding only for the people that both name."""
 
     def __init__(self, desired: Iterable[Desired] = (), records: Mapping[Key, Record] | None = None) -> None:
-        self._found: dict[str, dict[str, list[tuple[Key, float]]]] = {}  # by name and namespace: the number of the change
+        self._found: dict[str, dict[str, list[tuple[Desired, float]]]] = {}  # by name and namespace: the number of the change
         for target in desired:
             record = (records or {}).get(target.key)
             if record is not None and record.uid:
                 continue
             since = record.change.since if record and record.change else inf
             for name in names_in(target):
-                self._found.setdefault(name, {}).setdefault(target.key.namespace, []).append((target.key, since))
+                self._found.setdefault(name, {}).setdefault(target.key.namespace, []).append((target, since))
 
     def of(self, record: Record, person: Person) -> list[Key]:
         """The replacements of a binding for one person. A binding that had failed before the withdrawal is none."""
         withdrawn = (record.change and record.change.number) or inf
         by_namespace = self._found.get(person.name, {})
         namespaces = (record.key.namespace, "") if record.key.namespace else by_namespace
-        return [key for namespace in namespaces for key, since in by_namespace.get(namespace, ()) if since >= withdrawn]
+        found = (entry for namespace in namespaces for entry in by_namespace.get(namespace, ()))
+        return [target.key for target, since in found if since >= withdrawn and may_replace(target, record)]
 
 
 def without_people(found: Manifest, people: Set[Person], owner: Owner) -> Manifest:

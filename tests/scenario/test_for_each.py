@@ -4,7 +4,7 @@ import pytest
 
 from manager.render.pool import Renderer
 from tests.support.api import eventually, ref
-from tests.support.stage import config_map, group
+from tests.support.stage import RBAC, config_map, group
 
 OPTED_IN = "'share' in item.metadata.annotations"
 
@@ -151,6 +151,22 @@ def test_a_central_target_stays_with_its_item_until_that_leaves(stage):
     stage.ready(parent)
     stage.api.delete(ref("v1", "Namespace", b)).expect(200)
     stage.gone(config_map("x-d", None, central))
+
+
+def test_a_refused_rival_in_another_batch_does_not_revoke_the_people_of_a_binding(stage, small_batches):
+    a, b, central = (stage.namespace(name) for name in ("a", "b", "central"))
+    item(stage, "x", a, v="alice")
+    binding = ref(f"{RBAC}/v1", "RoleBinding", "x", central) | {
+        "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"},
+        "subjects": [{"apiGroup": RBAC, "kind": "User", "name": "{{ item.data.v }}"}],
+    }
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, binding), a, b))
+    item(stage, "x", b, v="bob")
+    fails_with(stage, parent, "is also a target of")
+    fails_with(stage, stage.edit(parent, dependsOn=[{"name": "missing"}]), "missing")
+    manager.idle()
+    assert [subject["name"] for subject in stage.read(binding)["subjects"]] == ["alice"]
 
 
 def test_a_blocked_parent_keeps_its_central_targets(stage):

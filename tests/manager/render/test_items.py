@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 import pytest
 
 from apis.copyhold.group import ResourceGroup
+from apis.intent import Query
 from manager.render.documents import Job
 from tests.support.stage import config_map
 
@@ -75,3 +76,8 @@ async def test_a_value_of_an_item_adds_no_field(renderer, engine, expression):
     job = Job(group(forEach=SECRETS, template=template, engine=engine), variables)
     (documents,) = await renderer.render([job], datetime(2026, 1, 1, tzinfo=UTC))
     assert documents[-1].manifest == config_map("out", ITEM["data"], "central")
+
+
+async def test_an_item_cannot_widen_a_query_to_all_namespaces(renderer):
+    (answer,) = await renderer.queries([(Query("a", "v1", "Secret", "{{ item.home }}"), {"item": {"home": ""}})])
+    assert "could select all namespaces" in str(answer)

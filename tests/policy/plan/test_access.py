@@ -112,3 +112,9 @@ def test_a_refused_change_of_the_role_is_reported(role, waits):
     refused = decision(replace(desired, manifest=desired.manifest | {"roleRef": {"name": role}}))
     found = subjects_of(desired.manifest | {"roleRef": {"name": "admin"}}, refused, OWNER)
     assert bool(rule().judge(Unfinished(refused, Reason.INVALID), found).waiting) == waits
+
+
+def test_the_binding_of_another_item_is_no_replacement():
+    new = replace(binding(ALICE, name="new"), item="ConfigMap a/x")
+    found = [Replacements([new]).of(replace(OLD, item=item), ALICE) for item in (new.item, "ConfigMap b/x")]
+    assert found == [[new.key], []]

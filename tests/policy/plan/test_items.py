@@ -11,7 +11,7 @@ from apis.parts import item_key, part, split_part
 from apis.problems import Problem
 from apis.record import Change
 from policy.inventory import decode, encode, records_of, status_items
-from policy.plan.items import FailedItems, check_namespace, may_replace, without_rivals
+from policy.plan.items import FailedItems, check_namespace, has_left_tenant, may_replace, without_rivals
 from policy.tenancy import Tenancy, Unit
 from tests.support.build import record, want
 
@@ -134,3 +134,35 @@ def test_a_claim_does_not_reach_an_item_of_another_namespace(items, owner, accep
     records = {claim.key: record(claim, item=owner)} if owner else {}
     winners, _ = without_rivals([replace(claim, item=item) for item in items], records, failing())
     assert {one.item for one in winners} == accepted
+
+
+def test_a_claim_of_several_items_stays_in_their_unit():
+    claim = want(kind="PersistentVolumeClaim")
+    stranger = replace(claim, item="Secret other/a", unit="other")
+    assert without_rivals([stranger], {claim.key: record(claim, item="*")}, failing())[0] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "namespace", "item", "kept"),
+    [
+        ("web", "solar-dev", "", True),
+        ("oncall", "solar-dev", "", False),
+        ("pull", "solar-dev", "*", True),
+        ("pull", "c", "*", False),
+    ],
+)
+def test_a_failed_item_keeps_only_the_access_that_is_related_to_it(name, namespace, item, kept):
+    secrets = replace(group(), targets=({"kind": "Secret", "metadata": {"name": "{{ x }}"}},))
+    target = want(name, kind="Secret", namespace=namespace)
+    assert failing("Secret solar-dev/web", of=secrets).keep(record(target, item=item)) is kept
+
+
+@pytest.mark.parametrize(("kind", "kept"), [("PersistentVolumeClaim", True), ("Secret", False)])
+def test_an_item_that_fails_for_its_new_tenant_keeps_only_its_data(kind, kept):
+    intent = Intent((group(),), Scope(ScopeKind.TENANT))
+    failed = FailedItems(intent)
+    failed.add("wind", A, intent.groups[0])
+    old = record(want(kind=kind, unit="solar"), item=A)
+    assert failed.keep(old) is kept
+    assert has_left_tenant(old, intent, Tenancy({}, {"solar-dev": {}}, {"solar-dev": "wind"})) is not kept
+    assert not has_left_tenant(old, intent, Tenancy({}, {"solar-dev": {}}, {"solar-dev": "solar"}))
