@@ -96,6 +96,7 @@ def test_a_parent_without_its_target_record_is_replaced(
 )
 def test_advice_works_for_a_target_that_may_belong_to_an_orphan_group(stage: Stage, advice: str, stays: bool) -> None:
     it, opaque = Edits(stage), {"template": "apiVersion: v1\nkind: Config{{ 'Map' }}\nmetadata: {name: old}"}
+    stage.grant_for([group(OLD)])  # `copyhold rbac` cannot see a computed kind
     parent = it.parent("a", opaque, group(OTHER))
     uid, failing = it.uid(OLD), opaque | {"context": MISSING}
     stage.edit(parent, resources=[failing | {"policy": ORPHAN}, group(OTHER)])
