@@ -111,13 +111,13 @@ class Peers:
         return claims
 
     async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
-        """The other parents of a shared object, if none of them could create it."""
+        """The other parents of a shared object, if none of them is known to be able to create it."""
         barred = []
         for hold in decision.item.held:
             other = self._plan_ctx.parent_of(hold.parent)
-            if other is None or await self._may_create(other, owner, decision):
+            if other is None or (permitted := await self._may_create(other, owner, decision)):
                 return []
-            barred.append(Claim(other.uid, str(other), tenant=True, permitted=False))
+            barred.append(Claim(other.uid, self._title_of(other), tenant=True, permitted=permitted))
         return barred
 
     async def reaching(self, namespaces: set[str]) -> list[Parent]:
@@ -248,8 +248,8 @@ class Peers:
             if other.kind.namespaced:
                 self._seconds -= loop.time() - started
 
-    async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool:
-        """Whether a TenantResource could create the object as it is now, by a server-side dry run. Raises Unavailable."""
+    async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool | None:
+        """Whether a TenantResource could create the object as it is now. None if the server-side dry run has no answer."""
         plan_ctx = self._plan_ctx
         key = decision.key
         if other.kind is not TENANT_RESOURCE or plan_ctx.check_create is None:
@@ -269,6 +269,8 @@ class Peers:
             return True  # the request was authorized, and failed only because the object exists
         except Blocked:
             return False
+        except Unavailable:
+            return None  # the status reports it; one tenant's webhook must not delay the removals of the others
         return True
 
 

@@ -41,7 +41,7 @@ class Claim:
     tenant: bool  # it is namespaced
     rendered: bool = True  # False if its templates could not be rendered
     named: bool = True  # it renders the target, or its spec names the target
-    permitted: bool = True  # False if it is a tenant's parent that could not create the object
+    permitted: bool | None = True  # False if it is a tenant's parent that could not create the object; None if that is unknown
     via: Key | None = None  # its source for the target, if that is a copy too
 
 
@@ -159,19 +159,27 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     change = withdrawal(decision.item.record) or Change()
     offered = change.offered or format_time(facts.now)
     waited = (facts.now - parse_time(offered)).total_seconds()
-    heirs = [claim for claim in claims if claim.permitted and waited < _max_delay(claim, facts, decision.key)]
-    if not heirs:
-        is_wanted = decision.verb == Verb.REMOVE and any(claim.permitted and claim.named for claim in claims)
+    claims = [claim for claim in claims if claim.permitted is not False]
+    awaited = [claim for claim in claims if waited < _max_delay(claim, facts, decision.key)]
+    if not awaited:
+        is_wanted = decision.verb == Verb.REMOVE and any(claim.named for claim in claims)
         return without_waiting(decision) if facts.blocks_namespace and is_wanted else decision
 
-    first = max(heirs, key=lambda claim: _max_delay(claim, facts, decision.key))
+    first = max(awaited, key=lambda claim: _max_delay(claim, facts, decision.key))
     seconds = _max_delay(first, facts, decision.key)
-    limit = "" if seconds == inf else f" for up to {seconds:.0f} s"
-    remedy = "check the status" if first.rendered else "correct the rendering"
-    message = f"it is kept{limit} until {first.title} takes it over: {remedy} of that parent, or remove the target from it"
+    if first.permitted is None and seconds == inf:
+        offered = ""  # the other parent's time begins after the outage
+    change = change._replace(heirs=tuple(claim.parent for claim in awaited if claim.permitted), offered=offered)
+    return with_change(decision, change).postponed(Reason.HANDOVER_PENDING, _handover_message(first, seconds))
 
-    change = change._replace(heirs=tuple(claim.parent for claim in heirs), offered=offered)
-    return with_change(decision, change).postponed(Reason.HANDOVER_PENDING, message)
+
+def _handover_message(claim: Claim, seconds: float) -> str:
+    kept = "it is kept" if seconds == inf else f"it is kept for up to {seconds:.0f} s"
+    if claim.permitted is None:
+        remedy = "check the admission webhooks for this kind, or remove the target from that parent"
+        return f"{kept} until a dry run shows whether {claim.title} may take it over: {remedy}"
+    remedy = "check the status" if claim.rendered else "correct the rendering"
+    return f"{kept} until {claim.title} takes it over: {remedy} of that parent, or remove the target from it"
 
 
 def without_waiting(decision: Decision) -> Decision:
@@ -185,7 +193,10 @@ def without_waiting(decision: Decision) -> Decision:
 def needs_poll(decision: Decision, facts: Facts) -> bool:
     """Whether a target is kept for a claim that can end without an event."""
     change = withdrawal(decision.item.record) if decision.reason == Reason.HANDOVER_PENDING else None
-    heirs = (claim for claim in facts.claims.get(decision.key, ()) if change and claim.parent in change.heirs)
+    claims = facts.claims.get(decision.key, ()) if change else ()
+    if any(claim.permitted is None for claim in claims):
+        return True
+    heirs = (claim for claim in claims if change and claim.parent in change.heirs)
     return any(not claim.rendered or _max_delay(claim, facts, decision.key) < inf for claim in heirs)
 
 
@@ -193,6 +204,8 @@ def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
     if key in facts.people or facts.blocks_namespace:
         return SHORT_WAIT
+    if claim.permitted is None and has_data(facts.records.get(key)):
+        return inf
     if claim.tenant and not facts.parent.kind.namespaced:
         return SHORT_WAIT
     if grants_access(key) and not claim.rendered:

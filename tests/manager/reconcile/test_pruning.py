@@ -362,3 +362,19 @@ async def test_each_target_is_given_up_by_its_own_service_accounts(scene):
     state = await scene.state(parent(), *records)
     await give_up_without_account(replace(scene.ctx, account_grace=0), state)
     assert [key.name for key in state.records] == ["existing"]
+
+
+@pytest.mark.parametrize("shared", [False, True])
+async def test_a_failed_dry_run_delays_only_its_own_target(scene, shared):
+    scene.cluster.problems["dry run"] = Unavailable("the webhook has failed")
+    peer = scene.add_parent(other(**TENANT))
+    unclaimed = want("unclaimed")
+    found = observe(scene.add_target(unclaimed, parent()))
+    plan = removal(scene, *[peer] * shared)
+    plan = plan.having((*plan.decisions, decide(item(None, found, record(unclaimed)), OWNER)))
+    state = await scene.state(parent(), record(), record(unclaimed))
+
+    await prune(scene.ctx, state, plan, save_nothing)
+    assert scene.cluster.sent == [("delete", ACCOUNT, ME)]
+    assert "dry run" in state.records[MAP.key].message
+    assert not state.records[MAP.key].change.heirs

@@ -65,6 +65,7 @@ def test_the_removal_rule_orphans_postpones_or_allows(target, facts, verb, reaso
         (Claim(OTHER, "", tenant=False, rendered=False), True),
         (Claim(OTHER, "", tenant=True), True),
         (Claim(OTHER, "", tenant=True, permitted=False), False),
+        (Claim(OTHER, "", tenant=True, permitted=None), True),
     ],
 )
 def test_only_a_claim_that_can_end_without_an_event_is_polled(claim, polls):
@@ -235,3 +236,13 @@ def test_a_restored_target_without_a_title_is_pruned_only_if_a_predecessor_wrote
     restored = replace(live(holder, uid="u2"), origins=(origin,))
     target = item(None, restored, record(), held=(holder,) if exists else ())
     assert decide(target, replace(OWNER, title="parent")).verb == verb
+
+
+@pytest.mark.parametrize(
+    ("kind", "blocks", "verb"),
+    [("Secret", False, Verb.REMOVE), ("PersistentVolumeClaim", False, Verb.SKIP), ("PersistentVolumeClaim", True, Verb.ORPHAN)],
+)
+def test_only_data_waits_without_a_limit_for_a_failing_dry_run(kind, blocks, verb):
+    offered = record(want(kind=kind), change=Change(1, offered="2000-01-01T00:00:00Z"))
+    claims = {offered.key: [Claim(OTHER, "", tenant=True, permitted=None)]}
+    assert judged(offered, records=index(offered), claims=claims, blocks_namespace=blocks).verb == verb
