@@ -9,7 +9,7 @@ from typing import Any
 
 from apis.intent import Group, Instance, Intent, ParameterValue
 from apis.kind import Parent
-from apis.meta import Manifest, Ref
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import KIND, TemplateSpec
@@ -23,6 +23,7 @@ from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
 from policy.stakater.upgrade import stays_closed, v2_kept_for
 from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
+from policy.stakater.v2lineage import Ancestry
 from policy.stakater.v2parameters import check, fallback, resolve
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
@@ -59,7 +60,7 @@ async def _render_unit(
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
         with own.inputs.step(plan_ctx.budget):
             read = await own.values(instance.parameters)
-        lineage = own.lineage()
+        ancestry = Ancestry(own.sources())
         parameters = resolve(spec.parameters, instance.parameters, read)
         secrets = [parameters[one.name] for one in instance.parameters if _is_from_secret(one)]
         withheld = frozenset(_texts(secrets))
@@ -71,14 +72,19 @@ async def _render_unit(
         credentials = partial(reader.secret, instance.template.namespace)
         engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, credentials, now, library(plan_ctx), keep)
         documents, hooks = await _documents(plan_ctx, engines, spec, inputs.parent, context)
+        documents = [replace(each, lineage=ancestry.lineage(_key(each, unit), inputs.records)) for each in documents]
     except Problem as problem:
         return problem.reworded(withhold(problem.message, withheld))  # an object's name may come from a Secret
-    documents = [replace(document, lineage=lineage) for document in documents]
     resolved = tuple(_resolved_parameters(inputs, instance, parameters, read))
     generated = keeper.results.get(unit.key) if keeper else None
     return RenderedInstance(
         template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks, withheld=withheld, generated=generated
     )
+
+
+def _key(document: Document, unit: Unit) -> Key:
+    key = Ref.of(document.manifest).key
+    return key._replace(namespace=key.namespace or unit.namespace)
 
 
 def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:

@@ -14,8 +14,8 @@ from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
 from manager.reconcile.sources import Inputs, Source
 from manager.stakater.errors import with_reason
 from policy.account import Accounts, resolve_account
-from policy.plan.feedback import screen
-from policy.ssa.lineage import NO_LINEAGE, Lineage, query_id
+from policy.plan.feedback import Screened, screen
+from policy.ssa.lineage import query_id
 from policy.stakater.keys import text as text_of
 from policy.stakater.v2sources import (
     SourceNotFound,
@@ -43,10 +43,9 @@ class ValueReader:
     nested: bool = False  # see `value_of_list`
     _found: list[Manifest] = field(default_factory=list)
 
-    def lineage(self) -> Lineage:
-        """That of the targets, after `values`. They need none unless a source descends from a query."""
-        lineage = screen(self._found, query_id(self.inputs.parent.uid), reads_own=True).lineage
-        return lineage if lineage.inherited else NO_LINEAGE
+    def sources(self) -> Screened:
+        """The objects that `values` has read."""
+        return screen(self._found, query_id(self.inputs.parent.uid), reads_own=True)
 
     async def as_account(self, name: str, accounts: Accounts) -> Self:
         """A reader that impersonates this ServiceAccount of the instance's namespace. Raises Problem."""

@@ -38,3 +38,20 @@ def test_a_query_leaves_out_what_an_instance_derives_from_its_output(stage):
 
     eventually(lambda: "left out ConfigMap" in stage.ready(parent)["message"])
     assert names(stage, b) == {"x-d"}
+
+
+def reading(stage, word, source, space, **parameter):
+    template = stage.v2_template(word, space, settings("x", "{v: '{{ .parameters.v }}'}"), parameters=[{"name": "v"}])
+    value = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": source, "name": "x", "jsonPath": ".data.v"}
+    return stage.v2_instance(word, template, space, {"name": "v", "valueFrom": {"objectFieldRef": value} | parameter})
+
+
+def test_a_deleted_original_does_not_return_through_value_from(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    original = stage.create(config_map("x", {"v": "1"}, a))
+    stage.manager()
+    stage.phase(reading(stage, "there", a, b))
+    stage.api.delete(original).expect(200)
+
+    assert "the original" in str(stage.phase(reading(stage, "back", b, a), "Failed")["status"])
+    assert not names(stage, a)
