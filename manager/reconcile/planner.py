@@ -118,7 +118,7 @@ async def plan_units(
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
     items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
-    items = [guarded(item, intent) async for item in paced(items)]
+    items = [guarded(item, intent, owner.manager) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),

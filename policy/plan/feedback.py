@@ -30,7 +30,6 @@ class Screened:
     items: list[Manifest]
     ancestors: list[frozenset[str]]  # of each item
     looped: list[Key]  # left out, because they have returned through another query
-    keys: Collection[str] = ()  # the only keys that are copied
 
     @cached_property
     def lineage(self) -> Lineage:
@@ -45,12 +44,15 @@ class Screened:
             key = Ref.of(item).key
             direct = frozenset({self.query, object_id(key)})
             siblings = frozenset(fingerprint(format_lineage(each)) for each in _lineages(item) if each.is_copy)
-            copies.append((item, Lineage(direct, ancestors | _merged_into(item, self.keys), siblings, key if siblings else None)))
+            copies.append((item, Lineage(direct, ancestors, siblings, key if siblings else None)))
         return copies
 
 
 def screen(items: list[Manifest], query: str, *, reads_own: bool, keys: Collection[str] = ()) -> Screened:
-    """Leave out the items that descend from the query. With `reads_own`, its direct output stays."""
+    """Leave out the items that descend from the query. With `reads_own`, its direct output stays.
+
+    `keys` are the only ones that a copy takes.
+    """
     kept = []
     ancestors: list[frozenset[str]] = []
     looped = []
@@ -61,8 +63,8 @@ def screen(items: list[Manifest], query: str, *, reads_own: bool, keys: Collecti
             looped.append(Ref.of(item).key)
         elif not is_own or reads_own:
             kept.append(item)
-            ancestors.append(frozenset() if is_own else lineage.ancestors)
-    return Screened(query, items if len(kept) == len(items) else kept, ancestors, looped, keys)
+            ancestors.append(frozenset() if is_own else lineage.ancestors | _merged_into(item, query, keys))
+    return Screened(query, items if len(kept) == len(items) else kept, ancestors, looped)
 
 
 def reads_own_output(group: Group, query: Query) -> bool:
@@ -75,10 +77,12 @@ def _lineages(manifest: Manifest) -> Iterator[Lineage]:
     return (lineage for _, lineage in _stated(manifest, "created"))
 
 
-def _merged_into(manifest: Manifest, keys: Collection[str]) -> frozenset[str]:
-    """The objects that were copied onto an adopted object, or onto these keys of it."""
+def _merged_into(manifest: Manifest, query: str, keys: Collection[str]) -> frozenset[str]:
+    """The ancestors of what other queries have merged into an adopted object, or into these keys of it."""
     merged = frozenset[str]()
     for manager, lineage in _stated(manifest, "adopted"):
+        if query in lineage.direct and not lineage.is_copy:
+            continue
         owned = entry_of(manifest, manager) or {}
         if not keys or any(f"f:{key}" in owned.get(f"f:{name}", ()) for name in DATA_FIELDS for key in keys):
             merged |= as_merged(lineage.ancestors)
@@ -87,7 +91,8 @@ def _merged_into(manifest: Manifest, keys: Collection[str]) -> frozenset[str]:
 
 def _stated(manifest: Manifest, mark: str) -> Iterator[tuple[str, Lineage]]:
     metadata = manifest["metadata"]
-    if MANAGED in (metadata.get("labels") or ()) and "managedFields" in metadata:
+    labels = metadata.get("labels") or {}
+    if MANAGED in labels and mark in labels.values() and "managedFields" in metadata:
         for hold in summarize(manifest).holdings:
             if hold.lineage and hold.mark == mark:
                 yield hold.manager, parse_lineage(metadata["annotations"][f"{LINEAGE_PREFIX}{hold.parent}"])

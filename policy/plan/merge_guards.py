@@ -11,12 +11,21 @@ from policy.ssa.lineage import as_merged, object_id
 from policy.ssa.payload import Desired
 
 
-def guarded(item: Item, intent: Intent) -> Item:
-    """The item, with a problem if it must not be written."""
-    if item.desired is None or item.condition is not True:
+def guarded(item: Item, intent: Intent, manager: str) -> Item:
+    """The item, with a problem if it must not be written, and without `force` if that could undo an edit."""
+    desired = item.desired
+    if desired is None or item.condition is not True or not (desired.lineage.direct or desired.as_source):
         return item
-    problem = _cycle(item.desired) or _item_lock(item.desired) or _lock(item, item.desired, intent)
-    return item if problem is None else replace(item, condition=problem)
+    if problem := _cycle(desired) or _item_lock(desired) or _lock(item, desired, intent):
+        return replace(item, condition=problem)
+    if desired.policy.force and desired.is_in_cycle and _is_edited(item, manager):
+        return replace(item, desired=replace(desired, policy=replace(desired.policy, force=False)))
+    return item
+
+
+def _is_edited(item: Item, manager: str) -> bool:
+    mine = item.live.held_by(manager) if item.live else None
+    return mine is not None and mine.mark == "adopted" and item.record is not None and mine.fields != item.record.fields
 
 
 def _cycle(desired: Desired) -> Problem | None:

@@ -45,6 +45,8 @@ def field_taken(desired: Desired, managers: Collection[str], *, permit: bool) ->
     force = "set policy.force: true to overwrite it"
     if any(manager.startswith(f"{GROUP}/") for manager in managers):
         remedy = "set the same value in both parents, or remove the field from one"
+    elif desired.is_in_cycle:
+        remedy = "delete the field from the object, or merge in one direction only: policy.force undoes no edit in a cycle"
     elif all(".namespacedItems[" in source for source in desired.sources):
         remedy = force
     else:

@@ -12,7 +12,8 @@ MAX_INHERITED = 200
 
 _QUERY = "q"
 _OBJECT = "o"
-_MERGED = "m"
+_MERGED = {_QUERY: f"{_QUERY}m", _OBJECT: "m"}
+_DIGITS = 12
 
 
 class Lineage(NamedTuple):
@@ -56,8 +57,9 @@ def object_id(key: Key) -> str:
 
 
 def as_merged(ancestors: Iterable[str]) -> frozenset[str]:
-    """The copied objects among the ancestors, as an adopted object passes them on: only some of its fields descend from them."""
-    return frozenset(_MERGED + ancestor[1:] for ancestor in ancestors if not ancestor.startswith(_QUERY))
+    """The ancestors as an adopted object passes them on: only some of its fields descend from them, so no query leaves it out."""
+    split = ((ancestor[:-_DIGITS], ancestor[-_DIGITS:]) for ancestor in ancestors)
+    return frozenset(_MERGED.get(prefix, prefix) + digest for prefix, digest in split)
 
 
 def queries_among(ancestors: Iterable[str]) -> frozenset[str]:
@@ -79,7 +81,7 @@ def parse_lineage(text: str) -> Lineage:
 
 def fingerprint(text: str) -> str:
     """A short digest, or "" for an empty text."""
-    return text and blake2b(text.encode(), digest_size=6).hexdigest()
+    return text and blake2b(text.encode(), digest_size=_DIGITS // 2).hexdigest()
 
 
 def is_outdated(stated: str, lineage: Lineage) -> bool:

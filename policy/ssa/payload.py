@@ -36,7 +36,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import STORAGE_KINDS, has_values, is_stateless
 from policy.kube.nulls import without_nulls
 from policy.kube.velero import EXCLUDE_LABEL
-from policy.ssa.lineage import NO_LINEAGE, Lineage, format_lineage
+from policy.ssa.lineage import NO_LINEAGE, Lineage, as_merged, format_lineage, queries_among
 from policy.ssa.origin import PERMIT_TITLE, origin_value
 
 # The metadata fields that only the server sets, or that have no effect in an apply.
@@ -118,6 +118,14 @@ class Desired:
         """`sources`, each with the item that it was rendered for."""
         item = "several items" if self.item == parts.SEVERAL else self.item
         return tuple(f"{source}, for {item}" for source in self.sources) if item else self.sources
+
+    @property
+    def is_in_cycle(self) -> bool:
+        """Whether its sources have fields that were merged from its group's output, while that group does not read it."""
+        reader = self.as_source.place if self.as_source else ""
+        if any(reader.startswith(f"{group.path}.") for group in self.groups):
+            return False
+        return not self.lineage.inherited.isdisjoint(as_merged(queries_among(self.lineage.direct)))
 
     @property
     def group_id(self) -> str:

@@ -59,6 +59,58 @@ def test_merges_that_start_together_keep_an_edit(stage):
     assert stage.read(spared)["data"] == {"v": "2"}
 
 
+def mirroring(source, space, key="v"):
+    target = config_map("x", {key: "{{ (context.found | selectattr('metadata.name', 'eq', 'x') | first).data.v }}"})
+    context = {"resources": [CONFIG_MAPS | {"index": "found", "namespace": source}]}
+    return group(target, context=context, namespaceNames={"include": [space]}, policy=MERGE | {"force": True})
+
+
+@pytest.mark.e2e(but="one parent")
+@pytest.mark.parametrize("together", [True, False], ids=["one parent", "two parents"])
+def test_templates_that_merge_into_each_other_do_not_undo_an_edit(stage, together):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    objects = [stage.create(config_map("x", {"v": "1"}, space)) for space in (a, b)]
+    manager = stage.manager()
+    groups = [mirroring(a, b), mirroring(b, a)]
+    specs = [groups] if together else [groups[:1], groups[1:]]
+    made = [stage.global_resource(f"p{at}", *spec, scope="AllNamespaces") for at, spec in enumerate(specs)]
+
+    for value, edited in zip("23", objects, strict=True):
+        for parent in made * 2:
+            stage.nudge(parent)
+        manager.stop()
+        stage.api.merge_patch(edited, {"data": {"v": value}}).expect(200)
+        manager.start()
+        eventually(lambda value=value: all(stage.read(each)["data"] == {"v": value} for each in objects))
+
+
+@pytest.mark.e2e
+def test_an_edit_that_a_cycle_does_not_pass_on_is_reported_until_it_is_reverted(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    edited, _ = (stage.create(config_map("x", {"v": "1"}, space)) for space in (a, b))
+    stage.manager()
+    stage.ready(parent := stage.global_resource("p", mirroring(a, b, "peer"), mirroring(b, a, "peer"), scope="AllNamespaces"))
+    stage.nudge(parent)
+
+    stage.api.merge_patch(edited, {"data": {"peer": "2"}}).expect(200)
+    assert "cycle" in stage.ready(parent, "False")["message"]
+    stage.api.merge_patch(edited, {"data": {"peer": None}}).expect(200)
+    stage.becomes(edited, lambda live: live["data"].get("peer") == "1")
+    stage.ready(parent)
+
+
+@pytest.mark.e2e
+def test_two_parents_that_add_to_the_objects_that_they_read_still_force(stage):
+    space = stage.namespace("a")
+    found = stage.create(config_map("x", {"v": "1"}, space))
+    stage.manager()
+    made = [stage.global_resource(key, mirroring(space, space, key), scope="AllNamespaces") for key in "pq"]
+    for parent in made * 2:
+        stage.nudge(parent)
+    stage.api.merge_patch(found, {"data": {"p": "2", "q": "2"}}).expect(200)
+    stage.becomes(found, lambda live: set(live["data"].values()) == {"1"})
+
+
 def test_two_objects_exchange_different_keys(stage):
     a, b = stage.namespace("a"), stage.namespace("b")
     objects = [stage.create(config_map("x", {space: "1"}, space)) for space in (a, b)]
