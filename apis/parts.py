@@ -3,6 +3,8 @@
 A set of units may also contain parts.
 """
 
+from collections.abc import Iterable
+
 from apis.meta import Key
 
 SEVERAL = "*"
@@ -16,7 +18,19 @@ _SEPARATOR = "|"
 
 def is_single(item: str) -> bool:
     """Whether this is the name of one item."""
-    return item not in ("", SEVERAL)
+    return bool(item) and not is_several(item)
+
+
+def is_several(item: str) -> bool:
+    """Whether this name stands for several items."""
+    return item.startswith(SEVERAL)
+
+
+def several(items: Iterable[str]) -> str:
+    """The name for these items together. It keeps their namespace if they have only one, as in `* shop/*`."""
+    namespaces = {item_key(item).namespace for item in items if item}
+    namespace = namespaces.pop() if len(namespaces) == 1 else ""
+    return f"{SEVERAL} {namespace}/{SEVERAL}" if namespace else SEVERAL
 
 
 def item_key(item: str) -> Key:

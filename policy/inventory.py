@@ -101,6 +101,7 @@ def _item(record: Record, limit: int) -> Manifest:
         unit=record.unit,
         resourceGroup=record.group_id,
         item=record.item,
+        itemDigest=record.item_digest,
         basis=record.basis,
         generated=record.generated,
         original=record.original,
@@ -160,6 +161,7 @@ def _record_of(item: Manifest) -> Record:
         created=status.get("created", False),
         pending=status.get("pending", False),
         payload=text("payload", ""),
+        item_digest=text("itemDigest", ""),
         baseline=text("baseline", ""),
         fields=text("fields", ""),
         seen=parse_seen(text("seen", "")),
@@ -341,6 +343,13 @@ _COLUMNS = (
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
 
+_SPARSE = {"notes": "note", "people": "people", "baselines": "baseline", "itemDigests": "item_digest"}
+"""The texts that few records have, by their keys in a shard."""
+
+
+def _sparse(texts: Iterable[str]) -> list[tuple[int, str]]:
+    return [(at, text) for at, text in enumerate(texts) if text]
+
 
 def encode(name: str, number: int, records: Records) -> Shard:
     """Encode records as a shard. The result does not depend on their order."""
@@ -359,9 +368,7 @@ def encode(name: str, number: int, records: Records) -> Shard:
     rare = {  # earlier releases ignore them
         "changes": [(at, _encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
-        "notes": [(at, record.note) for at, record in enumerate(ordered) if record.note],
-        "people": [(at, record.people) for at, record in enumerate(ordered) if record.people],
-        "baselines": [(at, record.baseline) for at, record in enumerate(ordered) if record.baseline],
+        **{key: _sparse(map(attrgetter(field), ordered)) for key, field in _SPARSE.items()},
         "groups": group_ids if any(group_ids) else [],
         "items": items if any(items) else [],
         "bases": bases if any(bases) else [],
@@ -391,12 +398,10 @@ def decode(shard: Shard) -> dict[Key, Record]:
         records = [_record(strings, *values) for values in zip(rows, *optional, strict=True)]
         for at, change in body.get("changes", ()):
             records[at] = replace(records[at], change=_decode_change(change))
-        for at, note in body.get("notes", ()):
-            records[at] = replace(records[at], note=intern(note))
-        for at, people in body.get("people", ()):
-            records[at] = replace(records[at], people=intern(people))
-        for at, baseline in body.get("baselines", ()):
-            records[at] = replace(records[at], baseline=baseline)
+        for key, field in _SPARSE.items():
+            for at, text in body.get(key, ()):
+                stored: Manifest = {field: intern(text)}
+                records[at] = replace(records[at], **stored)
         for at, until in body.get("ends", ()):
             records[at] = _with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:

@@ -230,6 +230,12 @@ class RolloutStatus(Ruled):
     """Digests of up to 50 shared sources, to find the cause of the next change."""
     rosters: tuple[str, ...] = ()
     """For each namespace in which the rollout removes a target: a digest of its previous targets, to recognize a revert."""
+    excused: tuple[str, ...] = ()
+    """Digests of up to 2,000 items and copies that failed before the rollout, and therefore do not halt it."""
+    item_sources: tuple[str, ...] = ()
+    """Digests of up to 2,000 sources that the items of several namespaces read."""
+    item_revision: str | None = None
+    """Changes with the content of those sources, but not when an item begins or ceases to read one."""
     history: tuple[RolloutHistoryEntry, ...] = ()
     """The last five changes. The newest is last."""
     resumed: str | None = None

@@ -130,7 +130,10 @@ class ProcessedItem(Ruled):
     """The entry of `spec.resources` that last rendered the target: its name, or a digest if it has no name. A digest is
     present only with `spec.rollout`."""
     item: str | None = None
-    """The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`, or `*` for several."""
+    """The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`. It starts with `*` for
+    several items."""
+    item_digest: str | None = None
+    """For a binding: a digest of its item. If the item changes, its withdrawn users and groups do not wait for a wave."""
     basis: str | None = None
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None

@@ -1175,8 +1175,12 @@ spec:
                         it has no name. A digest is present only with `spec.rollout`.'
                       type: string
                     item:
-                      description: The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`,
-                        or `*` for several.
+                      description: The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`.
+                        It starts with `*` for several items.
+                      type: string
+                    itemDigest:
+                      description: 'For a binding: a digest of its item. If the item changes, its withdrawn users and groups
+                        do not wait for a wave.'
                       type: string
                     basis:
                       description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
@@ -1598,6 +1602,21 @@ spec:
                     type: array
                     items:
                       type: string
+                  excused:
+                    description: Digests of up to 2,000 items and copies that failed before the rollout, and therefore do
+                      not halt it.
+                    type: array
+                    items:
+                      type: string
+                  itemSources:
+                    description: Digests of up to 2,000 sources that the items of several namespaces read.
+                    type: array
+                    items:
+                      type: string
+                  itemRevision:
+                    description: Changes with the content of those sources, but not when an item begins or ceases to read
+                      one.
+                    type: string
                   history:
                     description: The last five changes. The newest is last.
                     type: array

@@ -12,7 +12,7 @@ from typing import Any
 from apis.intent import Family, Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest
-from apis.parts import SEVERAL
+from apis.parts import is_single
 from apis.problems import Problem
 from apis.record import Record
 from manager.dryrun.preview import changes
@@ -87,7 +87,7 @@ async def render_target(trial: Probe) -> tuple[Desired | None, Rendering]:
     for found in rendering.problems if desired is None else ():
         if not found.item:
             raise found.problem
-        if record is None or record.item in ("", SEVERAL, found.item):
+        if record is None or not is_single(record.item) or record.item == found.item:
             raise found.problem.reworded(f"{found.item}: {found.problem}")
     return desired, rendering
 

@@ -198,7 +198,8 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     report = replace(report, warnings=(*takeovers, *unguarded))
     if intent.rollout is None:
         return report
-    await (survey := Survey(intent, intent.rollout)).add(parent, proposal, reads)
+    survey = Survey(intent, intent.rollout, Progress.of(parent.status).items)
+    await survey.add(parent, proposal, reads)
     survey.conclude(indexed(records))
     return _with_waves(report, survey)
 

@@ -152,6 +152,7 @@ def _with_places(
             group=ref,
             lineage=NO_LINEAGE if document.source in independent else _lineage(document, origin),
             item=item,
+            item_digest=origin.item_digest,
         )
         yield document, where
 

@@ -21,6 +21,7 @@ from policy.plan.feedback import Screened, cycle_finding, is_ancestor
 from policy.plan.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
 from policy.plan.queries import depends_on_item, templated_texts
 from policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
+from policy.ssa.payload import digest_of
 from policy.tenancy import Tenancy, TenantSource, Unit
 
 Verdicts = Sequence[bool | Problem]
@@ -33,6 +34,7 @@ class Origin(NamedTuple):
     subject: Subject
     lineage: Lineage = NO_LINEAGE  # of its context and its item
     undecided: Sequence[tuple[Key, Problem]] = ()  # the copies for whose source `where` has failed
+    item_digest: str = ""  # if the item belongs to the unit; a change of any other item is rolled out
 
 
 Prepared = tuple[Origin, Job | Problem]
@@ -94,11 +96,13 @@ class Jobs:
         self._report_where(subject, query, verdicts, place)
 
         async def job(manifest: Manifest, ancestors: frozenset[str], verdict: bool | Problem) -> Prepared:
-            own = subject._replace(item=str(Ref.of(manifest).key))
+            key = Ref.of(manifest).key
+            own = subject._replace(item=str(key))
             if isinstance(verdict, Problem):
                 return _failure(own, verdict)
             lineage = context.lineage.joined(Lineage(frozenset({found.query}), queries_among(ancestors)))
-            return await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
+            origin, result = await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
+            return origin._replace(item_digest=digest_of(manifest) if subject.owns_items_in(key.namespace) else ""), result
 
         rows = (row for row in zip(objects, found.ancestors, verdicts, strict=True) if row[2] is not False)
         return await gathered(job(*row) for row in rows if not keys or Ref.of(row[0]).key in keys)

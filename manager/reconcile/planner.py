@@ -33,7 +33,6 @@ from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.items import may_be_kept_elsewhere
-from policy.plan.mentions import has_unknown_unit
 from policy.plan.merge_guards import guarded
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
@@ -143,7 +142,7 @@ async def plan_units(
 
 def _prunes_for_others(plan: Plan, intent: Intent, request: PlanRequest) -> bool:
     records = (removal.item.record for removal in plan.removals) if request.units is not None else ()
-    return any(has_unknown_unit(record, intent) or may_be_kept_elsewhere(record, intent) for record in filter(None, records))
+    return any(may_be_kept_elsewhere(record, intent) for record in filter(None, records))
 
 
 def _items_by_unit(units: frozenset[str] | None) -> dict[str, set[Key]]:

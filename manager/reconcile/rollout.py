@@ -30,9 +30,10 @@ from policy.rollout.baseline import with_baseline, with_rosters, without_baselin
 from policy.rollout.blocked import AccessWaves
 from policy.rollout.history import with_cause, with_result
 from policy.rollout.messages import events, wave_event
+from policy.rollout.parts import Items
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
-from policy.rollout.targets import Waiting, counts, pending_record, unready_units
+from policy.rollout.targets import Slot, Waiting, counts, pending_record, unready_units
 from policy.rollout.waves import Fleet
 from policy.tenancy import select
 
@@ -48,7 +49,7 @@ class Waves:
         self._state = state
         self.reads = Reads()
         self._requests = Requests.of(state.parent.annotations)
-        self._creates: set[tuple[str, str, str]] = set()
+        self._creates: set[Slot] = set()
         self._waiting: Waiting | None = None
         self._forecast: tuple[Progress, Fleet] | None = None
         self._fresh = False  # the parent had no rollout in its status: it is new, or restored
@@ -81,15 +82,15 @@ class Waves:
             return
 
         if stored.phase is Phase.COMPLETE:
-            state.excused = failing_objects(state.last_plan.all_problems(), state.records)
+            stored = _excusing(stored, stored.items.excused or self._failing_objects())
         self._fresh = self._fresh or not stored.digests.revision
-        survey = await self._survey(intent, intent.rollout, self.reads)
+        survey = await self._survey(intent, intent.rollout, self.reads, stored.items)
         superseded = False
         found = survey.revision(stored, previous)
         kept = previous.kept if previous else {}
         if kept and is_deferred(stored, found, self._requests):
             reads = dict(kept)
-            earlier = await self._survey(intent, intent.rollout, reads)
+            earlier = await self._survey(intent, intent.rollout, reads, stored.items)
             same = earlier.revision(stored, previous)
             if same.groups == stored.digests.groups:
                 survey = earlier
@@ -104,7 +105,7 @@ class Waves:
         progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
         await self._update_baselines(stored, progress)
         rosters = with_rosters(progress.digests.rosters, {record.unit for record in withdrawn}, state.records)
-        progress = replace(progress, digests=replace(progress.digests, rosters=rosters))
+        progress = replace(progress, digests=replace(progress.digests, rosters=rosters), items=survey.items)
         if is_starving(progress, self._requests):
             survey.kept = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
@@ -123,7 +124,7 @@ class Waves:
         if intent.rollout is None:
             return lambda _decision: False
         stored = Progress.of(self._state.inventory.status)
-        survey = await self._survey(intent, intent.rollout, reads)
+        survey = await self._survey(intent, intent.rollout, reads, stored.items)
         progress = begin(stored, survey.fleet, survey.revision(stored), self._requests)
         if progress.digests.revision != stored.digests.revision:
             # Units without their bindings are no longer outdated, so each forecast would otherwise begin one wave later.
@@ -167,10 +168,10 @@ class Waves:
             await save()
             self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
-    async def _survey(self, intent: Intent, spec: Rollout, reads: Reads) -> Survey:
+    async def _survey(self, intent: Intent, spec: Rollout, reads: Reads, items: Items) -> Survey:
         ctx = self._ctx
         state = self._state
-        survey = Survey(intent, spec, state.excused)
+        survey = Survey(intent, spec, items)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
         size = forecast_size(intent, state.records, state.inventory.layout)
@@ -221,7 +222,7 @@ class Waves:
             state.put(key, pending_record(decision, plan.owner, restored=restored))
             state.health.pop(key, None)
             if record is None or not record.uid:
-                self._creates.add((decision.source.unit, key.group, key.kind))
+                self._creates.add(Slot.of(decision.source))
         return plan.having(decisions)
 
     async def report(self, save: Save) -> Result:
@@ -236,7 +237,7 @@ class Waves:
         survey = rollout.survey
         before = rollout.progress
         if before.halt:
-            before = with_joined(before, survey.fleet.units.intersection(unit for unit, _, _ in self._creates))
+            before = with_joined(before, survey.fleet.units.intersection(slot.unit for slot in self._creates))
         evidence = self._evidence(rollout)
         after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
         if passes(before, after):
@@ -248,6 +249,9 @@ class Waves:
 
         problems = ((failure.unit, failure.group.path) for failure in self._problems(rollout))
         after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
+        after = replace(after, items=survey.items)
+        if after.phase is Phase.COMPLETE:
+            after = _excusing(after, self._failing_objects())
         await self._update_baselines(before, after)
         rollout.progress = after
         await save()
@@ -266,6 +270,9 @@ class Waves:
         result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
         result.merge(self._polls(after, evidence, ctx.clock.now()))
         return result
+
+    def _failing_objects(self) -> frozenset[str]:
+        return failing_objects(self._state.last_plan.all_problems(), self._state.records)
 
     def _problems(self, rollout: RolloutState) -> list[UnitProblem]:
         """The render problems that affect the rollout. The problem of a pending unit is ignored until its wave starts."""
@@ -318,6 +325,10 @@ class Waves:
             result.requeue_after(unit, min(max((now - since).total_seconds() / 2, SOON), POLL_PERIOD))
         result.requeue_after(WHOLE, POLL_PERIOD if progress.waiting_for == WaitingFor.INTERVAL else None)
         return result
+
+
+def _excusing(progress: Progress, excused: frozenset[str]) -> Progress:
+    return replace(progress, items=replace(progress.items, excused=excused))
 
 
 def progress_of(state: ParentState) -> Progress | None:

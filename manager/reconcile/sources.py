@@ -51,6 +51,7 @@ class SourceReader(NamedTuple):
 
     unit: str
     group: GroupRef
+    for_item: bool = False  # without an item, it would not read the source
 
 
 _IF_OPTIONAL = {
@@ -130,7 +131,7 @@ class Inputs:
         watched = replace(source, namespace="") if follows else source
         newest = self.intent.rollout is not None and subject.group.policy.rollout is Pace.IMMEDIATE
         if self.common is not None and not follows and not newest:  # a rollout pins these
-            self.readers.setdefault(source, set()).add(SourceReader(unit.key, subject.ref))
+            self.readers.setdefault(source, set()).add(SourceReader(unit.key, subject.ref, bool(subject.item)))
         is_own_list = not (copied or query.name) and bool(namespace) and namespace == unit.namespace  # it may be templated
         local = is_own_list and self.intent.rollout is None
         with _with_field_path(place):

@@ -85,7 +85,6 @@ class ParentState:
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
-    excused: frozenset[str | Key] = frozenset()  # `Survey.excused`
     was_interrupted: bool = False
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout

@@ -15,6 +15,8 @@ from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
+from policy.rollout.items import excuses, tag, with_sources
+from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
 
@@ -22,17 +24,26 @@ from policy.tenancy import served_labels
 class Survey(Findings):
     """The findings from the planner's proposals. Call `add` for each batch, and then `conclude`."""
 
-    def __init__(self, intent: Intent, spec: Rollout, excused: frozenset[str | Key] = frozenset()) -> None:
+    def __init__(self, intent: Intent, spec: Rollout, items: Items) -> None:
         super().__init__(intent, spec)
-        self.excused = excused  # the `failing_objects` before the rollout
+        self.items = items
         self._account = ""
         self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
+        self._first_units: dict[Source, str] = {}  # of the sources that items read
+        self._item_sources: set[Source] = set()  # those that the items of several units read
         self.shared_sources: list[Source] = []  # those that several units read
         self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
 
     async def admits(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
         """Whether a plan has the inputs that the survey first saw. A plan from other inputs would bypass the waves."""
+        known = len(self._item_sources)
+        is_same = await self._pin(parent, proposal, reads)
+        if len(self._item_sources) > known:
+            self.items = with_sources(self.items, self._item_digests())
+        return is_same
+
+    async def _pin(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
         annotations = {key: value for key, value in parent.annotations.items() if not key.startswith(f"{GROUP}/")}
         found: dict[Source | None, str] = {None: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
         for source in proposal.readers:
@@ -40,15 +51,26 @@ class Survey(Findings):
                 found[source] = digest_of([visible(item, status=not source.ignores_status) for item in await reads[source]])
             except Problem as problem:
                 found[source] = problem.reason
-        return all(self._pinned.setdefault(source, digest) == digest for source, digest in found.items())
+        if any(self._pinned.get(source, digest) != digest for source, digest in found.items()):
+            return False
+
+        self._pinned |= found
+        for source, readers in proposal.readers.items():
+            units = (reader.unit for reader in readers if reader.for_item)
+            if any(self._first_units.setdefault(source, unit) != unit for unit in units):
+                self._item_sources.add(source)
+        return True
+
+    def _item_digests(self) -> dict[str, str]:
+        return {str(source): self._pinned[source] for source in sorted(self._item_sources, key=repr)}
 
     async def add(self, parent: Parent, proposal: Proposal, reads: Reads) -> None:
         """Pin the inputs of a plan, and record its changes."""
-        await self.admits(parent, proposal, reads)
+        await self._pin(parent, proposal, reads)
         self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
         for source, readers in proposal.readers.items():
-            self._readers[source] |= readers
+            self._readers[source].update(reader for reader in readers if not reader.for_item)
 
     def conclude(self, records: RecordIndex) -> None:
         """Compute the results, after all units are planned."""
@@ -57,16 +79,19 @@ class Survey(Findings):
         for source in self.shared_sources:
             for group in {reader.group for reader in self._readers[source]}:
                 sources[group.path].add((str(source), self._pinned[source]))
-        self.identify(records, self._pinned[None], self._account, sources)
+        self.shared_sources += self._item_sources
+        self.items = with_sources(self.items, self._item_digests())
+        self.identify(records, self._pinned[None], self._account, sources, self.items.item_revision)
+        self.sources |= self._item_digests()
         self._readers.clear()
 
     def planned(self, proposal: Proposal) -> Planned:
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         plan = proposal.plan
-        if self.excused:
+        if self.items.excused:
             plan = plan.having(
-                each for each in plan.decisions if each.item.known or self.excused.isdisjoint((each.source.part, each.key))
+                each for each in plan.decisions if each.item.known or not self._excuses(each.source.part, each.key)
             )
         recorded = {record.part for each in plan.decisions if (record := each.item.record)} if proposal.problems else ()
         problems = (problem for problem in proposal.problems if self.can_halt(problem, recorded))
@@ -74,20 +99,24 @@ class Survey(Findings):
 
     def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
         """An item that had failed before, or has never had a target, says nothing about a change."""
-        if _subject(problem) in self.excused:
+        if self._excuses(_subject(problem)):
             return False
         return not problem.item or problem.part in recorded_parts
 
     def is_excused(self, record: Record, leaving: Container[Key]) -> bool:
         """Whether a target is still kept or still absent, as before the rollout."""
         is_untouched = record.key in leaving or not record.uid
-        return is_untouched and not self.excused.isdisjoint((record.part, record.key))
+        return is_untouched and self._excuses(record.part, record.key)
+
+    def _excuses(self, *names: str | Key) -> bool:
+        return bool(self.items.excused) and not self.items.excused.isdisjoint(map(tag, names))
 
 
-def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> frozenset[str | Key]:
+def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> frozenset[str]:
     """The parts and the copies that fail because of a single object. They must not stop a rollout for the other teams."""
-    refused = (record.part for record in records.failed.values() if is_single(record.item) and not record.uid)
-    return frozenset(map(_subject, (problem for problem in problems if problem.item or problem.only))).union(refused)
+    refused = [(record.unit, record.part) for record in records.failed.values() if is_single(record.item) and not record.uid]
+    unrendered = (problem for problem in problems if problem.only or (problem.item and problem.part in records.parts))
+    return excuses([*refused, *((problem.unit, _subject(problem)) for problem in unrendered)])
 
 
 def _subject(problem: UnitProblem) -> str | Key:

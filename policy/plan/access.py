@@ -104,9 +104,13 @@ class AccessRule:
             withdrawn = granted(record, withdrawn)
         elif left_to_users:
             return Verdict()
-        if cause in (Reason.INVALID, Reason.RECREATE_BLOCKED) and _changes_role(decision, subjects) and not subjects.taken:
+        skips_wave = cause == Reason.ROLLOUT_PENDING and _has_edited_item(decision, record)
+        is_due = skips_wave or cause in (Reason.INVALID, Reason.RECREATE_BLOCKED)
+        if is_due and _changes_role(decision, subjects) and not subjects.taken:
             staying = subjects.people - withdrawn
-            return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)
+            return Verdict(withdrawn, Revocation(staying, cause, _WAITS.get(cause, _OLD_ROLE)) if staying else None)
+        if skips_wave:
+            unfinished = Unfinished(decision, Reason.WAITING)
         return self._divide(unfinished, record, withdrawn, taken=subjects.taken) if withdrawn else Verdict()
 
     def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, taken: bool) -> Verdict:
@@ -136,6 +140,12 @@ class AccessRule:
     def _words_of_spec(self) -> frozenset[str]:
         """The names that a parent still states, although it cannot render."""
         return frozenset(_words(self.facts.parent.object.get("spec")))
+
+
+def _has_edited_item(decision: Decision, record: Record) -> bool:
+    """The previous spec is not stored, so it is then unknown whether the item or the rollout withdraws a person."""
+    desired = decision.item.desired
+    return desired is not None and bool(desired.item_digest) and record.item_digest not in ("", desired.item_digest)
 
 
 def _changes_role(decision: Decision, subjects: Subjects) -> bool:

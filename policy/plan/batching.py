@@ -7,11 +7,11 @@ from itertools import islice, pairwise
 
 from apis.intent import Intent, ScopeKind
 from apis.meta import Key
-from apis.parts import SEVERAL
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.inventory import Layout, ShardBy, shard_order
 from policy.plan.decide import Decision
+from policy.plan.items import shared_by
 from policy.plan.order import Plan
 from policy.plan.prune_budget import LimitedPlan
 from policy.record_index import RecordIndex
@@ -89,7 +89,7 @@ def as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozens
     for key, target in desired.items():
         if key in records and records[key].unit in others:
             tenant = target.tenant if target.tenant == records[key].tenant else ""
-            item = target.item if target.item == records[key].item else SEVERAL
+            item = target.item if target.item == records[key].item else shared_by(target, (target.item, records[key].item))
             marked[key] = replace(target, unit=SHARED, tenant=tenant, item=item)
     return marked
 

@@ -7,12 +7,12 @@ from typing import NamedTuple
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, split_api_version
-from apis.parts import SEVERAL, is_single, item_key
+from apis.parts import SEVERAL, is_several, is_single, item_key, several
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
-from policy.plan.mentions import Mention, Mentions, may_name_namespace
+from policy.plan.mentions import Mention, Mentions, has_unknown_unit, may_name_namespace
 from policy.ssa.payload import Desired
 from policy.tenancy import Tenancy, Unit, is_outside, is_reserved
 
@@ -40,6 +40,8 @@ class FailedItems:
         """Whether a failed item may want this target. A record from before an edit does not name its present item."""
         if record.key in self.targets:
             return True
+        if not self._groups:
+            return False
         if not is_single(record.item) or item_key(record.item)[:2] not in self._kinds:
             return any(group.may_want(record) for group in self._groups.values())
         if _is_movable_data(record, by_tenant=self._by_tenant):
@@ -71,7 +73,9 @@ def _is_movable_data(record: Record, *, by_tenant: bool) -> bool:
 
 
 def may_be_kept_elsewhere(record: Record, intent: Intent) -> bool:
-    """Whether a failed item of another unit could keep a target."""
+    """Whether another unit could render a target, or keep it for a failed item."""
+    if has_unknown_unit(record, intent):
+        return True
     groups = [group for group in intent.groups if group.for_each]
     scope = intent.scope.kind
     if not record.unit:
@@ -115,15 +119,21 @@ def without_rivals(
         has_failed_owner = bool(record and record.item and record.item not in by_item and failed.keep(record))
         candidates = {item: found for item, found in by_item.items() if not _takes_data(found[0], record)}
         winners = _winners(candidates, record, has_failed_owner=has_failed_owner)
-        stays_shared = record is not None and record.item == SEVERAL and len(by_item) > 1
+        stays_shared = record is not None and is_several(record.item) and len(by_item) > 1
         is_shared = len(winners) > 1 or has_failed_owner or stays_shared
+        common = shared_by(by_item[min(winners)][0], winners) if winners and is_shared else ""
         for item, renderings in by_item.items():
             if item in winners:
-                accepted += [replace(rendering, item=SEVERAL) for rendering in renderings] if is_shared else renderings
+                accepted += [replace(rendering, item=common) for rendering in renderings] if common else renderings
             else:
                 rivals = (by_item[other][0] for other in winners or by_item if other != item)
                 refused += [(rendering, _refusal(rendering, next(rivals, record))) for rendering in renderings]
     return accepted, refused
+
+
+def shared_by(target: Desired, items: Iterable[str]) -> str:
+    """`Record.item` for a target of these items. Private data must stay with their namespace after they are deleted."""
+    return several(items) if _is_private(target) else SEVERAL
 
 
 def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *, has_failed_owner: bool) -> dict[str, None]:
@@ -140,7 +150,7 @@ def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *,
         return dict.fromkeys(contents)
     else:
         chosen = frozenset({record.payload if record else ""})
-        was_shared = record is not None and record.item == SEVERAL and not has_data(record)
+        was_shared = record is not None and is_several(record.item) and not has_data(record)
         if was_shared and chosen not in contents.values():  # no item wants the old content, which may grant access
             chosen = contents[min(contents)]
     return dict.fromkeys(item for item, content in contents.items() if content == chosen)
@@ -197,7 +207,7 @@ def _states(group: Group, namespace: str) -> bool:
 
 def may_replace(new: Record | Desired, withdrawn: Record) -> bool:
     """Whether a target of the same unit may be the replacement of a withdrawn one. That of another item is not."""
-    if new.item == withdrawn.item or SEVERAL in (new.item, withdrawn.item):
+    if new.item == withdrawn.item or is_several(new.item) or is_several(withdrawn.item):
         return True
     if withdrawn.change is not None and withdrawn.change.follows:  # the spec is unchanged
         return False

@@ -11,7 +11,7 @@ from apis.parts import item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import is_stateless
+from policy.kube.contents import is_binding, is_stateless
 from policy.ssa.fields import at, steps
 from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.masking import is_secret
@@ -50,6 +50,7 @@ class Place:
     group: GroupRef = NO_GROUP
     lineage: Lineage = NO_LINEAGE
     item: str = ""  # of `forEach`
+    item_digest: str = ""
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -156,6 +157,7 @@ def place(
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
         lineage=where.lineage,
         item=where.item,
+        item_digest=where.item_digest if where.item and is_binding(ref.key) else "",
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 

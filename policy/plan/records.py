@@ -19,7 +19,7 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_RENDERING = ("unit", "tenant", "group_id", "item", "basis", "generated")
+_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "basis", "generated")
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
@@ -36,6 +36,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         tenant=desired.tenant,
         group_id=desired.group_id,
         item=desired.item,
+        item_digest=desired.item_digest,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,
@@ -98,6 +99,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         tenant=desired.tenant,
         group_id=desired.group_id,
         item=desired.item,
+        item_digest=desired.item_digest,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,

@@ -79,6 +79,15 @@ class Digests:
 
 
 @dataclass(frozen=True, slots=True)
+class Items:
+    """Keeps the items of `forEach` from starting or halting a rollout (`policy.rollout.items`)."""
+
+    excused: frozenset[str] = frozenset()
+    item_sources: frozenset[str] = frozenset()
+    item_revision: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class HandledRequests:
     """The annotations that the controller has handled, and the stages that they have promoted."""
 
@@ -131,7 +140,7 @@ def _status_keys(part: type) -> dict[str, str]:
 
 
 _KEYS: dict[type, dict[str, str]] = {
-    part: _status_keys(part) for part in (Position, Backlog, UnitHealth, Digests, HandledRequests, Summary, HistoryEntry)
+    part: _status_keys(part) for part in (Position, Backlog, UnitHealth, Digests, Items, HandledRequests, Summary, HistoryEntry)
 }
 
 

@@ -11,6 +11,7 @@ from policy.rollout.parts import (
     Digests,
     HandledRequests,
     HistoryEntry,
+    Items,
     Position,
     Summary,
     UnitHealth,
@@ -81,6 +82,7 @@ class Progress:
     handled: HandledRequests = field(default_factory=HandledRequests)
     summary: Summary = field(default_factory=Summary)
     history: tuple[HistoryEntry, ...] = ()
+    items: Items = field(default_factory=Items)
 
     @classmethod
     def of(cls, status: Manifest) -> "Progress":
@@ -103,6 +105,7 @@ class Progress:
             backlog=read_part(Backlog, stored),
             health=health,
             digests=digests,
+            items=read_part(Items, stored),
             handled=read_part(HandledRequests, stored),
             summary=read_part(Summary, stored),
             history=tuple(read_part(HistoryEntry, entry) for entry in stored.get("history") or ()),
@@ -120,7 +123,7 @@ class Progress:
             "fullPromotion": self.full_promotion,
             "history": [_without_empty(stored_part(entry)) for entry in self.history],
         }
-        for part in (self.position, self.backlog, self.health, self.digests, self.handled, self.summary):
+        for part in (self.position, self.backlog, self.health, self.digests, self.items, self.handled, self.summary):
             values |= stored_part(part)
         return _without_empty(values)
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Container, Iterable, Set
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from apis.intent import Deletion, Pace
 from apis.meta import Key
@@ -74,6 +75,22 @@ def withdrawn_in_waves(record: Record, number: int) -> list[Record]:
     return [] if prompt or change.number != number else [replace(record, change=change._replace(waves=True))]
 
 
+class Slot(NamedTuple):
+    """What a target has in common with one that may replace it under another name."""
+
+    unit: str
+    item: str
+    group: str
+    kind: str
+    namespace: str
+
+    @classmethod
+    def of(cls, target: Desired | Record) -> "Slot":
+        """An item that names another namespace withdraws its target from the previous one."""
+        key = target.key
+        return cls(target.unit, target.item, key.group, key.kind, key.namespace if target.item else "")
+
+
 @dataclass(frozen=True, slots=True)
 class Waiting:
     """Decides whether a decision waits for a later wave. A shared target changes with the first wave, and is pruned last."""
@@ -83,7 +100,7 @@ class Waiting:
     tenants: Container[str]  # those that are still in the scope
     groups: Set[str]  # the paths of the groups that the rollout changes
     current_groups: CurrentGroups
-    creates: Container[tuple[str, str, str]] = ()  # unit, API group and kind of the targets whose creation waits
+    creates: Container[Slot] = ()  # of the targets whose creation waits
     halted: Callable[[Decision], bool] | None = None  # `Findings.halted`
 
     def __call__(self, decision: Decision) -> bool:
@@ -110,7 +127,7 @@ class Waiting:
         if self.halted is None or unit not in self.served or unit in position.current or unit in position.earlier:
             return False
         if decision.item.desired is None:
-            return (unit, decision.key.group, decision.key.kind) in self.creates
+            return Slot.of(decision.source) in self.creates
         record = decision.item.record
         is_new = record is None or not (record.uid or record.pending)
         return is_new and self.halted(decision)
@@ -137,8 +154,7 @@ class Waiting:
         if is_withdrawn_in_waves(record):
             return True
 
-        key = record.key
-        renamed = (record.unit, key.group, key.kind) in self.creates and not grants_access(key)
+        renamed = Slot.of(record) in self.creates and not grants_access(record.key)
         return renamed and record.policy.rollout is Pace.WAVES
 
 

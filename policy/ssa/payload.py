@@ -107,6 +107,7 @@ class Desired:
     states_keep: bool = False  # its orphan annotation has the value KEEP
     lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
     item: str = ""  # `Record.item`
+    item_digest: str = ""  # `Record.item_digest`
 
     @property
     def part(self) -> str:
@@ -116,7 +117,7 @@ class Desired:
     @property
     def places(self) -> tuple[str, ...]:
         """`sources`, each with the item that it was rendered for."""
-        item = "several items" if self.item == parts.SEVERAL else self.item
+        item = "several items" if parts.is_several(self.item) else self.item
         return tuple(f"{source}, for {item}" for source in self.sources) if item else self.sources
 
     @property

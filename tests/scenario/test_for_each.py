@@ -323,38 +323,6 @@ def test_the_queries_of_a_group_can_refer_to_each_other(stage):
     has(stage, "x-d", space, "wanted")
 
 
-def test_items_that_failed_before_do_not_halt_a_rollout(stage):
-    spaces = [stage.namespace(name) for name in "ab"]
-    for space in spaces:
-        item(stage, "x", space)
-    broken = item(stage, "broken", spaces[0])
-    stage.manager()
-    stage.ready(parent := distribute(stage, each(stage), *spaces, rollout={"batchSize": 1}))
-    for space in spaces:
-        item(stage, "odd", space, other="1")
-    change(stage, broken, v=None, other="1")
-    item(stage, "n" * 253, spaces[0])
-    for text in ("/odd", "/broken", "failed to apply"):
-        fails_with(stage, parent, text)
-
-    edited = each(stage, config_map("{{ item.metadata.name }}-d", {"v": "{{ item.data.v }}!"}))
-    stage.edit(parent, resources=[edited | {"namespaceNames": {"include": spaces}}])
-    for space in spaces:
-        has(stage, "x-d", space, "1!")
-
-
-def test_an_edit_that_breaks_the_items_halts_a_rollout(stage):
-    spaces = [stage.namespace(name) for name in "ab"]
-    item(stage, "x", spaces[0])
-    item(stage, "x", spaces[1], v="1", w="2")
-    stage.manager()
-    stage.ready(parent := distribute(stage, each(stage), *spaces, rollout={"batchSize": 1}))
-    edited = each(stage, config_map("{{ item.metadata.name }}-d", {"v": "{{ item.data.w }}"}))
-    stage.edit(parent, resources=[edited | {"namespaceNames": {"include": spaces}}])
-    fails_with(stage, parent, "rollout halted")
-    has(stage, "x-d", spaces[1], "1")
-
-
 def test_a_failed_item_delays_only_its_own_hand_over_from_another_parent(stage):
     space = stage.namespace("a")
     item(stage, "odd", space, other="1")

@@ -42,7 +42,7 @@ def test_a_part_names_its_unit_and_its_item(key):
 
 
 def test_both_forms_of_the_inventory_store_the_item():
-    records = {one.key: one for one in (record(item=A), record(want("other")))}
+    records = {one.key: one for one in (record(item=A, item_digest="1f"), record(want("other")))}
     assert records_of(status_items(records.values())) == decode(encode("s", 1, records)) == records
 
 
@@ -134,6 +134,14 @@ def test_a_claim_does_not_reach_an_item_of_another_namespace(items, owner, accep
     records = {claim.key: record(claim, item=owner)} if owner else {}
     winners, _ = without_rivals([replace(claim, item=item) for item in items], records, failing())
     assert {one.item for one in winners} == accepted
+
+
+@pytest.mark.parametrize(("heir", "inherits"), [("Secret solar-dev/c", True), ("Secret other/a", False)])
+def test_a_claim_of_several_items_stays_in_their_namespace_with_scope_none(heir, inherits):
+    claim = want(kind="PersistentVolumeClaim", unit="")
+    (shared, _), _ = without_rivals([replace(claim, item=item) for item in (A, B)], {}, failing())
+    winners, _ = without_rivals([replace(claim, item=heir)], {claim.key: record(claim, item=shared.item)}, failing())
+    assert bool(winners) is inherits
 
 
 def test_a_claim_of_several_items_stays_in_their_unit():
