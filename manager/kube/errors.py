@@ -7,6 +7,7 @@
 | other 409; 422 for a failed JSON patch test or another object's UID | Stale |
 | any 4xx from an admission webhook or policy | Blocked(Refused); for 403, Forbidden(Refused) |
 | `failed to create typed patch object`, with any code (500 in practice) | Invalid, naming the field |
+| an apply with a value that cannot be decoded (500) | Invalid |
 | other 422 | Rejected, with the fields |
 | 400, 405, 413; `request is too large` | Invalid |
 | 415 for an apply | Invalid(ApplyUnsupported) |
@@ -105,7 +106,7 @@ def problem(request: RequestInfo, code: int, body: bytes, *, retry_after: str | 
             return Gone(f"{request.subject}: {NOT_SERVED.decode()}", what="kind")
         return unexpected(request, code, body, retry_after=retry_after)
     answer = _parse_answer(request, code, status, retry_after)
-    for recognised in (_refused, _typed_patch, _too_large, _version_gone, _version_ahead):
+    for recognised in (_refused, _typed_patch, _undecodable, _too_large, _version_gone, _version_ahead):
         found = recognised(answer)
         if found is not None:
             return found
@@ -184,6 +185,12 @@ def _truncate(text: str) -> str:
 _POLICY = re.compile(r"ValidatingAdmissionPolicy '([^']*)' with binding '([^']*)' denied request")
 _WEBHOOK = re.compile(r'admission webhook "([^"]*)" denied the request')
 _TYPED = re.compile(r"failed to create typed patch object \([^)]*\): (?:errors:\s+)?")
+_UNDECODABLE = re.compile(r"failed to convert new object .*? unable to convert unstructured object to \S+ Kind=\w+: ")
+_FORMATS = {
+    "quantit": "a quantity is malformed: write a number with an optional suffix, such as 500m or 2Gi",
+    "base64": "a value is not base64: encode it, or use a field for text",
+    "parsing time": "a time is malformed: write it as in 2030-01-31T12:00:00Z",
+}
 _FAULT = re.compile(r"(\..*?): (field not declared in schema|expected [a-z]+|[^\n]*)")
 _CONVERSIONS = {
     "expected string": ": put quotes around a number or a boolean, or around the expression that renders it",
@@ -221,6 +228,17 @@ def _describe_fault(path: str, fault: str, request: RequestInfo) -> str:
     if fault.startswith("expected "):
         return f"{path}: {fault}{_CONVERSIONS.get(fault, '')}"
     return f"{path}: {'does not fit the schema' if request.sensitive else fault.partition(', got ')[0]}"
+
+
+def _undecodable(answer: _Answer) -> Problem | None:
+    """The server does not name the field."""
+    start = _UNDECODABLE.match(answer.text)
+    if start is None:
+        return None
+    fault = answer.text[start.end() :]
+    other = "a value has the wrong format: correct the manifest" if answer.request.sensitive else fault
+    words = next((words for known, words in _FORMATS.items() if known in fault), other)
+    return Invalid(Reason.INVALID, _truncate(f"{answer.request.subject}: {words}"))
 
 
 def _too_large(answer: _Answer) -> Problem | None:

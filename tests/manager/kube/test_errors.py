@@ -416,3 +416,21 @@ def test_error_for_an_immutable_field_says_to_recreate_the_object(message: str, 
 def test_a_failed_webhook_is_named_for_a_secret_too() -> None:
     found = problem(SECRET, 500, status(f'Internal error occurred: failed calling webhook "hook.example.org": {VALUE}'))
     assert ("failed calling webhook hook.example.org" in str(found), VALUE in str(found)) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("fault", "words"),
+    [
+        ("quantities must match the regular expression '^([+-]?[0-9.]+)'", "such as 500m"),
+        ("unable to parse quantity's suffix", "such as 500m"),
+        ("illegal base64 data at input byte 4", "not base64"),
+        ('parsing time "hunter2" as "2006-01-02T15:04:05Z07:00"', "a time is malformed"),
+        ("cannot read hunter2", "wrong format"),
+    ],
+)
+def test_a_value_that_cannot_be_decoded_is_no_outage(fault: str, words: str) -> None:
+    start = "failed to convert new object (team/login; /v1, Kind=Secret) to proper version"
+    found = problem(SECRET, 500, status(f"{start}: unable to convert unstructured object to /v1, Kind=Secret: {fault}"))
+    assert isinstance(found, Invalid)
+    assert words in found.message
+    assert "hunter2" not in found.message
