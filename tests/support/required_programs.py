@@ -2,15 +2,17 @@
 
 import os
 from collections.abc import Callable
-from pathlib import Path
+from typing import TypeVar
 
 import pytest
 
 from tests.support.programs import Unavailable
 
+T = TypeVar("T")
 
-def found(pytestconfig: pytest.Config, find: Callable[[], Path]) -> Path:
-    """The path that `find` returns. If the program is unavailable, the test is skipped, or fails if CI is set."""
+
+def found(pytestconfig: pytest.Config, find: Callable[[], T]) -> T:
+    """The result of `find`. If the program is unavailable, the test is skipped, or fails if CI is set."""
     if pytestconfig.getoption("tier") == "test":
         pytest.fail("`make test` needs only Python: give this test the marker `e2e`", pytrace=False)
     capture = pytestconfig.pluginmanager.getplugin("capturemanager")

@@ -1,9 +1,8 @@
-"""All conformance tests of the CEL specification pass, except a short list with a reason for each."""
+"""The conformance tests of the CEL specification pass, except a short list with a reason for each."""
 
 import base64
 import json
-from collections.abc import Iterator
-from pathlib import Path
+import re
 from typing import Any
 
 import pytest
@@ -11,62 +10,67 @@ import pytest
 from policy import cel
 from policy.cel import types
 from policy.cel.environment import Environment, default
-from policy.cel.times import Duration, Timestamp
+from policy.cel.times import parse_duration
 from policy.cel.types import Type
 from policy.cel.values import KEYS, TypeValue, UInt, equal, name_of
+from tests.celspec.assets import read_cases
+from tests.support import required_programs
 
-DATA = Path(__file__).parents[4] / "shared" / "data" / "cel-spec" / "conformance.json"
+pytestmark = pytest.mark.soak
 
-BLOCK = "cel.block is written by an optimiser and by no author"
-MAPPED = "Kubernetes takes no IPv4 address within IPv6, however it is written, and so do we"
-SLIP = "the data wants a backslash that the literal does not have; the same test for strings wants none"
+MAPPED = "Kubernetes refuses an IPv4-mapped IPv6 address"
 EXCEPTIONS = {
     "network_ext/ipv4/ipv4_equals_ipv6": MAPPED,
     "network_ext/ipv4/ipv4_not_equals_ipv6": MAPPED,
-    "parse/bytes_literals/triple_double_quoted_unescaped_punctuation": SLIP,
-    "parse/bytes_literals/triple_single_quoted_unescaped_punctuation": SLIP,
+    "lists_ext/range/negative_error": "the cel-go of Kubernetes returns an empty list",
+    "timestamps/duration_converters/get_milliseconds": "the cel-go of Kubernetes converts the whole duration",
 }
-MOST = 30  # the maximum number of exceptions
 
-pytestmark = pytest.mark.skipif(not DATA.exists(), reason="the data of the CEL specification is not beside the repository")
-
-
-def _cases() -> Iterator[Any]:
-    for case in json.loads(DATA.read_text()) if DATA.exists() else []:
-        name = f"{case['file']}/{case['section']}/{case['name']}"
-        reason = BLOCK if case["file"] == "block_ext" else EXCEPTIONS.get(name)
-        yield pytest.param(case, id=name, marks=[pytest.mark.xfail(reason=reason, strict=True)] if reason else [])
-
-
-def _type(written: Any) -> Type:
-    if isinstance(written, str):
-        return types.parse(written)
-    name, *parameters = written
-    if name == "abstract":
-        name, *parameters = parameters
-    return Type(name, tuple(map(_type, parameters)))
+UNSUPPORTED = re.compile(
+    r"""
+    TestAllTypes | cel\.expr\.conformance | google\.protobuf(?!\.(Duration|Timestamp)")  # protobuf messages and enums
+    | "function":  # a function that the test declares
+    | cel\.(block|index|iterVar|accuVar)  # only an optimizer writes these
+    """,
+    re.VERBOSE,
+)
 
 
-def _value(tagged: Any) -> Any:
-    """The value that the data writes as [kind, value]."""
-    kind, value = tagged
+def _type(written: dict[str, Any]) -> Type:
+    [(kind, detail)] = written.items()
     match kind:
-        case "uint":
-            return UInt(value)
-        case "double":
+        case "primitive":
+            return types.parse(detail.lower().removesuffix("64"))
+        case "messageType":
+            return types.parse(detail.removeprefix("google.protobuf.").lower())
+        case "listType":
+            return Type("list", (_type(detail["elemType"]),))
+        case "mapType":
+            return Type("map", (_type(detail["keyType"]), _type(detail["valueType"])))
+        case "abstractType":
+            return Type(detail["name"], tuple(map(_type, detail["parameterTypes"])))
+    return types.parse(kind)
+
+
+def _value(written: dict[str, Any]) -> Any:
+    [(kind, value)] = written.items()
+    match kind:
+        case "int64Value":
+            return int(value)
+        case "uint64Value":
+            return UInt(int(value))
+        case "doubleValue":
             return float(value)
-        case "bytes":
+        case "bytesValue":
             return base64.b64decode(value)
-        case "list":
-            return [_value(item) for item in value]
-        case "map":
-            return {_key(_value(key)): _value(item) for key, item in value}
-        case "type":
-            return TypeValue({"null": "null_type"}.get(value, value))
-        case "timestamp":
-            return Timestamp(value[0] * 10**9 + value[1])
-        case "duration":
-            return Duration(value[0] * 10**9 + value[1])
+        case "listValue":
+            return [_value(item) for item in value.get("values", ())]
+        case "mapValue":
+            return {_key(_value(entry["key"])): _value(entry["value"]) for entry in value.get("entries", ())}
+        case "typeValue":
+            return TypeValue(value)
+        case "objectValue":
+            return parse_duration(value["value"])
     return value
 
 
@@ -87,39 +91,38 @@ def _exact(found: Any, wanted: Any) -> bool:
     return bool(equal(found, wanted, cel.Budget()))
 
 
-@pytest.mark.parametrize("case", list(_cases()))
-@pytest.mark.soak
-def test_conformance_case_passes(case: dict[str, Any]) -> None:
+def _failure(case: dict[str, Any]) -> str:
+    """How the result differs from the expected one, or ""."""
+    bindings = {name: _value(bound["value"]) for name, bound in case.get("bindings", {}).items()}
+    declared = {each["name"]: _type(each["ident"]["type"]) for each in case.get("typeEnv", ())}
     environment = Environment(
-        {name: _type(kind) for name, kind in case["env"].items()},
+        declared or dict.fromkeys(bindings, types.DYN),
         default(),
-        container=case["container"],
-        checked=not case["disable_check"],
+        container=case.get("container", ""),
+        checked=not case.get("disableCheck"),
         strict=False,
     )
-    bindings = {name: _value(tagged) for name, tagged in case["bindings"].items()}
-    if not case["env"]:
-        environment = Environment(
-            dict.fromkeys(bindings, types.DYN), default(), case["container"], not case["disable_check"], False
-        )
-    want = case["want"]
+    must_fail = "evalError" in case or "anyEvalErrors" in case
     try:
         program = cel.prepare(case["expr"], environment)
-        found = None if case["check_only"] else program.value(bindings, cel.Budget())
-    except cel.CelError:
-        assert want is not None
-        assert want[0] == "error"
-        return
-    if case["deduced"]:
-        assert program.result_type == _type(case["deduced"])
-    if want is None or case["check_only"]:
-        return
-    assert want[0] != "error", found
-    assert _exact(found, _value(want)), found
+        found = None if case.get("checkOnly") else program.value(bindings, cel.Budget())
+    except cel.CelError as error:
+        return "" if must_fail else f"fails: {error}"
+
+    typed = case.get("typedResult", {})
+    if typed and program.result_type != _type(typed["deducedType"]):
+        return f"has the type {program.result_type}"
+    if must_fail:
+        return f"gives {found!r} instead of an error"
+    wanted = _value(case.get("value") or typed.get("result") or {"boolValue": True})
+    return "" if case.get("checkOnly") or _exact(found, wanted) else f"gives {found!r} instead of {wanted!r}"
 
 
-def test_exceptions_are_few_and_name_existing_cases() -> None:
-    cases = json.loads(DATA.read_text())
-    names = {f"{case['file']}/{case['section']}/{case['name']}" for case in cases}
-    assert set(EXCEPTIONS) <= names
-    assert len(EXCEPTIONS) + sum(case["file"] == "block_ext" for case in cases) <= MOST
+def test_only_the_listed_conformance_cases_fail(pytestconfig: pytest.Config) -> None:
+    by_name = required_programs.found(pytestconfig, read_cases)
+    cases = [(name, case) for name, named in by_name.items() for case in named if not UNSUPPORTED.search(json.dumps(case))]
+    failures = {name: f"{case['expr']} {failure}" for name, case in cases if (failure := _failure(case))}
+
+    assert len(cases) > 1700
+    assert {name: failure for name, failure in failures.items() if name not in EXCEPTIONS} == {}
+    assert failures.keys() == EXCEPTIONS.keys()
