@@ -88,6 +88,7 @@ class Client:
         self._idle: list[Connection] = []
         self._all: set[Connection] = set()
         self._streams: set[Stream] = set()
+        self._dials: set[asyncio.Timeout] = set()  # `close` expires them
         self._waiters: deque[asyncio.Future[Connection | None]] = deque()
         self._slots = 0  # connections that are open or being opened
         self._closing = False
@@ -173,7 +174,10 @@ class Client:
         return Stream(self, path, target, headers, timeout, read_timeout, header_timeout)
 
     async def close(self, grace: float = 5.0) -> None:
-        """Refuse new requests, wait up to `grace` seconds for the running ones, and close every connection."""
+        """Refuse the unsent requests, wait up to `grace` seconds for the others, and close every connection."""
+        if not self._closing:
+            for opening in self._dials:
+                opening.reschedule(0)
         self._closing = True
         self._bursts.deliver()
         for other in self._reserved.values():
@@ -197,7 +201,7 @@ class Client:
 
     async def _until_closed(self, seconds: float) -> None:
         async with asyncio.timeout(seconds):
-            while self._all or self._streams:
+            while self._all or self._streams or self._dials:
                 self._change = asyncio.Event()
                 await self._change.wait()
 
@@ -333,7 +337,7 @@ class Client:
         """
         connection = Connection(self, loop, self.endpoint.generation)
         try:
-            await dial(self.endpoint, connection, label, deadline)
+            await self._dial(connection, label, deadline)
         except BaseException:
             if connection.made:
                 connection.abort()
@@ -344,6 +348,20 @@ class Client:
         if not connection.alive:
             raise Unavailable(f"{label}: {self.endpoint.authority} closed the new connection at once")
         return connection
+
+    async def _dial(self, protocol: asyncio.Protocol, label: str, deadline: float) -> None:
+        """Like `dial`, but raises Unavailable as soon as the client closes."""
+        if not self._closing:
+            with contextlib.suppress(TimeoutError):  # from `close`; `dial` raises Unavailable at its own deadline
+                async with asyncio.timeout(None) as opening:
+                    self._dials.add(opening)
+                    try:
+                        await dial(self.endpoint, protocol, label, deadline)
+                    finally:
+                        self._dials.remove(opening)
+                        self._changed()
+        if self._closing:
+            raise Unavailable(f"{label}: the client is closing")
 
     def joined(self, connection: Connection) -> None:
         """Register an open connection."""
@@ -492,7 +510,7 @@ class Stream:
             proof = await client._renewed_header(None, self._label, deadline)
         wire = Lines(loop, self._label, self._read_timeout)
         try:
-            await dial(client.endpoint, wire, self._label, deadline)
+            await client._dial(wire, self._label, deadline)
         except BaseException:
             if wire.made:
                 wire.transport.abort()  # a normal close would wait for the server to end TLS

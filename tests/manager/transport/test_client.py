@@ -957,3 +957,28 @@ async def test_no_spare_connection_is_opened_behind_a_request_that_is_not_slow(m
         for request in reversed(requests):
             request.cancel()
         await asyncio.gather(*requests, return_exceptions=True)
+
+
+@pytest.mark.parametrize("streaming", [False, True], ids=["request", "stream"])
+@on_both_loops
+async def test_closing_ends_a_connection_that_is_still_opening(streaming: bool) -> None:
+    server = Server()
+    hung_up = asyncio.Event()
+
+    async def stall_handshake(reader: asyncio.StreamReader, _writer: asyncio.StreamWriter) -> None:
+        server.hear(await reader.read(1))
+        await reader.read()
+        hung_up.set()
+
+    server.script = [stall_handshake]
+    async with server:
+        http = Client(Endpoint("127.0.0.1", server.port, tls=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), credentials=Bearer("t")))
+        opening = asyncio.ensure_future(http.stream("/").__aenter__() if streaming else http.request("PATCH", "/", body=b"x"))
+        await server.heard.wait()
+        await http.close()
+
+        assert opening.done()
+        with pytest.raises(Unavailable, match="closing") as raised:
+            await opening
+        assert not raised.value.maybe_done
+        await hung_up.wait()
