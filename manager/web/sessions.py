@@ -61,6 +61,7 @@ class Sessions:
         self.endpoint = endpoint
         self._namespaces, self._keys_namespace, self._limit, self._now = namespaces, keys_namespace, limit, now
         self._sessions: dict[str, UserSession] = {}  # the least recently used one first
+        self._closing: set[asyncio.Task[None]] = set()
 
     async def open(self, token: Token) -> UserSession:
         """A new session, if the API server accepts the token. Raises Forbidden, Unavailable."""
@@ -71,7 +72,7 @@ class Sessions:
                 viewer.actor = actor_of(await viewer.cluster.user_info())
         except BaseException:
             await viewer.close()
-            if credentials.ended:
+            if credentials.ended:  # also after the 401 page of a proxy, which is Unavailable instead of Forbidden
                 remedy = "it must trust the issuer and the token's audience; its log has the cause. See also --oidc-token"
                 raise Forbidden(f"the API server does not accept the token of the provider: {remedy}") from None
             raise
@@ -92,13 +93,17 @@ class Sessions:
         self._sessions[key] = self._sessions.pop(key)
         return self._sessions[key]
 
-    async def sweep(self) -> None:
-        """Close and forget the sessions that have ended. A request in progress, such as an approval, is not interrupted."""
-        await self._close([each for each in self._sessions.values() if not each.viewer.requests and not self.is_live(each)])
+    def sweep(self) -> None:
+        """Close the ended sessions in the background. A request in progress, such as an approval, is not interrupted."""
+        self._start_closing([each for each in self._sessions.values() if not each.viewer.requests and not self.is_live(each)])
 
     async def close(self) -> None:
         """Close all sessions."""
-        await self._close(list(self._sessions.values()))
+        self._start_closing(list(self._sessions.values()))
+        await asyncio.gather(*self._closing)
 
-    async def _close(self, sessions: Sequence[UserSession]) -> None:
-        await asyncio.gather(*[self._sessions.pop(each.key).viewer.close() for each in sessions])
+    def _start_closing(self, sessions: Sequence[UserSession]) -> None:
+        for session in sessions:
+            task = asyncio.create_task(self._sessions.pop(session.key).viewer.close())
+            self._closing.add(task)
+            task.add_done_callback(self._closing.discard)

@@ -66,7 +66,7 @@ class SignIn:
         try:
             return await handler(request)
         finally:
-            await self.sessions.sweep()
+            self.sessions.sweep()
 
     def required(self, respond: Callable[[Mapping[str, Viewer], web.Request], Awaitable[web.Response]]) -> Handler:
         """A handler that responds as the user of the request's session, or asks for a sign-in."""
