@@ -35,6 +35,7 @@ from manager.apimachinery.kinds.reading import Converting, Reading, Undecodable
 from manager.apimachinery.kinds.table import KINDS
 from manager.apimachinery.kinds.types import facts
 from manager.apimachinery.meta import causes
+from manager.apimachinery.meta.causes import printed
 from manager.apimachinery.meta.fields import FieldSet
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
@@ -103,7 +104,7 @@ class Strategy:
 
         Raises StatusError 422 for the field `patch`, with the server's message for that type of patch.
         """
-        shown = patches.patched(obj) if strategic is None else patches.shown(strategic)
+        shown = patches.patched(obj) if strategic is None else printed(strategic)
         try:
             read, unknown = self.read(obj, Reading() if strategic is None else Converting())
         except Undecodable as error:

@@ -1,4 +1,4 @@
-"""Formats patches for error messages as Go does: a strategic merge patch as a Go map, others as the JSON of the result."""
+"""Formats a patched object for error messages, as the JSON that Go prints."""
 
 from typing import Any
 
@@ -39,17 +39,3 @@ def patched(obj: Manifest) -> str:
 
 def _text(value: Any) -> str:
     return orjson.dumps(value, option=orjson.OPT_SORT_KEYS).decode()
-
-
-def shown(value: Any) -> str:
-    """Format a value like Go's `%v`, as in `map[spec:map[replicas:x]]`: keys are sorted, and strings are not quoted."""
-    match value:
-        case dict():
-            return f"map[{' '.join(f'{key}:{shown(value[key])}' for key in sorted(value))}]"
-        case list():
-            return f"[{' '.join(map(shown, value))}]"
-        case None:
-            return "<nil>"
-        case str():
-            return value
-    return causes.shown(value)

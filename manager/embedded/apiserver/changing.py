@@ -46,14 +46,3 @@ def go_json(patched: Any) -> str:
     """Encode a patched object as JSON, with its top-level keys sorted as in Go."""
     ordered = dict(sorted(patched.items())) if isinstance(patched, dict) else patched
     return orjson.dumps(ordered).decode()
-
-
-def go_text(value: Any) -> str:
-    """Format a value like Go's `%v`: `map[data:map[a:1]]`."""
-    if isinstance(value, dict):
-        return f"map[{' '.join(f'{key}:{go_text(each)}' for key, each in sorted(value.items()))}]"
-    if isinstance(value, list):
-        return f"[{' '.join(map(go_text, value))}]"
-    if value is None or isinstance(value, bool):
-        return {None: "<nil>", True: "true", False: "false"}[value]
-    return str(value)

@@ -17,13 +17,14 @@ from manager.apimachinery.crd import structural
 from manager.apimachinery.crd.notices import notices
 from manager.apimachinery.kinds import customs
 from manager.apimachinery.meta import convert
+from manager.apimachinery.meta.causes import printed
 from manager.apimachinery.meta.fields import FieldSet
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import Cause, StatusError, already_exists, bad_request, conflict, invalid, not_found
 from manager.apimachinery.strategy import Strategy
 from manager.embedded.apiserver.admission import CREATE, DELETE, UPDATE, Admission, Attempt
 from manager.embedded.apiserver.body import STRATEGIC, check_kind, registered
-from manager.embedded.apiserver.changing import go_json, go_text, patched, with_metadata
+from manager.embedded.apiserver.changing import go_json, patched, with_metadata
 from manager.embedded.apiserver.presenting import in_version
 from manager.embedded.fieldmanager import managed
 from manager.embedded.fieldmanager.entries import keep_times
@@ -328,7 +329,7 @@ class Verbs:
             new, unknown = strategy.decode_patched(patched, field_validation=WARN, strategic=strategic)
             warnings = [*options.doubts, *unknown]
             if options.validation == STRICT:
-                shown = go_text(change) if media == STRATEGIC else go_json(patched)
+                shown = printed(change) if media == STRATEGIC else go_json(patched)
                 raise jsonpatch.undecodable(shown, f"strict decoding error: {', '.join(warnings)}")
         return with_metadata(new, patched), tuple(warnings)
 

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
+from manager.apimachinery.meta.causes import printed
 from manager.apimachinery.meta.fields import quoted, readable
 from manager.apimachinery.meta.schema import ListType
 from manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPED, MergeType, NoKey, element_of, part_of
@@ -113,7 +114,7 @@ def _scalar_error(value: Any, scalar: str) -> str:
 
 
 def _go_pointer(value: Any) -> str:
-    return f"&{{{_go_text(value)}}}"
+    return f"&{{{printed(value)}}}"
 
 
 def _go_type(value: Any) -> str:
@@ -124,19 +125,6 @@ def _go_type(value: Any) -> str:
     return {bool: "bool", int: "int64", float: "float64"}.get(type(value), "string")
 
 
-def _go_text(value: Any) -> str:
-    """Format a value like Go's `%v`."""
-    if value is None:
-        return "<nil>"
-    if isinstance(value, bool):
-        return "true" if value else "false"
-    if isinstance(value, dict):
-        return f"map[{' '.join(f'{name}:{_go_text(value[name])}' for name in sorted(value))}]"
-    if isinstance(value, list):
-        return f"[{' '.join(map(_go_text, value))}]"
-    return f"{value:g}" if isinstance(value, float) else str(value)
-
-
 def _go_syntax(value: Any) -> str:
     """Format a value like Go's `%#v`."""
     if value is None:
@@ -145,4 +133,4 @@ def _go_syntax(value: Any) -> str:
         return f"{_go_type(value)}{{{', '.join(f'{quoted(name)}:{_go_syntax(value[name])}' for name in sorted(value))}}}"
     if isinstance(value, list):
         return f"{_go_type(value)}{{{', '.join(map(_go_syntax, value))}}}"
-    return quoted(value) if isinstance(value, str) else _go_text(value)
+    return quoted(value) if isinstance(value, str) else printed(value)
