@@ -3,6 +3,12 @@
 Only the methods that send one request each are counted. Watches, discovery and raw reads are not; `disturb` cuts the watches.
 `kill` simulates SIGKILL: no request is sent or answered afterwards. With `within`, lists and watches select only that label, so
 other tests on a shared server cause no load.
+
+| Injector | Use it for | It cannot |
+| --- | --- | --- |
+| `Faulty` | a crash at an exact request, or a race with one, on both servers | reach the HTTP client or another process |
+| `fault_proxy.py` | a proxy's pages and cuts, on both servers and for any process | stop the controller or the server |
+| `fault_server.py` | a server restart at an exact request; gaps in a watch | run on the real server |
 """
 
 import asyncio

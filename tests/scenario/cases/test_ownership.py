@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from tests.scenario.cases.faults import Mortal, Overtaken
 from tests.scenario.cases.reconciles import OPEN, held_by, item, look_again, managed, marks_on, target_writes
 from tests.scenario.cases.widgets import definition, install, version, widget
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
+from tests.support.faults import Call, Faulty, Once, kill_after, kill_before
 from tests.support.stage import RBAC, Stage, config_map, group
 
 pytestmark = pytest.mark.e2e
@@ -232,11 +232,12 @@ def test_case_046_cleanup_is_finished_after_a_crash_at_any_write(stage: Stage, c
 
 def _dies(stage: Stage, parent: Manifest, last: int, *, carried_out: bool) -> bool:
     """Run a controller until write number `last` or until the parent is reconciled. Returns whether it crashed."""
-    mortals: list[Mortal] = []
+    crash = Once(last, kill_after if carried_out else kill_before, writes_only=True)
+    clusters: list[Faulty] = []
 
-    def wrap(cluster: Any) -> Mortal:
-        mortals.append(Mortal(cluster, last, carried_out=carried_out))
-        return mortals[-1]
+    def wrap(cluster: Any) -> Faulty:
+        clusters.append(Faulty(cluster, crash))
+        return clusters[-1]
 
     running = stage.stopped_manager()
     running.wrap = wrap
@@ -247,11 +248,11 @@ def _dies(stage: Stage, parent: Manifest, last: int, *, carried_out: bool) -> bo
             one["type"] == "Ready" and one["status"] == "True" for one in reply.body.get("status", {}).get("conditions", [])
         )
         deleting = reply.status == 200 and "deletionTimestamp" in reply.body["metadata"]
-        return mortals[0].dead.is_set() or (done and not deleting)
+        return clusters[0].killed.is_set() or (done and not deleting)
 
     with running:
         eventually(through)
-    return mortals[0].dead.is_set()
+    return clusters[0].killed.is_set()
 
 
 def test_case_047_object_with_copied_labels_is_never_changed(stage: Stage) -> None:
@@ -354,12 +355,12 @@ def test_case_053_delete_spares_a_new_object_with_the_same_name(stage: Stage) ->
     target = _here(stage, "raced")
     others: list[Manifest] = []
 
-    def replace_it(name: str) -> None:
-        if name == "raced" and not others:
+    def replace_it(call: Call) -> None:
+        if (call.verb, call.name) == ("delete", "raced") and not others:
             stage.api.delete(target).expect(200)
             others.append(stage.api.create(_here(stage, "raced", "somebody else's")).expect(201).body)
 
-    stage.wrapped_manager(lambda cluster: Overtaken(cluster, replace_it))
+    stage.wrapped_manager(lambda cluster: Faulty(cluster, replace_it))
     parent = _none(stage, "raced", group(target, policy=OPEN))
     stage.ready(parent)
     stage.there(target)
