@@ -1,9 +1,7 @@
 """An embedded Kubernetes API server for tests: the context manager `cluster`, and the pytest fixture `copyhold_cluster`."""
 
-import asyncio
-import threading
 from collections.abc import Iterator
-from concurrent.futures import Future
+from contextlib import AsyncExitStack
 from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
@@ -31,19 +29,19 @@ class _Server:
         self._install = install
 
     def __enter__(self) -> Cluster:
-        self._started: Future[Cluster] = Future()
-        self._stopping: Future[None] = Future()
-        self._thread = threading.Thread(target=asyncio.run, args=(self._run(),), name="copyhold-cluster", daemon=True)
-        self._thread.start()
+        # pytest imports this module at every start, so the other packages are imported only when they are needed.
+        from manager.library.threads import LoopThread
+
+        self._thread = LoopThread()
+        self._running = AsyncExitStack()
         try:
-            return self._started.result()
+            return self._thread.run(self._start())
         except BaseException:
             self.__exit__()
             raise
 
     def __exit__(self, *_: object) -> None:
-        self._stopping.set_result(None)
-        self._thread.join()
+        self._thread.close(self._running.aclose)
 
     async def __aenter__(self) -> Cluster:
         return self.__enter__()  # blocking, so that a cancelled task cannot leave the thread behind
@@ -51,32 +49,22 @@ class _Server:
     async def __aexit__(self, *_: object) -> None:
         self.__exit__()
 
-    async def _run(self) -> None:
-        try:
-            await self._serve()
-        except Exception as error:
-            if self._started.done():
-                raise
-            self._started.set_exception(error)
-
-    async def _serve(self) -> None:
-        # pytest imports this module at every start, so the server is imported only here.
+    async def _start(self) -> Cluster:
         from manager.app.connect import endpoint
         from manager.embedded.cluster import Embedded
         from manager.install.installer import install
         from manager.kube.client import ApiCluster
         from manager.transport.client import Client
 
-        with TemporaryDirectory(prefix="copyhold-") as folder:
-            async with Embedded() as server:
-                if self._install:
-                    client = Client(endpoint(server.url, server.ca, server.token))
-                    try:
-                        await install(ApiCluster(client), namespace="copyhold-system")
-                    finally:
-                        await client.close()
-                self._started.set_result(Cluster(server.kubeconfig(Path(folder, "kubeconfig")), server.url))
-                await asyncio.wrap_future(self._stopping)
+        folder = self._running.enter_context(TemporaryDirectory(prefix="copyhold-"))
+        server = await self._running.enter_async_context(Embedded())
+        if self._install:
+            client = Client(endpoint(server.url, server.ca, server.token))
+            try:
+                await install(ApiCluster(client), namespace="copyhold-system")
+            finally:
+                await client.close()
+        return Cluster(server.kubeconfig(Path(folder, "kubeconfig")), server.url)
 
 
 def cluster(*, install: bool = False) -> _Server:

@@ -7,24 +7,23 @@ from datetime import UTC, datetime
 
 from apis.intent import CALLER, Deletion, Group, Identity, Intent, Scope, ScopeKind
 from apis.kind import Kind, Parent
-from apis.meta import GROUP, Key, Manifest, Model, Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
+from apis.meta import Key, Manifest, Model, Ref
+from apis.problems import Blocked, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
-from manager.dryrun.preview import Preview, preview_of
 from manager.inspect.plan_report import PlannedTarget
-from manager.inspect.prediction import Prediction
 from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor, Resource
 from manager.library import cascade, errors, report
-from manager.library.cluster import DATA_KEPT, OwnerCluster
-from manager.library.expiry import note_ends, prune_ended, without_kept_data
+from manager.library.cluster import OwnerCluster
+from manager.library.expiry import note_ends, prune_ended
 from manager.library.groups import Group as GivenGroup
 from manager.library.groups import lower, lower_valid
-from manager.library.loading import context_of, is_large, is_lost, load, stored_records
+from manager.library.loading import NOT_INSTALLED, NOT_PERMITTED, context_of, is_lost, load, stored_records
 from manager.library.objects import GivenOwner
-from manager.library.protection import find_protection, for_pruning, is_installed
+from manager.library.planning import plan_owner
+from manager.library.protection import find_protection, for_pruning
 from manager.library.references import resolvable
 from manager.library.revocation import Revocation
 from manager.library.scheduler import SingleCall
@@ -33,27 +32,20 @@ from manager.reconcile.apply import Save, set_finalizer
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Result
 from manager.reconcile.hooks import Hooks
 from manager.reconcile.inventory import Inventory
-from manager.reconcile.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planner import check_templates, propose, propose_nothing
+from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.prune import prune_all
 from manager.reconcile.reconciler import reconcile
-from manager.reconcile.ssa import actor_for, resource_for
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput
 from manager.render.coercion import Schemas
-from policy.inventory import INLINE
 from policy.kube.contents import grants_access, has_data
 from policy.kube.timestamps import format_time, parse_time
 from policy.owner_status import ITEMS, READY, ready_in
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.expiry import has_ended, never_orphaned, revocable, seconds_left, stated_keys, with_ends
+from policy.plan.expiry import has_ended, never_orphaned, revocable, seconds_left, with_ends
 from policy.plan.hints import health_hints
 from policy.plan.order import Plan
 from policy.ssa.ownership import library_prefix
 
-LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"
-NOT_INSTALLED = f"{LARGE}: install Copyhold's CRDs, or divide the targets between several owners"
-NOT_PERMITTED = f"{LARGE}: grant the caller all verbs on targetrecords.{GROUP}, and update on records.{GROUP}"
 OUTDATED = "a newer generation has been reconciled: read the owner again, and rebuild the groups"
 
 
@@ -131,19 +123,7 @@ class Call:
             return [], [(self.given.ref, Stale(f"{self.given.ref}: {OUTDATED}"))]
         new = {"name": self.given.ref.name, "namespace": self.given.ref.namespace, "uid": "new"}
         parent, groups, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new}, now)
-        try:
-            plan_ctx, state = await load(cluster, self.schemas, parent, groups)
-            cluster.claim_inventory(state.records, stated_keys(groups))
-            ended = await note_ends(plan_ctx, state, groups, now)
-            state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=self.given.orphaning))
-            ended = await without_kept_data(plan_ctx, state, ended, now)
-        except (Blocked, Invalid) as problem:
-            return [], [(parent.ref, problem)]
-        removals = [await _preview(cluster, each, ended.owner) for each in ended.decisions]
-        for decision in ended.decisions:
-            state.put(decision.key, None)
-        targets, problems = await _predict(cluster, plan_ctx, state, now)
-        return [await _unless_outdated(cluster, target) for target in (*removals, *targets)], problems
+        return await plan_owner(cluster, self.schemas, parent, groups, now, orphaning=self.given.orphaning)
 
     async def reconcile(self, done: Report) -> None:
         """Fill in the report. Raises Stale if another client has changed the inventory, and Unavailable."""
@@ -213,7 +193,6 @@ class Call:
         attempt = report.attempts(parent, start)
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent, groups)
-            cluster.claim_inventory(state.records, stated_keys(groups))
             ended = await note_ends(plan_ctx, state, groups, start)
             result = await self._reconcile(cluster, plan_ctx, state, ended, done, attempt)
         except (Blocked, Invalid) as problem:
@@ -332,32 +311,6 @@ class Call:
                 await state.inventory.drop_unused()
 
 
-async def _unless_outdated(cluster: OwnerCluster, target: PlannedTarget) -> PlannedTarget:
-    if target.deletes_data and await cluster.has_newer_spec():
-        return PlannedTarget(target.decision.postponed(Reason.STALE, DATA_KEPT), Preview())
-    return target
-
-
-async def _predict(
-    cluster: OwnerCluster, plan_ctx: PlanContext, state: ParentState, now: datetime
-) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
-    parent = state.parent
-    try:
-        prediction = await Prediction.of(plan_ctx, parent, state.records, now)
-        if parent.deleting:
-            records = {**prediction.records, **never_orphaned(prediction.records)}
-            proposal = await propose_nothing(plan_ctx, parent, records, PlanRequest(now))
-        else:
-            await check_templates(plan_ctx, parent, parent.intent())
-            proposal = await propose(plan_ctx, parent, prediction.records, PlanRequest(now))
-    except (Blocked, Invalid) as problem:
-        return [], [(parent.ref, problem)]
-    if not parent.deleting and is_large(stated_keys(parent.intent().groups)) and not await is_installed(cluster):
-        return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
-    targets, _ = await prediction.targets(proposal, lambda each: _preview(cluster, each, proposal.plan.owner))
-    return targets, [(each.ref or parent.ref, each.problem) for each in proposal.problems]
-
-
 async def _halt(cluster: OwnerCluster, parent: Parent, problem: Problem) -> Manifest:
     """The inventory cannot be loaded or saved. Write and return the Ready condition, and leave the stored records unchanged."""
     if problem.reason == Reason.KIND_UNKNOWN:
@@ -369,13 +322,3 @@ async def _halt(cluster: OwnerCluster, parent: Parent, problem: Problem) -> Mani
     new = ITEMS not in latest.status and not is_lost(parent)
     await (await Inventory.unread(cluster, latest)).amend({"conditions": [ready]} | ({ITEMS: []} if new else {}))
     return ready
-
-
-async def _preview(cluster: OwnerCluster, decision: Decision, owner: Owner) -> PlannedTarget:
-    if decision.verb not in (Verb.ADOPT, Verb.APPLY, Verb.RELEASE):
-        return PlannedTarget(decision, Preview())
-    try:
-        live = await cluster.get(resource_for(decision), decision.key.namespace, decision.key.name, actor=actor_for(owner))
-    except Forbidden as problem:
-        return PlannedTarget(decision, Preview(problem=problem))
-    return PlannedTarget(decision, preview_of(decision, owner, live))

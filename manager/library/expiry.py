@@ -21,7 +21,8 @@ from policy.plan.order import Plan
 
 async def note_ends(plan_ctx: PlanContext, state: ParentState, groups: Sequence[Group], now: datetime) -> Plan:
     """Copy the `until` of each group to its records, and return the plan for the targets that have ended. Only reads."""
-    state.put_all(with_ends(state.records, groups, now))
+    if any(group.policy.until for group in groups) or any(record.policy.until for record in state.records.values()):
+        state.put_all(with_ends(state.records, groups, now))
     return await _plan(plan_ctx, state, frozenset(key for key, one in state.records.items() if has_ended(one.policy, now)), now)
 
 

@@ -8,11 +8,12 @@ from datetime import UTC, datetime
 import policy.inventory
 from apis.intent import Group
 from apis.kind import Parent
-from apis.meta import Key, Manifest
+from apis.meta import GROUP, Key, Manifest
 from apis.problems import Forbidden, Invalid, Problem
 from apis.record import Record
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
+from manager.library.cluster import OwnerCluster
 from manager.library.scheduler import ConditionsOnly
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
@@ -28,17 +29,26 @@ from policy.plan.records import first_record
 from policy.record_index import RecordIndex
 from policy.tenancy import Tenancy
 
+LARGE = f"nothing is applied, because an inventory of more than {policy.inventory.INLINE} targets needs TargetRecords"
+NOT_INSTALLED = f"{LARGE}: install Copyhold's CRDs, or divide the targets between several owners"
+NOT_PERMITTED = f"{LARGE}: grant the caller all verbs on targetrecords.{GROUP}, and update on records.{GROUP}"
 
-async def load(cluster: Cluster, schemas: Schemas, parent: Parent, groups: Sequence[Group]) -> tuple[PlanContext, ParentState]:
+
+async def load(
+    cluster: OwnerCluster, schemas: Schemas, parent: Parent, groups: Sequence[Group]
+) -> tuple[PlanContext, ParentState]:
     """Only reads. `groups` includes the ended ones. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
     inventory, intent = await Inventory.load(cluster, parent), parent.intent()
-    namespaces = {key.namespace for key in (*inventory.records, *stated_keys(groups))} - {""}
+    stated = stated_keys(groups)
+    namespaces = {key.namespace for key in (*inventory.records, *stated)} - {""}
     if parent.deleting and parent.namespace:
         namespaces.add(parent.namespace)
     # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
-    inventory.any_count = not is_large(stated_keys(intent.groups)) and "records" not in parent.status
+    needs_records = is_large(stated) and is_large(stated_keys(intent.groups))
+    inventory.any_count = not needs_records and "records" not in parent.status
     plan_ctx = context_of(cluster, schemas, parent, await _namespaces(cluster, namespaces))
     records = await _recover_records(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
+    cluster.claim_inventory(records, stated)
     return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
 
 

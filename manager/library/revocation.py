@@ -4,9 +4,10 @@ The records stay in the inventory, until a later call finds that their targets a
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 
 from apis.intent import Group
 from apis.kind import Parent
@@ -16,6 +17,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.common.pacing import gathered
 from manager.kube.interfaces import Actor, Cluster
+from manager.kube.retries import retry_on
 from manager.permits.controller.revoke import empty
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.apply import MAX_ATTEMPTS
@@ -62,11 +64,7 @@ class Revocation:
 
     async def _revoke(self, plan_ctx: PlanContext, record: Record) -> None:
         with self._reporting(record.key):
-            for _ in range(MAX_ATTEMPTS - 1):
-                with suppress(Stale):  # the next attempt reads the object again
-                    await self._attempt(plan_ctx, record)
-                    return
-            await self._attempt(plan_ctx, record)
+            await retry_on(Stale, partial(self._attempt, plan_ctx, record), MAX_ATTEMPTS)
 
     async def _attempt(self, plan_ctx: PlanContext, record: Record) -> None:
         plan = (await propose_nothing(plan_ctx, self.parent, {record.key: record}, PlanRequest(self.now))).plan

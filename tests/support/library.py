@@ -55,9 +55,8 @@ def define(api: Api, crd: Manifest) -> None:
 
 def adopted(manifest: Manifest, owner: Manifest, *, controller: bool = True) -> Manifest:
     """The manifest with the owner reference that `kopf.adopt` adds."""
-    identity = {key: owner[key] for key in ("apiVersion", "kind")} | {key: owner["metadata"][key] for key in ("name", "uid")}
-    reference = identity | {"controller": controller, "blockOwnerDeletion": True}
-    return manifest | {"metadata": manifest["metadata"] | {"ownerReferences": [reference]}}
+    added = reference(owner) | {"controller": controller, "blockOwnerDeletion": True}
+    return manifest | {"metadata": manifest["metadata"] | {"ownerReferences": [added]}}
 
 
 def secret(name: str, value: str) -> Manifest:
@@ -181,3 +180,8 @@ class Shop:
             if each["apiVersion"].startswith(GROUP):
                 self.api.merge_patch(each, {"metadata": {"finalizers": None}}).expect(200, 404)
         self.stage.close()
+
+
+def reference(owner: Manifest) -> Manifest:
+    """An owner reference with only the required fields."""
+    return {"apiVersion": owner["apiVersion"], "kind": owner["kind"]} | {key: owner["metadata"][key] for key in ("name", "uid")}

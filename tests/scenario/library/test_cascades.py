@@ -7,13 +7,8 @@ import pytest
 
 from copyhold import Group
 from tests.support.api import Manifest, eventually, ref
-from tests.support.library import GROUP, OPEN, TARGET_RULES, Request, Shop, adopted, define, definition
+from tests.support.library import GROUP, OPEN, TARGET_RULES, Request, Shop, adopted, define, definition, reference
 from tests.support.stage import config_map
-
-
-def reference(owner: Manifest) -> Manifest:
-    """An owner reference, such as `kopf.adopt` adds."""
-    return {"apiVersion": owner["apiVersion"], "kind": owner["kind"]} | {key: owner["metadata"][key] for key in ("name", "uid")}
 
 
 @pytest.mark.parametrize("deleted", [False, True], ids=["no longer passed", "owner deleted"])

@@ -1,0 +1,79 @@
+"""Predicts what a call of the library would write. Only reads."""
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from apis.intent import Group
+from apis.kind import Parent
+from apis.meta import Ref
+from apis.problems import Blocked, Forbidden, Invalid, Problem
+from apis.reasons import Reason
+from manager.dryrun.preview import Preview, preview_of
+from manager.inspect.plan_report import PlannedTarget
+from manager.inspect.prediction import Prediction
+from manager.library import cascade
+from manager.library.cluster import DATA_KEPT, OwnerCluster
+from manager.library.expiry import note_ends, without_kept_data
+from manager.library.loading import NOT_INSTALLED, is_large, load
+from manager.library.protection import is_installed
+from manager.reconcile.plan_context import PlanContext, PlanRequest
+from manager.reconcile.planner import check_templates, propose, propose_nothing
+from manager.reconcile.ssa import actor_for, resource_for
+from manager.reconcile.state import ParentState
+from manager.render.coercion import Schemas
+from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.expiry import never_orphaned, stated_keys
+
+
+async def plan_owner(
+    cluster: OwnerCluster, schemas: Schemas, parent: Parent, groups: Sequence[Group], now: datetime, *, orphaning: bool
+) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
+    """The planned targets, and the problems. `orphaning` is True if the caller's copy of the owner has that finalizer."""
+    try:
+        plan_ctx, state = await load(cluster, schemas, parent, groups)
+        ended = await note_ends(plan_ctx, state, groups, now)
+        state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=orphaning))
+        ended = await without_kept_data(plan_ctx, state, ended, now)
+    except (Blocked, Invalid) as problem:
+        return [], [(parent.ref, problem)]
+    removals = [await _preview(cluster, each, ended.owner) for each in ended.decisions]
+    for decision in ended.decisions:
+        state.put(decision.key, None)
+    targets, problems = await _predict(cluster, plan_ctx, state, now)
+    return [await _unless_outdated(cluster, target) for target in (*removals, *targets)], problems
+
+
+async def _unless_outdated(cluster: OwnerCluster, target: PlannedTarget) -> PlannedTarget:
+    if target.deletes_data and await cluster.has_newer_spec():
+        return PlannedTarget(target.decision.postponed(Reason.STALE, DATA_KEPT), Preview())
+    return target
+
+
+async def _predict(
+    cluster: OwnerCluster, plan_ctx: PlanContext, state: ParentState, now: datetime
+) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
+    parent = state.parent
+    try:
+        prediction = await Prediction.of(plan_ctx, parent, state.records, now)
+        if parent.deleting:
+            records = {**prediction.records, **never_orphaned(prediction.records)}
+            proposal = await propose_nothing(plan_ctx, parent, records, PlanRequest(now))
+        else:
+            await check_templates(plan_ctx, parent, parent.intent())
+            proposal = await propose(plan_ctx, parent, prediction.records, PlanRequest(now))
+    except (Blocked, Invalid) as problem:
+        return [], [(parent.ref, problem)]
+    if not parent.deleting and is_large(stated_keys(parent.intent().groups)) and not await is_installed(cluster):
+        return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
+    targets, _ = await prediction.targets(proposal, lambda each: _preview(cluster, each, proposal.plan.owner))
+    return targets, [(each.ref or parent.ref, each.problem) for each in proposal.problems]
+
+
+async def _preview(cluster: OwnerCluster, decision: Decision, owner: Owner) -> PlannedTarget:
+    if decision.verb not in (Verb.ADOPT, Verb.APPLY, Verb.RELEASE):
+        return PlannedTarget(decision, Preview())
+    try:
+        live = await cluster.get(resource_for(decision), decision.key.namespace, decision.key.name, actor=actor_for(owner))
+    except Forbidden as problem:
+        return PlannedTarget(decision, Preview(problem=problem))
+    return PlannedTarget(decision, preview_of(decision, owner, live))
