@@ -19,7 +19,7 @@ from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, recheck_snapshot
 from manager.permits.snapshot.compare import describe_growth
 from manager.permits.snapshot.layout import with_targets
-from manager.permits.validation.template import GLOBAL, selects
+from manager.permits.validation.template import GLOBAL, read_template, selects
 from manager.reconcile.apply import ApplyHooks, Save, apply_plan, plan_targets, throttle_repairs
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.inventory import without_inventory
@@ -92,7 +92,7 @@ async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) 
     """The spec of the template, or why it is not offered in the permit's namespace. Reads both live, because a status may lag."""
     used = parent.status["request"]["template"]
     name, everywhere = used["name"], used["kind"] == GLOBAL
-    template = await permits.template_of(used["kind"], "" if everywhere else parent.namespace, name)
+    template = await read_template(permits.template_of, used, parent.namespace)
     remedy = "so the permit grants nothing: request a permit from another template, or"
     if template is None or template["metadata"].get("deletionTimestamp"):
         return f"template {name} was deleted, {remedy} create this one again"

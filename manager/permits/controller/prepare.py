@@ -11,6 +11,7 @@ from manager.permits.controller.context import Permits
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_snapshot
 from manager.permits.validation.permit import check_offered
+from manager.permits.validation.template import read_template
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.sources import Source
 from policy.kube.conditions import ready_of
@@ -55,7 +56,7 @@ async def prepare_permit(
     rules, manual = snapshot.request["approvals"], _why_not_automatic(parent, found, now)
     if not manual:
         return PrepareOutcome(*manager_steps.auto_approve(status, snapshot, now))
-    if refusal := _why_not_approvable(parent, found, now):
+    if refusal := _why_not_approvable(parent, found, manual):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, snapshot))
     message = f"not approved automatically: {manual}" if rules.get("autoIf") else ""
     return PrepareOutcome(*manager_steps.await_review(status, snapshot, now, message))
@@ -72,7 +73,7 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
-    if refusal := _why_not_approvable(parent, found, now):
+    if refusal := _why_not_approvable(parent, found, _why_not_automatic(parent, found, now)):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, found.snapshot))
     return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))
 
@@ -80,11 +81,9 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
 async def _usable_template(permits: Permits, parent: Parent) -> Manifest:
     """Return the current template. Raises Stuck unless it exists, is Ready, and selects the permit's namespace."""
     wanted = parent.object["spec"]["template"]
-    local = wanted["kind"] == "ResourcePermitTemplate"
-    home = parent.namespace if local else ""
-    template = await permits.template_of(wanted["kind"], home, wanted["name"])
+    template = await read_template(permits.template_of, wanted, parent.namespace)
     if template is None:
-        place = f" in namespace {home}" if home else ""
+        place = f" in namespace {parent.namespace}" if wanted["kind"] == "ResourcePermitTemplate" else ""
         message = f"spec.template: there is no {wanted['kind']} {wanted['name']}{place}: create it, or expire the permit"
         raise Stuck(Reason.TEMPLATE_RESOLUTION_FAILED, Blocked(Reason.SOURCE_MISSING, message))
     template = template | {"kind": wanted["kind"]}
@@ -105,14 +104,13 @@ def _why_not_automatic(parent: Parent, found: Prepared, now: datetime) -> str:
     return ""
 
 
-def _why_not_approvable(parent: Parent, found: Prepared, now: datetime) -> tuple[str, str] | None:
+def _why_not_approvable(parent: Parent, found: Prepared, not_automatic: str) -> tuple[str, str] | None:
     """Return a reason and a message if the request cannot be approved: automatically with `auto`, otherwise by a reviewer."""
     permit, request = parent.object | {"status": found.snapshot.into(parent.status)}, found.snapshot.request
+    if request["approvals"].get("auto"):
+        return (CONDITIONS_NOT_MET, not_automatic) if not_automatic else None
     try:
-        if request["approvals"].get("auto"):
-            check_automatic(permit, now)
-        else:
-            check_approvable(request["approvals"], permit, request["template"]["name"])
+        check_approvable(request["approvals"], permit, request["template"]["name"])
     except Refused as refused:
-        return CONDITIONS_NOT_MET if request["approvals"].get("auto") else NOT_APPROVABLE, refused.message
+        return NOT_APPROVABLE, refused.message
     return None

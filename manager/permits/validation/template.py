@@ -59,10 +59,14 @@ async def judge(template: Manifest, check: Check) -> None:
         raise Invalid(found[0].reason, f"{kind.title(template)}: {said}")
 
 
+async def read_template(template_of: TemplateOf, named: Manifest, namespace: str) -> Manifest | None:
+    """The template with this `kind` and `name`, for a permit in this namespace."""
+    return await template_of(named["kind"], "" if named["kind"] == GLOBAL else namespace, named["name"])
+
+
 async def present_spec(template_of: TemplateOf, permit: Manifest) -> Manifest | None:
     """The current spec of a permit's template, whether it is Ready or not. None if there is no such template."""
-    named = permit["spec"]["template"]
-    template = await template_of(named["kind"], "" if named["kind"] == GLOBAL else permit["metadata"]["namespace"], named["name"])
+    template = await read_template(template_of, permit["spec"]["template"], permit["metadata"]["namespace"])
     return None if template is None else template["spec"]
 
 
