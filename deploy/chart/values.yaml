@@ -9,7 +9,7 @@ enabled: true
 image:
   # There is no published image. Build it with `make image`, push it to your registry, and set its name here.
   repository: copyhold
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. The uninstall Job fails with an older image, which lacks its flags.
   tag: ""
   # A digest such as sha256:0a1b... It takes precedence over the tag.
   digest: ""
