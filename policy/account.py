@@ -93,3 +93,9 @@ def by_family(template: Identity | None, template_v2: Identity | None) -> dict[F
     """The shared ServiceAccounts of Template Operator's API groups."""
     given = {Family.V1: template, Family.LEGACY: template, Family.V2: template_v2}
     return {family: account for family, account in given.items() if account is not None}
+
+
+def account_of(user: str) -> Identity | None:
+    """The ServiceAccount that has this user name, if any."""
+    parts = user.split(":")
+    return Identity(parts[2], parts[3]) if len(parts) == 4 and parts[:2] == ["system", "serviceaccount"] else None

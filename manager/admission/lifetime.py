@@ -24,6 +24,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.permissions import is_allowed
 from manager.kube.resources import CRDS, LEASES, NAMESPACES
+from policy.account import account_of
 
 CLUSTER_ROLES = Resource("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles", namespaced=False)
 ROLE = "copyhold-manager"
@@ -83,14 +84,14 @@ async def installed_condition(cluster: ApiCluster, namespace: str) -> str:
 
     A webhook fails closed during an outage. This match condition lets the API server tell a removal from an outage.
     """
-    user = ((await cluster.user_info()).get("username") or "").split(":")
+    account = account_of((await cluster.user_info()).get("username") or "")
     attributes = {"verb": "update", "group": LEASES.group, "resource": LEASES.plural, "namespace": namespace}
-    if len(user) != 4 or user[:2] != ["system", "serviceaccount"]:
+    if account is None:
         return ""
     with suppress(Forbidden):  # a cluster may refuse the review; the webhooks then always fail closed
         if await is_allowed(cluster, attributes):
             return (
-                f"authorizer.serviceAccount({json.dumps(user[2])}, {json.dumps(user[3])}).group('{LEASES.group}')"
+                f"authorizer.serviceAccount({json.dumps(account.namespace)}, {json.dumps(account.name)}).group('{LEASES.group}')"
                 f".resource('{LEASES.plural}').namespace({json.dumps(namespace)}).check('update').allowed()"
             )
     return ""

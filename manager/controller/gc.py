@@ -4,7 +4,7 @@ from collections.abc import AsyncIterator, Callable, Collection
 
 import structlog
 
-from apis.intent import Family, Identity
+from apis.intent import Family
 from apis.kind import EVERY, parents
 from apis.meta import ACCOUNT_PREFIX, Key
 from apis.problems import Blocked, Problem, Stale
@@ -13,6 +13,7 @@ from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import sweep as sweep_shards
+from policy.account import account_of
 from policy.plan.restore import was_restored
 from policy.ssa.ownership import applied_by, may_exist, orphan_patch
 from policy.ssa.permit_marks import permit_marks
@@ -94,9 +95,3 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
         await cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
         done = True
     return done
-
-
-def account_of(user: str) -> Identity | None:
-    """The ServiceAccount that has this user name, if any."""
-    parts = user.split(":")
-    return Identity(parts[2], parts[3]) if len(parts) == 4 and parts[:2] == ["system", "serviceaccount"] else None

@@ -18,7 +18,7 @@ from time import monotonic
 
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, Parent, kinds, parents
-from apis.meta import FINALIZER, Key, Manifest, Ref
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
@@ -30,7 +30,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Resource
 from manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
-from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, is_of_library
+from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard, is_of_library
 from manager.reconcile.live import resource_of
 from manager.reconcile.recover import recover
 from manager.stakater.cleanup import unhold
@@ -155,9 +155,9 @@ async def _all(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
     return [] if resource is None else await _list(cluster, resource)
 
 
-async def _list(cluster: ApiCluster, resource: Resource, labels: str = "") -> list[Manifest]:
+async def _list(cluster: ApiCluster, resource: Resource, labels: str = "", *, metadata: bool = False) -> list[Manifest]:
     try:
-        return (await cluster.list(resource, labels=labels)).items
+        return (await cluster.list(resource, labels=labels, metadata=metadata)).items
     except Gone:
         return []  # a terminating CRD is deleted after its last object
 
@@ -349,13 +349,8 @@ async def _drop_shards(cluster: ApiCluster, uid: str) -> None:
     resource = await _find_resource(cluster, API_VERSION, KIND)
     if resource is None:
         return
-    for shard in await _list(cluster, resource, labels=f"{RECORD_OF}={uid}"):
-        metadata = shard["metadata"]
-        try:
-            await set_finalizers(cluster, resource, metadata, [FINALIZER], present=False)
-            await cluster.delete(resource, "", metadata["name"], uid=metadata["uid"], resource_version="")
-        except Gone:
-            continue
+    for shard in await _list(cluster, resource, f"{RECORD_OF}={uid}", metadata=True):
+        await drop_shard(cluster, resource, shard["metadata"])
 
 
 # The cleanup after the parents.

@@ -22,7 +22,7 @@ from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, 
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import execute
 from manager.reconcile.health import HealthChecks
-from manager.reconcile.live import resource_of
+from manager.reconcile.live import read_parent, resource_of
 from manager.reconcile.logs import logger
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import Proposal, plan_units
@@ -147,16 +147,9 @@ async def _confirm_parent(ctx: ReconcileContext, parent: Parent, plan: Plan) -> 
     claims = any(decision.verb in (Verb.CREATE, Verb.ADOPT) for decision in plan.decisions)
     if not claims or not plan.owner.traits.in_controller:
         return
-    live = await read_parent(ctx, parent)
+    live = await read_parent(ctx.cluster, parent)
     if live is None or live.deleting:
         raise Gone(f"{parent} has been deleted")
-
-
-async def read_parent(ctx: ReconcileContext, parent: Parent) -> Parent | None:
-    """The metadata of the parent from the API server, or None if it was deleted or replaced."""
-    resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
-    found = await ctx.cluster.get(resource, parent.namespace, parent.name, metadata=True)
-    return Parent(parent.kind, found) if found is not None and found["metadata"]["uid"] == parent.uid else None
 
 
 @dataclass(slots=True)
@@ -252,7 +245,7 @@ def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> Ex
         width=ctx.width,
         writers=hooks.turns.writers,
         stopped=hooks.stopped,
-        recreate=guard_batch(ctx, state, partial(read_parent, ctx, parent)),
+        recreate=guard_batch(ctx, state),
     )
 
 

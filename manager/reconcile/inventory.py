@@ -21,6 +21,7 @@ from apis.problems import Blocked, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.live import read_parent
 from manager.reconcile.packed import packed
 from policy.inventory import (
     FULL,
@@ -119,7 +120,7 @@ class Inventory:
                 if problem.reason is not Reason.UNRESOLVED:
                     raise
                 # The cached parent may predate a change of the shard layout: try again with the latest version.
-                fresh = await _read_parent(cluster, inventory._resource, parent)
+                fresh = await _latest(cluster, parent)
                 if fresh.resource_version == parent.resource_version:
                     raise
                 parent = fresh
@@ -293,7 +294,7 @@ class Inventory:
         listing = await self._cluster.list(record, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
         for item in listing.items:
             if item["metadata"]["name"] not in self._stored.parts:
-                await _drop(self._cluster, record, item["metadata"])
+                await drop_shard(self._cluster, record, item["metadata"])
                 self._shards.pop(item["metadata"]["name"], None)
 
     async def _write_status(self, wanted: Manifest) -> bool:
@@ -327,7 +328,7 @@ class Inventory:
 
     async def _reload_parent(self) -> None:
         """Read the parent's resourceVersion again. Raises Stale if another client has changed the status."""
-        live = await _read_parent(self._cluster, self._resource, self._parent)
+        live = await _latest(self._cluster, self._parent)
         if live.status != self._parent.status and live.status not in self._unconfirmed:
             raise Stale(f"the status of {self._parent} was changed by another client")
         self._parent = live
@@ -378,12 +379,12 @@ def _without_nulls(value: Manifest) -> Manifest:
     }
 
 
-async def _read_parent(cluster: Cluster, resource: Resource, parent: Parent) -> Parent:
-    """Read the parent. Raises Gone if it was deleted or replaced."""
-    live = await cluster.get(resource, parent.namespace, parent.name)
-    if live is None or live["metadata"]["uid"] != parent.uid:
+async def _latest(cluster: Cluster, parent: Parent) -> Parent:
+    """Read the whole parent. Raises Gone if it was deleted or replaced."""
+    live = await read_parent(cluster, parent, metadata=False)
+    if live is None:
         raise Gone(f"{parent} no longer exists")
-    return Parent(parent.kind, live)
+    return live
 
 
 def _shard(live: Manifest) -> Shard:
@@ -393,7 +394,7 @@ def _shard(live: Manifest) -> Shard:
         raise unreadable(f"TargetRecord {live['metadata']['name']} has no field {error}") from error
 
 
-async def _drop(cluster: Cluster, record: Resource, metadata: Manifest) -> None:
+async def drop_shard(cluster: Cluster, record: Resource, metadata: Manifest) -> None:
     """Remove the finalizer of a TargetRecord, and delete it. Raises Stale if it changed concurrently."""
     name = metadata["name"]
     try:
@@ -453,7 +454,7 @@ async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
 
     if await _exists(cluster, kind, parent):
         return False
-    await _drop(cluster, record, live["metadata"])
+    await drop_shard(cluster, record, live["metadata"])
     return True
 
 

@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import lru_cache
 
+from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
@@ -178,3 +179,10 @@ async def current_resource(reader: ClusterReader, resource: Resource) -> Resourc
             raise
         return await reader.any_version(resource.group, resource.kind)
     return resource
+
+
+async def read_parent(reader: ClusterReader, parent: Parent, *, metadata: bool = True) -> Parent | None:
+    """The parent from the API server, by default only its metadata. None if it was deleted or replaced."""
+    resource = await reader.resource(parent.kind.api_version, parent.kind.kind)
+    found = await reader.get(resource, parent.namespace, parent.name, metadata=metadata)
+    return Parent(parent.kind, found) if found is not None and found["metadata"]["uid"] == parent.uid else None

@@ -7,9 +7,10 @@ from apis.kind import Parent
 from apis.meta import Key, older
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import Stopped, never
-from manager.reconcile.apply import ApplyHooks, Save, apply_plan, read_parent, unit_of
+from manager.reconcile.apply import ApplyHooks, Save, apply_plan, unit_of
 from manager.reconcile.certainty import confirm_removals
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.live import read_parent
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext, PlanRequest
@@ -244,7 +245,7 @@ def _requeue_waiting(ctx: ReconcileContext, state: ParentState, decisions: list[
 
 
 async def _is_current(ctx: ReconcileContext, parent: Parent) -> bool:
-    live = await read_parent(ctx, parent)
+    live = await read_parent(ctx.cluster, parent)
     return live is not None and live.generation == parent.generation
 
 

@@ -1,7 +1,7 @@
 """Reads what `policy.recreate` must know before it deletes a target: the current parent, and the contents of a CRD."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Mapping
 from datetime import datetime
 
 from apis.kind import Parent
@@ -11,6 +11,7 @@ from apis.record import Record
 from manager.reconcile.contents import OtherContents, recorded_in
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.dependents import staying_dependents
+from manager.reconcile.live import read_parent
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.ssa import actor_for
 from manager.reconcile.state import ParentState
@@ -20,7 +21,7 @@ from policy.plan.decision import Decision, Owner
 from policy.plan.recreation import check_empty
 
 
-def guard_batch(ctx: ReconcileContext, state: ParentState, read_parent: Callable[[], Awaitable[Parent | None]]) -> RecreateGuard:
+def guard_batch(ctx: ReconcileContext, state: ParentState) -> RecreateGuard:
     """The guard for one batch. It reads the parent once, because a newer spec may have `deletion: Orphan`."""
     parent = state.parent
     plan_ctx = ctx.scheduler.plan_context(parent)
@@ -32,7 +33,7 @@ def guard_batch(ctx: ReconcileContext, state: ParentState, read_parent: Callable
         await check_contents(plan_ctx, parent, state.records, owner, decision.key, ctx.clock.now())
         async with reading:
             if is_current is None:
-                live = await read_parent()
+                live = await read_parent(ctx.cluster, parent)
                 is_current = live is not None and live.generation == parent.generation
         if not is_current:
             raise Unavailable(f"{decision.key} is not recreated until the latest generation of {parent} is reconciled")

@@ -25,6 +25,7 @@ UNITS = 100
 """The number of units that are rendered at a time."""
 
 _NOWHERE = NameFilter(exclude=("*",))
+"""Without this filter, an empty group would cost one render job for each namespace."""
 
 
 @dataclass(slots=True)

@@ -21,7 +21,6 @@ from apis.meta import MANAGED, RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Problem, Stale
 from apis.record import Record
 from manager.controller.controller import Controller
-from manager.controller.gc import account_of
 from manager.controller.temporary import TemporaryTarget, TemporaryTargets
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
@@ -32,7 +31,7 @@ from manager.reconcile.actions.outcome import ExecuteOptions
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.executor import execute_one
 from manager.reconcile.plan_context import PlanContext
-from policy.account import resolve_account
+from policy.account import account_of, resolve_account
 from policy.kube.velero import is_restored_by_velero
 from policy.permits.roles import BINDINGS, ROLES
 from policy.permits.schedule import is_finished, standby_delay
