@@ -7,7 +7,7 @@ from apis.intent import ScopeKind
 from apis.kind import Parent
 from apis.meta import Key
 from apis.parts import item_key
-from apis.record import SHARED
+from apis.record import SHARED, Record
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import sample
 from policy.kube.contents import has_data
@@ -33,7 +33,7 @@ async def confirm_removals(
 
     left = list(filter(departures(intent, planned, plan_ctx.reserved), records))
     by_tenant = intent.scope.kind == ScopeKind.TENANT
-    of_any_namespace = not by_tenant and any(record.cluster_scoped or record.unit == SHARED for record in records)
+    of_any_namespace = any(_is_of_any_namespace(record, by_tenant=by_tenant) for record in records)
     names |= {record.unit for record in records if record.item and record.unit and not by_tenant}
     names |= {item_key(record.item).namespace for record in records} - {""}
     current = await plan_ctx.refresh(None if of_any_namespace else names, all_tenants=risks_data or by_tenant or bool(left))
@@ -49,6 +49,14 @@ async def confirm_removals(
     # A tenant that keeps changing and fails to render must not keep the access in other units.
     doubtful = {record.key for record in records if has_data(record) or unit_for(intent, record.key)}
     return current, returned.union(found.desired, doubtful.intersection(found.unknown))
+
+
+def _is_of_any_namespace(record: Record, *, by_tenant: bool) -> bool:
+    """Whether all namespaces must be read. That is too costly for each deleted item, unless its target is data."""
+    is_central = bool(record.item) and item_key(record.item).namespace != record.key.namespace
+    if is_central and has_data(record):
+        return True
+    return not by_tenant and (record.cluster_scoped or record.unit == SHARED)
 
 
 def _is_changed(planned: Tenancy, current: Tenancy, unit: Unit) -> bool:

@@ -3,8 +3,10 @@
 import pytest
 
 from manager.render.pool import Renderer
+from tests.scenario.removal.manifests import reports
 from tests.support.api import eventually, ref
 from tests.support.lagging_watches import LaggingWatches
+from tests.support.rollouts import later
 from tests.support.stage import RBAC, config_map, group
 
 OPTED_IN = "'share' in item.metadata.annotations"
@@ -351,7 +353,7 @@ def test_with_scope_tenant_the_items_are_those_of_its_namespaces(stage):
     has(stage, wind, stage.home, "2")
 
 
-def test_with_scope_tenant_a_target_stays_if_only_the_cache_lacks_the_namespace_of_its_item(stage):
+def test_with_scope_tenant_data_stays_if_only_the_cache_lacks_the_namespace_of_its_item(stage):
     solar = stage.tenant("solar", of=stage.mark)
     first = item(stage, "x", stage.namespace("a", solar))
     joining = stage.namespace("b")
@@ -363,15 +365,18 @@ def test_with_scope_tenant_a_target_stays_if_only_the_cache_lacks_the_namespace_
     manager = stage.stopped_manager(patience=0)
     manager.wrap = lambda cluster: LaggingWatches(cluster, unseen)
     stage.stack.enter_context(manager)
-    one = each(stage, derived(space=stage.home))
+    shared = ref("v1", "Namespace", stage.name("shared"))
+    one = each(stage, shared)
     stage.ready(parent := stage.global_resource("p", one, scope="Tenant", tenantSelector={"matchLabels": {"of": stage.mark}}))
 
     stage.api.merge_patch(ref("v1", "Namespace", joining), {"metadata": {"labels": {"copyhold.dev/tenant": solar}}}).expect(200)
     stage.delete(first)
+    reports(stage, parent, "SourcePending")
+    later(manager, seconds=180)
 
     async def is_postponed(controller):
         return bool(controller.scheduler.triggers.states[parent["metadata"]["uid"]].retries.unwanted)
 
     eventually(lambda: manager.call(is_postponed))
     manager.idle()
-    has(stage, "x-d", stage.home, "1")
+    assert "deletionTimestamp" not in stage.read(shared)["metadata"]
