@@ -95,15 +95,16 @@ def delete_namespace_with_pod(api: Api, replica: Replica) -> None:
     """End the replica before its namespace disappears, as the kubelet does. A finalizer stands in for the Pod.
 
     The API server accepts a deleted ServiceAccount's token for some seconds, so a surviving replica would recreate the bindings.
+    The finalizer is on the ServiceAccount, because the embedded cluster would reject the token before the replica has reacted.
     """
-    pod = ref("v1", "ConfigMap", "pod", NAMESPACE)
-    api.create(pod | {"metadata": pod["metadata"] | {"finalizers": ["tests.example/running"]}}).expect(201)
+    account = ref("v1", "ServiceAccount", "copyhold", NAMESPACE)
+    api.merge_patch(account, {"metadata": {"finalizers": ["tests.example/running"]}}).expect(200)
     api.delete(ref("v1", "Namespace", NAMESPACE)).expect(200)
     for name in OUTWARD:
         binding = ref(API_VERSION, BINDING, name)
         eventually(lambda binding=binding: api.get(binding).body["metadata"]["ownerReferences"][0]["kind"] == "Namespace")
     replica.kill()
-    api.merge_patch(pod, {"metadata": {"finalizers": None}}).expect(200)
+    api.merge_patch(account, {"metadata": {"finalizers": None}}).expect(200)
 
 
 def is_ready(api: Api) -> bool:
