@@ -7,7 +7,7 @@ from apis.intent import Intent, ScopeKind
 from apis.record import SHARED, Record
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import may_name_namespace
-from policy.tenancy import WITH_TENANTS, Tenancy, covers, is_outside, matches, selects_tenant
+from policy.tenancy import WITH_TENANTS, Tenancy, covers, matches, selects_tenant
 
 
 def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Callable[[Record], bool]:
@@ -42,7 +42,7 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
             is_tenant = unit != "" and unit == record.tenant
             return is_tenant and not is_selected(unit)
         if record.ref.namespace and intent.instance is None and not may_be_central(record):
-            return is_outside(intent, world, record.ref.namespace) or not is_served(record.ref.namespace)
+            return not is_served(record.ref.namespace)
         is_namespace = unit not in ("", SHARED) and (unit != record.tenant or unit in world.namespaces)
         return is_namespace and not is_served(unit)
 
