@@ -23,7 +23,9 @@ from manager.controller.controller import Options
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
+from manager.examples.example import Setup
 from manager.examples.load import Load, example_tenants, example_users, load
+from manager.examples.roles import user_roles
 from manager.render.helm.charts import Charts
 from manager.render.wire import TEMPLATE_STEPS
 from manager.transport.endpoint import As, Endpoint
@@ -69,6 +71,8 @@ async def up(settings: UpSettings) -> int:
 
 
 async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
+    is_new = settings.data is None or not any(settings.data.glob("*"))  # in a stored cluster, a role could widen access
+    setups = [Setup(Path(), user_roles(), ()), loaded.setup] if is_new else [loaded.setup]
     async with _embedded_cluster(settings) as cluster, _kubeconfig_file(settings, cluster, place):
         for note in loaded.notes:
             say(f"copyhold: {note}")
@@ -93,7 +97,7 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
             head = f"{_export(place)}   {cluster.url}"
             async with _console(settings, loaded, where) as console_line:
                 announce = partial(_announce, settings, cluster, place, console_line)
-                await live(head, where, options, [loaded.setup], charts, settings.max_template_steps, console_line, announce)
+                await live(head, where, options, setups, charts, settings.max_template_steps, console_line, announce)
         finally:
             await charts.close()
 

@@ -10,14 +10,16 @@ from apis.meta import Manifest
 SHIPPED = Path(__file__).with_name("roles-users.yaml")
 
 
+def user_roles() -> tuple[Manifest, ...]:
+    """The shipped ClusterRoles. They have no aggregation labels, so `edit` and `admin` do not change."""
+    roles = yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader)
+    return tuple(role | {"metadata": {"name": role["metadata"]["name"]}} for role in roles)
+
+
 def bound_roles(objects: Sequence[Manifest]) -> tuple[Manifest, ...]:
-    """The shipped ClusterRoles that these objects bind. They have no aggregation labels, so `edit` and `admin` do not change."""
+    """The shipped ClusterRoles that these objects bind."""
     references = list(_role_refs(list(objects)))
-    return tuple(
-        role | {"metadata": {"name": role["metadata"]["name"]}}
-        for role in yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader)
-        if any(_refers_to(reference, role) for reference in references)
-    )
+    return tuple(role for role in user_roles() if any(_refers_to(reference, role) for reference in references))
 
 
 def _role_refs(value: object) -> Iterator[object]:
