@@ -117,7 +117,7 @@ class Peers:
             other = self._plan_ctx.parent_of(hold.parent)
             if other is None or (permitted := await self._may_create(other, owner, decision)):
                 return []
-            barred.append(Claim(other.uid, self._title_of(other), tenant=True, permitted=permitted))
+            barred.append(Claim(other.uid, self._title_of(other), tenant=True, permitted=permitted, shares=True))
         return barred
 
     async def reaching(self, namespaces: set[str]) -> list[Parent]:

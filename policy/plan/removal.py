@@ -43,6 +43,7 @@ class Claim:
     named: bool = True  # it renders the target, or its spec names the target
     permitted: bool | None = True  # False if it is a tenant's parent that could not create the object; None if that is unknown
     via: Key | None = None  # its source for the target, if that is a copy too
+    shares: bool = False  # it already manages the object
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,7 +205,8 @@ def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
     if key in facts.people or facts.blocks_namespace:
         return SHORT_WAIT
-    if claim.permitted is None and has_data(facts.records.get(key)):
+    is_needed = has_data(facts.records.get(key)) or (claim.shares and not grants_access(key))
+    if claim.permitted is None and is_needed:
         return inf
     if claim.tenant and not facts.parent.kind.namespaced:
         return SHORT_WAIT

@@ -376,5 +376,5 @@ async def test_a_failed_dry_run_delays_only_its_own_target(scene, shared):
 
     await prune(scene.ctx, state, plan, save_nothing)
     assert scene.cluster.sent == [("delete", ACCOUNT, ME)]
-    assert "dry run" in state.records[MAP.key].message
+    assert f"it is kept {'' if shared else 'for up to 30 s '}until a dry run" in state.records[MAP.key].message
     assert not state.records[MAP.key].change.heirs
