@@ -234,8 +234,8 @@ class RolloutStatus(Ruled):
     """Digests of up to 2,000 items and copies that failed before the rollout, and therefore do not halt it."""
     item_sources: tuple[str, ...] = ()
     """Digests of up to 2,000 sources that the items of several namespaces read."""
-    item_revision: str | None = None
-    """Changes with the content of those sources, but not when an item begins or ceases to read one."""
+    item_revisions: tuple[str, ...] = ()
+    """For each group that reads those sources: a digest that changes only with their content."""
     history: tuple[RolloutHistoryEntry, ...] = ()
     """The last five changes. The newest is last."""
     resumed: str | None = None

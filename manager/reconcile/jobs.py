@@ -19,9 +19,9 @@ from policy.copies import is_helm_release
 from policy.plan.apply_condition import identifiers
 from policy.plan.feedback import Screened, cycle_finding, is_ancestor
 from policy.plan.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
+from policy.plan.items import item_digest
 from policy.plan.queries import depends_on_item, templated_texts
 from policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
-from policy.ssa.payload import digest_of
 from policy.tenancy import Tenancy, TenantSource, Unit
 
 Verdicts = Sequence[bool | Problem]
@@ -102,7 +102,9 @@ class Jobs:
                 return _failure(own, verdict)
             lineage = context.lineage.joined(Lineage(frozenset({found.query}), queries_among(ancestors)))
             origin, result = await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
-            return origin._replace(item_digest=digest_of(manifest) if subject.owns_items_in(key.namespace) else ""), result
+            return origin._replace(
+                item_digest=item_digest(query, manifest) if subject.owns_items_in(key.namespace) else ""
+            ), result
 
         rows = (row for row in zip(objects, found.ancestors, verdicts, strict=True) if row[2] is not False)
         return await gathered(job(*row) for row in rows if not keys or Ref.of(row[0]).key in keys)

@@ -13,9 +13,10 @@ from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
+from policy.plan.groups import content_digest
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.items import excuses, tag, with_sources
+from policy.rollout.items import ItemSources, excuses, tag
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
@@ -26,24 +27,23 @@ class Survey(Findings):
 
     def __init__(self, intent: Intent, spec: Rollout, items: Items) -> None:
         super().__init__(intent, spec)
-        self.items = items
+        self._excused = items.excused
+        self._item_sources = ItemSources(items)
+        self._item_groups = {path: content_digest(group) for path, group in self._specs.items() if group.for_each}
+        self._is_complete = True
         self._account = ""
         self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
-        self._first_units: dict[Source, str] = {}  # of the sources that items read
-        self._item_sources: set[Source] = set()  # those that the items of several units read
-        self.shared_sources: list[Source] = []  # those that several units read
+        self.shared_sources: set[Source] = set()  # those that several units read
         self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
+
+    @property
+    def items(self) -> Items:
+        """`Progress.items`."""
+        return self._item_sources.stored(self._excused)
 
     async def admits(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
         """Whether a plan has the inputs that the survey first saw. A plan from other inputs would bypass the waves."""
-        known = len(self._item_sources)
-        is_same = await self._pin(parent, proposal, reads)
-        if len(self._item_sources) > known:
-            self.items = with_sources(self.items, self._item_digests())
-        return is_same
-
-    async def _pin(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
         annotations = {key: value for key, value in parent.annotations.items() if not key.startswith(f"{GROUP}/")}
         found: dict[Source | None, str] = {None: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
         for source in proposal.readers:
@@ -51,45 +51,54 @@ class Survey(Findings):
                 found[source] = digest_of([visible(item, status=not source.ignores_status) for item in await reads[source]])
             except Problem as problem:
                 found[source] = problem.reason
-        if any(self._pinned.get(source, digest) != digest for source, digest in found.items()):
+        if any(self._pinned.setdefault(source, digest) != digest for source, digest in found.items()):
             return False
 
-        self._pinned |= found
-        for source, readers in proposal.readers.items():
-            units = (reader.unit for reader in readers if reader.for_item)
-            if any(self._first_units.setdefault(source, unit) != unit for unit in units):
-                self._item_sources.add(source)
-        return True
+        for source, readers in proposal.readers.items() if self._item_groups else ():
+            self._note_item_readers(source, (reader for reader in readers if reader.for_item))
+        return not self._item_sources.have_changed
 
-    def _item_digests(self) -> dict[str, str]:
-        return {str(source): self._pinned[source] for source in sorted(self._item_sources, key=repr)}
+    def _note_item_readers(self, source: Source, readers: Iterable[SourceReader]) -> None:
+        name = f"{source.resource.api_version} {source} {source.ignores_status}"
+        for reader in readers:
+            if self._item_sources.note(name, self._pinned[source], reader.unit, self._item_groups[reader.group.path]):
+                self.shared_sources.add(source)
 
     async def add(self, parent: Parent, proposal: Proposal, reads: Reads) -> None:
         """Pin the inputs of a plan, and record its changes."""
-        await self._pin(parent, proposal, reads)
+        await self.admits(parent, proposal, reads)
         self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
+        self._is_complete &= not proposal.problems
         for source, readers in proposal.readers.items():
             self._readers[source].update(reader for reader in readers if not reader.for_item)
 
     def conclude(self, records: RecordIndex) -> None:
         """Compute the results, after all units are planned."""
-        self.shared_sources = [source for source, readers in self._readers.items() if _has_several_units(readers)]
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
-        for source in self.shared_sources:
-            for group in {reader.group for reader in self._readers[source]}:
-                sources[group.path].add((str(source), self._pinned[source]))
-        self.shared_sources += self._item_sources
-        self.items = with_sources(self.items, self._item_digests())
-        self.identify(records, self._pinned[None], self._account, sources, self.items.item_revision)
-        self.sources |= self._item_digests()
+        for source, readers in self._readers.items():
+            if _has_several_units(readers):
+                self.shared_sources.add(source)
+                for group in {reader.group for reader in readers}:
+                    sources[group.path].add((str(source), self._pinned[source]))
+
+        self._item_sources.conclude(self._item_groups.values(), complete=self._is_complete)
+        for path, digest in self._item_groups.items():
+            if revision := self._item_sources.revision(digest):
+                sources[path].add(("", revision))
+        self.identify(records, self._pinned[None], self._account, sources)
         self._readers.clear()
+
+    @property
+    def sources(self) -> dict[str, str]:
+        """The digests of the shared sources, by name."""
+        return dict(sorted((str(source), self._pinned[source]) for source in self.shared_sources))
 
     def planned(self, proposal: Proposal) -> Planned:
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         plan = proposal.plan
-        if self.items.excused:
+        if self._excused:
             plan = plan.having(
                 each for each in plan.decisions if each.item.known or not self._excuses(each.source.part, each.key)
             )
@@ -109,13 +118,13 @@ class Survey(Findings):
         return is_untouched and self._excuses(record.part, record.key)
 
     def _excuses(self, *names: str | Key) -> bool:
-        return bool(self.items.excused) and not self.items.excused.isdisjoint(map(tag, names))
+        return bool(self._excused) and not self._excused.isdisjoint(map(tag, names))
 
 
 def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> frozenset[str]:
     """The parts and the copies that fail because of a single object. They must not stop a rollout for the other teams."""
     refused = [(record.unit, record.part) for record in records.failed.values() if is_single(record.item) and not record.uid]
-    unrendered = (problem for problem in problems if problem.only or (problem.item and problem.part in records.parts))
+    unrendered = (problem for problem in problems if problem.only or problem.item)
     return excuses([*refused, *((problem.unit, _subject(problem)) for problem in unrendered)])
 
 

@@ -15,6 +15,7 @@ from policy.plan.changes import withdrawal
 from policy.plan.decision import Decision
 from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
+from policy.plan.items import is_item_edited
 from policy.plan.removal import SHORT_WAIT, Facts
 from policy.plan.subjects import Person, Subjects, granted, names_in
 
@@ -104,7 +105,8 @@ class AccessRule:
             withdrawn = granted(record, withdrawn)
         elif left_to_users:
             return Verdict()
-        skips_wave = cause == Reason.ROLLOUT_PENDING and _has_edited_item(decision, record)
+        # The previous spec is not stored, so it is unknown whether an edited item or the rollout withdraws a person.
+        skips_wave = cause == Reason.ROLLOUT_PENDING and is_item_edited(record, decision.item.desired)
         is_due = skips_wave or cause in (Reason.INVALID, Reason.RECREATE_BLOCKED)
         if is_due and _changes_role(decision, subjects) and not subjects.taken:
             staying = subjects.people - withdrawn
@@ -140,12 +142,6 @@ class AccessRule:
     def _words_of_spec(self) -> frozenset[str]:
         """The names that a parent still states, although it cannot render."""
         return frozenset(_words(self.facts.parent.object.get("spec")))
-
-
-def _has_edited_item(decision: Decision, record: Record) -> bool:
-    """The previous spec is not stored, so it is then unknown whether the item or the rollout withdraws a person."""
-    desired = decision.item.desired
-    return desired is not None and bool(desired.item_digest) and record.item_digest not in ("", desired.item_digest)
 
 
 def _changes_role(decision: Decision, subjects: Subjects) -> bool:

@@ -55,7 +55,6 @@ class Findings:
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
         self._digest = self._declared = ""
         self.problems: list[tuple[str, str]] = []  # `Planned.problems` of all batches
-        self.sources: dict[str, str] = {}  # the digests of the shared sources that follow the waves, by name
         self.fleet = Fleet.empty(spec)
         self.current_groups = CurrentGroups(intent)
 
@@ -102,25 +101,14 @@ class Findings:
             self._removing.append(record)
         self._unrendered += withdrawn_in_waves(record, number)
 
-    def identify(
-        self,
-        records: RecordIndex,
-        parent: str,
-        account: str,
-        sources: Mapping[str, set[tuple[str, str]]],
-        item_revision: str = "",
-    ) -> None:
+    def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
         """Compute the digests, after the last plan.
 
         `parent` is the digest of the parent. `sources` has the names and digests of each group's shared sources.
-        The `item_revision` stands for those that it reads for its items.
         """
         for key in set(records.of((SHARED,))) - self._shared:
             self._unrendered += withdrawn_in_waves(records[key], records.latest + 1)
         self._records = records
-        self.sources = dict(chain.from_iterable(sources.get(path, ()) for path in self._specs))
-        readers = (path for path, group in self._specs.items() if item_revision and group.for_each and len(group.queries) > 1)
-        sources = {**sources, **{path: {*sources.get(path, ()), ("", item_revision)} for path in readers}}
         common = [asdict(self._intent.scope), account]
         specs = {
             path: digest_of(digest_input(group) | {"name": "", "policy": _stated_fields(group.policy)})

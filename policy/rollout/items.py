@@ -1,8 +1,7 @@
 """Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
-from dataclasses import replace
+from collections.abc import Collection, Iterable
 from itertools import chain, islice, zip_longest
 
 from policy.rollout.parts import Items
@@ -13,25 +12,69 @@ MAX_DIGESTS = 2000
 
 
 def tag(name: object) -> str:
-    """A part, a target or a source, as the status stores it."""
+    """A part, a target, a group or a source, as the status stores it."""
     return digest_of(str(name))[:10]
 
 
 def excuses(failures: Iterable[tuple[str, object]]) -> frozenset[str]:
     """`Items.excused` for these units and their failing objects. The units take turns, so that none fills the list."""
-    by_unit: dict[str, list[str]] = defaultdict(list)
-    for unit, failed in sorted({(unit, tag(name)) for unit, name in failures}):
-        by_unit[unit].append(failed)
-    in_turns = chain.from_iterable(zip_longest(*by_unit.values()))
-    return frozenset(islice(filter(None, in_turns), MAX_DIGESTS))
+    by_unit: dict[str, set[str]] = defaultdict(set)
+    for unit, name in failures:
+        by_unit[unit].add(str(name))
+    in_turns = chain.from_iterable(zip_longest(*(sorted(by_unit[unit]) for unit in sorted(by_unit))))
+    return frozenset(map(tag, islice(filter(None, in_turns), MAX_DIGESTS)))
 
 
-def with_sources(items: Items, sources: Mapping[str, str]) -> Items:
-    """Record the present digests of the sources by name. Only a new digest of a known source makes a new revision."""
-    known = {entry.partition("/")[0]: entry for entry in items.item_sources}
-    present = {tag(name): f"{tag(name)}/{tag(digest)}" for name, digest in sources.items()}
-    changed = sorted(entry for name, entry in present.items() if known.get(name, entry) != entry)
-    revision = digest_of([items.item_revision, changed]) if changed else items.item_revision
+class ItemSources:
+    """The sources that the items of several units read.
 
-    kept = sorted(present, key=lambda name: (name not in known, name))[:MAX_DIGESTS]
-    return replace(items, item_sources=frozenset(present[name] for name in kept), item_revision=revision)
+    A group's revision changes with the content of such a source, but not when an item begins or ceases to read it.
+    """
+
+    def __init__(self, stored: Items) -> None:
+        self._contents = _parse(stored.item_sources)
+        self._revisions = _parse(stored.item_revisions)
+        self._first_units: dict[str, str] = {}  # by source
+        self._changes: dict[str, dict[str, str]] = defaultdict(dict)  # by group and source
+
+    def note(self, source: str, content: str, unit: str, group: str) -> bool:
+        """An item has read a source. Returns whether the changes of that source follow the waves."""
+        name = tag(source)
+        is_shared = self._first_units.setdefault(name, unit) != unit
+        if is_shared and len(self._contents) < MAX_DIGESTS:
+            self._contents.setdefault(name, tag(content))
+        if name in self._contents and self._contents[name] != tag(content):
+            self._changes[tag(group)][name] = tag(content)
+        return name in self._contents
+
+    @property
+    def have_changed(self) -> bool:
+        """Whether a source has content that no revision covers yet."""
+        return bool(self._changes)
+
+    def conclude(self, groups: Collection[str], *, complete: bool) -> None:
+        """Compute the revisions, after all units. Only a `complete` rendering shows that a source is no longer read."""
+        present = set(map(tag, groups))
+        self._revisions = {group: revision for group, revision in self._revisions.items() if group in present}
+        for group, changes in self._changes.items():
+            self._revisions[group] = tag([self._revisions.get(group), sorted(changes.items())])
+            self._contents |= changes
+        self._changes.clear()
+        if complete:
+            self._contents = {name: content for name, content in self._contents.items() if name in self._first_units}
+
+    def revision(self, group: str) -> str:
+        """It is empty until one of the group's sources changes."""
+        return self._revisions.get(tag(group), "")
+
+    def stored(self, excused: frozenset[str]) -> Items:
+        """The value for the status."""
+        return Items(excused, _format(self._contents), _format(self._revisions))
+
+
+def _parse(entries: Iterable[str]) -> dict[str, str]:
+    return dict(entry.partition("/")[::2] for entry in entries)
+
+
+def _format(digests: dict[str, str]) -> frozenset[str]:
+    return frozenset(map("/".join, digests.items()))

@@ -84,7 +84,7 @@ class Items:
 
     excused: frozenset[str] = frozenset()
     item_sources: frozenset[str] = frozenset()
-    item_revision: str = ""
+    item_revisions: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)

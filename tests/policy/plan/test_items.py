@@ -11,7 +11,15 @@ from apis.parts import item_key, part, split_part
 from apis.problems import Problem
 from apis.record import Change
 from policy.inventory import decode, encode, records_of, status_items
-from policy.plan.items import FailedItems, check_namespace, has_left_tenant, may_replace, without_rivals
+from policy.plan.items import (
+    FailedItems,
+    check_namespace,
+    has_left_tenant,
+    is_item_edited,
+    item_digest,
+    may_replace,
+    without_rivals,
+)
 from policy.tenancy import Tenancy, Unit
 from tests.support.build import record, want
 
@@ -174,3 +182,11 @@ def test_an_item_that_fails_for_its_new_tenant_keeps_only_its_data(kind, kept):
     assert failed.keep(old) is kept
     assert has_left_tenant(old, intent, Tenancy({}, {"solar-dev": {}}, {"solar-dev": "wind"})) is not kept
     assert not has_left_tenant(old, intent, Tenancy({}, {"solar-dev": {}}, {"solar-dev": "solar"}))
+
+
+@pytest.mark.parametrize(("edit", "edited"), [({}, True), ({"status": True}, False), ({"api_version": "v2"}, False)])
+def test_an_edit_of_the_query_is_no_edit_of_its_items(edit, edited):
+    query = Query("", "v1", "Secret")
+    rendered = replace(want(), item_digest=item_digest(replace(query, **edit), {"a": 2}))
+    assert is_item_edited(record(item_digest=item_digest(query, {"a": 1})), rendered) is edited
+    assert not is_item_edited(record(), rendered)

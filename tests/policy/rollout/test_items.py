@@ -2,23 +2,43 @@
 
 import pytest
 
-from policy.rollout.items import MAX_DIGESTS, excuses, tag, with_sources
+from policy.rollout.items import MAX_DIGESTS, ItemSources, excuses, tag
 from policy.rollout.parts import Items
 
-KNOWN = with_sources(Items(), {"a": "1"})
+
+def surveyed(before, contents, units="xy", *, complete=True):
+    sources = ItemSources(before.stored(frozenset()))
+    for name, content in contents.items():
+        for unit in units:
+            sources.note(name, content, unit, "reader")
+    sources.conclude(["reader", "other"], complete=complete)
+    return sources
 
 
-@pytest.mark.parametrize(("sources", "is_new"), [({}, False), ({"a": "1", "b": "1"}, False), ({"a": "2"}, True)])
-def test_only_new_content_makes_a_revision(sources, is_new):
-    after = with_sources(KNOWN, sources)
-    assert (after.item_revision != KNOWN.item_revision) is is_new
-    assert with_sources(after, sources) == after
+EMPTY = ItemSources(Items())
+KNOWN = surveyed(EMPTY, {"a": "1"})
+
+
+@pytest.mark.parametrize(("contents", "is_new"), [({}, False), ({"a": "1", "b": "1"}, False), ({"a": "2"}, True)])
+def test_only_new_content_makes_a_revision_and_only_for_its_reader(contents, is_new):
+    after = surveyed(KNOWN, contents)
+    assert (bool(after.revision("reader")), after.revision("other")) == (is_new, "")
+    assert surveyed(after, contents).revision("reader") == surveyed(after, {}).revision("reader") == after.revision("reader")
+
+
+def test_the_source_of_one_unit_makes_no_revision():
+    assert not surveyed(surveyed(EMPTY, {"a": "1"}, "x"), {"a": "2"}, "x").revision("reader")
+
+
+@pytest.mark.parametrize("complete", [True, False])
+def test_a_failed_rendering_forgets_no_source(complete):
+    assert bool(surveyed(surveyed(KNOWN, {}, complete=complete), {"a": "2"}).revision("reader")) is not complete
 
 
 def test_many_new_sources_do_not_displace_a_known_one():
-    after = with_sources(KNOWN, dict.fromkeys(["a", *map(str, range(5 * MAX_DIGESTS))], "1"))
-    assert len(after.item_sources) == MAX_DIGESTS
-    assert KNOWN.item_sources < after.item_sources
+    after = surveyed(KNOWN, dict.fromkeys([*map(str, range(MAX_DIGESTS)), "a"], "1"))
+    assert len(after.stored(frozenset()).item_sources) == MAX_DIGESTS
+    assert surveyed(after, {"a": "2"}).revision("reader")
 
 
 def test_the_failures_of_one_unit_do_not_displace_those_of_another():

@@ -1524,10 +1524,11 @@ spec:
                     type: array
                     items:
                       type: string
-                  itemRevision:
-                    description: Changes with the content of those sources, but not when an item begins or ceases to read
-                      one.
-                    type: string
+                  itemRevisions:
+                    description: 'For each group that reads those sources: a digest that changes only with their content.'
+                    type: array
+                    items:
+                      type: string
                   history:
                     description: The last five changes. The newest is last.
                     type: array
