@@ -10,6 +10,7 @@ from typing import Any
 import uvloop
 
 from apis.problems import Unavailable
+from manager.render.dispatch import Dispatcher
 from manager.render.pool import Renderer
 from manager.render.wire import WorkerLimits
 from tests.support.timeouts import scaled
@@ -26,29 +27,33 @@ class Shared(Renderer):
     """A renderer that uses the shared workers, which outlive it."""
 
     def __init__(self) -> None:
-        super().__init__(limits=LIMITS)
+        super().__init__(limits=LIMITS, dispatcher=Forwarder(LIMITS))
 
-    async def _ask(self, frame: bytes, needs: str) -> list[Any]:
+
+class Forwarder(Dispatcher):
+    """Passes each request to the shared workers."""
+
+    async def ask(self, frame: bytes, needs: str) -> list[Any]:
         if self._closed:
             raise Unavailable("the renderer is closed")
         home = _home()
-        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(home.renderer._ask(frame, needs), home.loop))
+        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(home.dispatcher.ask(frame, needs), home.loop))
 
-    async def _ask_long(self, frame: bytes) -> dict[str, Any] | None:
+    async def ask_long(self, frame: bytes) -> dict[str, Any] | None:
         home = _home()
-        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(home.renderer._ask_long(frame), home.loop))
+        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(home.dispatcher.ask_long(frame), home.loop))
 
 
 @dataclass(frozen=True)
 class _Home:
     """The event loop of the shared workers, which outlives the loops of the controllers."""
 
-    renderer: Renderer
+    dispatcher: Dispatcher
     loop: asyncio.AbstractEventLoop
     thread: threading.Thread
 
     def close(self) -> None:
-        asyncio.run_coroutine_threadsafe(self.renderer.close(), self.loop).result(scaled(10))
+        asyncio.run_coroutine_threadsafe(self.dispatcher.close(), self.loop).result(scaled(10))
         self.loop.call_soon_threadsafe(self.loop.stop)
         self.thread.join(scaled(10))
         self.loop.close()
@@ -58,7 +63,7 @@ class _Home:
 def _home() -> _Home:
     loop = uvloop.new_event_loop()
     thread = threading.Thread(target=loop.run_forever, name="rendering", daemon=True)
-    home = _Home(Renderer(workers=WORKERS, limits=LIMITS), loop, thread)
+    home = _Home(Dispatcher(LIMITS, WORKERS), loop, thread)
     thread.start()
     atexit.register(home.close)
     return home

@@ -1,7 +1,6 @@
 """Following the hints for Go syntax gives a template that the kind of parent accepts and renders."""
 
 import re
-from collections.abc import AsyncIterator
 from typing import Any
 
 import pytest
@@ -14,6 +13,7 @@ from manager.render.pool import Renderer
 from policy.capsule.model import NATIVE_KINDS
 from tests.manager.render.test_group import config, group, render
 from tests.support.api import ref
+from tests.support.rendering import Shared
 from tests.support.stage import VERSION
 
 PERMITS, REPLICATIONS = tuple(permit_templates.KINDS), tuple(NATIVE_KINDS)
@@ -32,11 +32,9 @@ VARIABLES: dict[str, Any] = {
 
 
 @pytest.fixture
-async def renderer() -> AsyncIterator[Renderer]:
+def renderer() -> Renderer:
     """The renderer that admission uses."""
-    made = Renderer()
-    yield made
-    await made.close()
+    return Shared()
 
 
 async def refusal(renderer: Renderer, kind: str, text: str) -> str:

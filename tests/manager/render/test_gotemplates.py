@@ -111,7 +111,7 @@ async def test_an_error_quotes_data_only_when_it_is_not_secret(renderer: Rendere
 @pytest.mark.soak
 async def test_hostile_template_stops_at_its_limits_and_the_others_render(private: Renderer, hostile: str, message: str) -> None:
     await private.warm()
-    process = private._idle[0]
+    process = private._dispatcher._idle[0]
     before, bad, after = await private.gotemplates([GOOD, GoJob("hostile", hostile, {}), GOOD], NOW)
     assert (before, after) == ("SOLAR", "SOLAR")
     assert isinstance(bad, Invalid)
@@ -126,7 +126,7 @@ async def test_hanging_worker_is_replaced_and_its_templates_get_a_result() -> No
     try:
         await renderer.warm()
         await renderer.gotemplates([GOOD], NOW)
-        os.kill(renderer._idle[0]._process.pid, signal.SIGSTOP)
+        os.kill(renderer._dispatcher._idle[0]._process.pid, signal.SIGSTOP)
         assert await renderer.gotemplates([GOOD, GOOD], NOW) == ["SOLAR", "SOLAR"]
     finally:
         await renderer.close()

@@ -98,7 +98,7 @@ async def test_a_large_context_is_sent_once_for_many_namespaces() -> None:
         frames.append(frame)
         return [{"documents": [], "warnings": []} for _ in range(200)]
 
-    renderer._ask = recorded  # type: ignore[method-assign]
+    renderer._dispatcher.ask = recorded  # type: ignore[method-assign]
     group, context = Group("g"), [stored()]
     await renderer.render([Job(group, {"context": {"all": context}}) for _ in range(200)], NOW)
     assert len(frames) == 1

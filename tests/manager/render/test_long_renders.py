@@ -11,12 +11,15 @@ import pytest
 from apis.problems import Invalid
 from bench.gotemplates import NAMESPACES, TEMPLATE, TENANTS, baseline, parameters
 from manager.render import gotexts, wire
+from manager.render.batches import TRIED
+from manager.render.dispatch import Dispatcher
 from manager.render.documents import GoJob
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.long_renders import LongRenders
-from manager.render.pool import TRIED, Renderer
+from manager.render.pool import Renderer
 from manager.render.requests import gojob_as_sent
-from tests.support.rendering import Shared
+from tests.support.rendering import LIMITS as SHARED_LIMITS
+from tests.support.rendering import Forwarder
 
 NOW = datetime(2026, 1, 31, tzinfo=UTC)
 LIMITS = wire.WorkerLimits(wall=60.0, short_steps=1, template_steps=10**15)
@@ -26,21 +29,21 @@ COSTLY = '{{ range %d }}{{ $x := repeat 4000000 "x" }}{{ end }}'
 """Each iteration uses 62,500 steps, and almost no time."""
 
 
-class Counting(Shared):
+class Counting(Forwarder):
     """Counts the long renders that reach a worker."""
 
     long = 0
 
-    async def _ask_long(self, frame: bytes) -> dict[str, Any] | None:
+    async def ask_long(self, frame: bytes) -> dict[str, Any] | None:
         self.long += 1
-        return await super()._ask_long(frame)
+        return await super().ask_long(frame)
 
 
-class Watched(Renderer):
+class Watched(Dispatcher):
     """Sets `paused` whenever a worker has paused a long render."""
 
     def __init__(self, limits: wire.WorkerLimits) -> None:
-        super().__init__(limits=limits)
+        super().__init__(limits)
         self.paused = asyncio.Event()
 
     async def _release(self, worker: Any, answer: dict[str, Any]) -> None:
@@ -51,10 +54,10 @@ class Watched(Renderer):
 
 @pytest.fixture
 async def single() -> AsyncIterator[Watched]:
-    """A renderer with one worker, which is due for replacement after every request."""
-    renderer = Watched(replace(LIMITS, resident=1))
-    yield renderer
-    await renderer.close()
+    """One worker, which is due for replacement after every request."""
+    workers = Watched(replace(LIMITS, resident=1))
+    yield workers
+    await workers.close()
 
 
 def test_the_default_limit_allows_eight_times_the_nested_loops_of_a_large_cluster() -> None:
@@ -79,10 +82,11 @@ async def test_300_tenants_and_3000_namespaces_render_with_the_default_limits() 
 
 
 async def test_short_requests_are_answered_while_long_renders_never_end() -> None:
-    renderer = Watched(LIMITS)
+    workers = Watched(LIMITS)
+    renderer = Renderer(dispatcher=workers)
     endless = [asyncio.create_task(renderer.gotemplates([replace(ENDLESS, name=name)], NOW)) for name in "abc"]
     try:
-        await renderer.paused.wait()
+        await workers.paused.wait()
         assert await renderer.gotemplates([SHORT], NOW) == ["SOLAR"]
         assert await renderer.conditions([("1 < 2", None)], NOW) == [True]
         assert not any(task.done() for task in endless)
@@ -91,22 +95,24 @@ async def test_short_requests_are_answered_while_long_renders_never_end() -> Non
         for task in endless:
             task.cancel()
         await asyncio.gather(*endless, return_exceptions=True)
-        assert not any(worker.paused for worker in renderer._idle)
+        assert not any(worker.paused for worker in workers._idle)
         await renderer.close()
 
 
 @pytest.mark.soak
 async def test_a_paused_render_keeps_its_state_while_the_same_template_runs(single: Watched) -> None:
+    renderer = Renderer(dispatcher=single)
     text = "{{ $sum := 0 }}{{ range $i := until (int .count) }}{{ $sum = add $sum $i }}{{ end }}{{ $sum }}"
-    long = asyncio.create_task(single.gotemplates([GoJob("t", text, {"count": 100_000})], NOW))
+    long = asyncio.create_task(renderer.gotemplates([GoJob("t", text, {"count": 100_000})], NOW))
     await single.paused.wait()
-    assert await single.gotemplates([GoJob("t", text, {"count": 4})], NOW) == ["6"]
+    assert await renderer.gotemplates([GoJob("t", text, {"count": 4})], NOW) == ["6"]
     assert await long == [str(sum(range(100_000)))]
 
 
 @pytest.mark.soak
 async def test_a_long_render_starts_again_if_another_job_ends_its_worker(single: Watched) -> None:
-    long = asyncio.create_task(single.gotemplates([GoJob("t", "{{ range 1000000 }}{{ end }}done", {})], NOW))
+    renderer = Renderer(dispatcher=single)
+    long = asyncio.create_task(renderer.gotemplates([GoJob("t", "{{ range 1000000 }}{{ end }}done", {})], NOW))
     for _ in range(2):
         await single.paused.wait()
         async with single._slots:
@@ -126,21 +132,23 @@ async def test_a_long_render_starts_again_if_another_job_ends_its_worker(single:
     ],
 )
 async def test_a_long_render_is_repeated_only_if_its_result_can_change(text: str, renders: int) -> None:
-    renderer = Counting()
+    workers = Counting(SHARED_LIMITS)
+    renderer = Renderer(dispatcher=workers)
     first, second, _ = [await renderer.gotemplates([GoJob("t", text, {"a": a})], NOW) for a in "xxy"]
     assert str(first[0]) == str(second[0])
-    assert renderer.long == renders
+    assert workers.long == renders
 
 
 async def test_a_runaway_template_does_not_use_all_steps_for_each_namespace() -> None:
-    renderer = Counting()
+    workers = Counting(SHARED_LIMITS)
+    renderer = Renderer(dispatcher=workers)
     text = "{{ if .loop }}" + COSTLY % 100 + "{{ end }}ok"
     jobs = [GoJob("t", text, {"loop": number}) for number in (1, 2, 3, 4, 0)]
     for _ in range(2):
         *failed, last = await renderer.gotemplates(jobs, NOW)
         assert all(isinstance(one, Invalid) and "the limit is 1000000; " in one.message for one in failed)
         assert "--max-template-steps" in str(failed[-1])
-        assert (last, renderer.long) == ("ok", TRIED)
+        assert (last, workers.long) == ("ok", TRIED)
 
 
 def test_the_least_recently_used_results_are_dropped() -> None:

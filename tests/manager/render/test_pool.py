@@ -56,7 +56,7 @@ def data(answer: list[Document] | Problem) -> Any:
 
 def processes(renderer: Renderer) -> list[int]:
     """The idle worker processes."""
-    return [worker._process.pid for worker in renderer._idle]
+    return [worker._process.pid for worker in renderer._dispatcher._idle]
 
 
 def about(process: int, what: str) -> str:
@@ -106,7 +106,7 @@ async def test_shared_objects_are_sent_once() -> None:
         frames.append(frame)
         return [{"documents": [], "warnings": []} for _ in range(200)]
 
-    renderer._ask = recorded  # type: ignore[method-assign]
+    renderer._dispatcher.ask = recorded  # type: ignore[method-assign]
     group = Group("g", targets=(config(a="x" * 10_000),))
     context = [config(a="y" * 10_000)]
     await renderer.render([Job(group, {"tenant": TENANT, "context": {"a": context}}) for _ in range(200)], NOW)
@@ -226,7 +226,7 @@ def test_workers_end_when_their_parent_is_killed() -> None:
         "async def main():\n"
         "    renderer = Renderer()\n"
         "    await renderer.render([Job(Group('g'), {})], datetime.datetime.now())\n"
-        "    print(renderer._idle[0]._process.pid, flush=True)\n"
+        "    print(renderer._dispatcher._idle[0]._process.pid, flush=True)\n"
         "    os.kill(os.getpid(), signal.SIGKILL)\n"
         "asyncio.run(main())\n"
     )
@@ -351,9 +351,9 @@ async def test_two_thousand_documents_come_from_one_process(renderer: Renderer) 
 @pytest.mark.e2e
 async def test_a_warm_renderer_has_its_process_before_there_is_work(renderer: Renderer) -> None:
     await renderer.warm()
-    (idle,) = renderer._idle
+    (idle,) = renderer._dispatcher._idle
     assert await renderer.render([GOOD], NOW)
-    assert renderer._idle == [idle]
+    assert renderer._dispatcher._idle == [idle]
 
 
 @pytest.mark.e2e

@@ -8,7 +8,7 @@ import pytest
 
 from manager.controller import workers
 from tests.support.api import eventually
-from tests.support.rendering import Shared
+from tests.support.rendering import Forwarder
 from tests.support.templates import TemplateStage
 from tests.support.v2 import settings
 
@@ -21,13 +21,13 @@ def test_a_short_instance_is_reconciled_while_more_long_ones_wait_than_there_are
 ) -> None:
     """The test blocks the long renders. Two instances wait for them, and the third is postponed. All finish afterwards."""
     released: Future[None] = Future()
-    ask_long = Shared._ask_long
+    ask_long = Forwarder.ask_long
 
-    async def blocked(self: Shared, frame: bytes) -> dict[str, Any] | None:
+    async def blocked(self: Forwarder, frame: bytes) -> dict[str, Any] | None:
         await asyncio.wrap_future(released)
         return await ask_long(self, frame)
 
-    monkeypatch.setattr(Shared, "_ask_long", blocked)
+    monkeypatch.setattr(Forwarder, "ask_long", blocked)
     monkeypatch.setattr(workers, "LONG_RENDERS", 2)
     monkeypatch.setattr(workers, "LONG_RENDER_DELAY", 0.2)
     running = stage.manager(workers=1).controller
