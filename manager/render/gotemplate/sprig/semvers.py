@@ -4,14 +4,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final
 
+from manager.render import versions
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import Functions, TemplateFunction
-from manager.render.gotemplate.sprig import versions
 from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing, method
-from manager.render.gotemplate.sprig.versions import Version
 from manager.render.gotemplate.value import Uint64
+from manager.render.versions import Version
 
 LONGEST = 1024  # the maximum length of a version or a constraint
 _POINTER: Final = "*semver.Version"
