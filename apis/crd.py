@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from copy import deepcopy
+from functools import cache
 from typing import Any, TypeAlias
 
 from apis.kind import UNOBSERVED, Column, Kind
@@ -63,8 +64,14 @@ def crd(kind: Kind, *, selectable: bool = False) -> Manifest:
 
 def structural(model: type[Model]) -> Schema:
     """Return a model's schema with defaults and descriptions, but without references, titles or null. Raises NotStructural."""
-    schema = model.model_json_schema(by_alias=True)
+    schema = json_schema(model)
     return _convert(schema, schema.get("$defs", {}), model.__name__)
+
+
+@cache
+def json_schema(model: type[Model]) -> Schema:
+    """The JSON Schema of a model. All callers share the result, so they must not change it."""
+    return model.model_json_schema(by_alias=True)
 
 
 def _object(model: type[Model]) -> Schema:

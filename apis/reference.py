@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 
-from apis.crd import Schema, flatten
+from apis.crd import Schema, flatten, json_schema
 from apis.intent import Family
 from apis.kind import EVERY, Kind, kinds
 from apis.reference_examples import EXAMPLES
@@ -57,7 +57,7 @@ def _page(members: Sequence[Kind]) -> str:
 
 
 def _schema(kind: Kind) -> Schema:
-    schema = kind.model.model_json_schema(by_alias=True)
+    schema = json_schema(kind.model)
     return _resolve(schema, schema.get("$defs", {}))
 
 

@@ -49,7 +49,7 @@ def builtin() -> list[Served]:
 
 def versions() -> list[tuple[str, str]]:
     """The group versions of the built-in kinds, in the order of discovery."""
-    return [(_group(item), item["versions"][0]["version"]) for item in discovery()]
+    return list(_versions())
 
 
 def discovery() -> list[Manifest]:
@@ -91,6 +91,11 @@ def unpack(name: str) -> bytes:
 
 def _read(name: str) -> Any:
     return orjson.loads(unpack(name))
+
+
+@cache
+def _versions() -> tuple[tuple[str, str], ...]:
+    return tuple((_group(item), item["versions"][0]["version"]) for item in discovery())
 
 
 @cache

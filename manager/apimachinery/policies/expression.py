@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any
 
 from manager.apimachinery.meta import gocel
@@ -61,7 +62,7 @@ class CelExpression:
 def compiled(text: str, variables: Mapping[str, Type], results: Collection[Type] = ()) -> CelExpression:
     """Compile an expression with these variables. If `results` is not empty, its result must have one of those types."""
     try:
-        found = program(text, Environment(variables, default()))
+        found = _program(text, tuple(variables.items()))
     except CelError as error:
         return CelExpression(text, None, f"compilation failed: {gocel.refused(error, text)}")
     if results and found.result_type not in results:
@@ -69,3 +70,9 @@ def compiled(text: str, variables: Mapping[str, Type], results: Collection[Type]
         wanted = listed[0] if len(listed) == 1 else f"one of [{' '.join(listed)}]"
         return CelExpression(text, None, f"must evaluate to {wanted} but got {found.result_type}")
     return CelExpression(text, found)
+
+
+@lru_cache(maxsize=512)
+def _program(text: str, variables: tuple[tuple[str, Type], ...]) -> Program:
+    """A policy is compiled when it is validated and again when it is enforced, and many policies share expressions."""
+    return program(text, Environment(dict(variables), default()))

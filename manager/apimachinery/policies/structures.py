@@ -5,13 +5,19 @@ https://github.com/kubernetes/apiserver/blob/master/pkg/admission/plugin/cel/com
 """
 
 from collections.abc import Mapping
+from functools import lru_cache
 
 from policy.cel.types import BOOL, DYN, INT, STRING, TIMESTAMP, ObjectType, Type, list_of, map_of
 
 
 def variables(fields: Mapping[str, Type]) -> ObjectType:
-    """The policy's own variables, as one object."""
-    return _structure("variables", **fields)
+    """The policy's own variables, as one object. Equal fields give the same type, so that compiled expressions are reused."""
+    return _variables(tuple(fields.items()))
+
+
+@lru_cache(maxsize=512)
+def _variables(fields: tuple[tuple[str, Type], ...]) -> ObjectType:
+    return _structure("variables", **dict(fields))
 
 
 def _structure(kind: str, /, **fields: Type) -> ObjectType:
