@@ -10,15 +10,19 @@ def main() -> None:
     """The program `copyhold`."""
     _prepare_imports()
     from manager.cli import commands
+    from manager.cli.collector import tune_collector
 
+    tune_collector()
     commands.main(prog_name="copyhold")
 
 
 def kubectl_permit() -> None:
     """The program `kubectl-permit`."""
     _prepare_imports()
+    from manager.cli.collector import tune_collector
     from manager.cli.permit.main import kubectl
 
+    tune_collector()
     kubectl()
 
 
