@@ -5,6 +5,7 @@ target runs each of them: see `tiers.py`.
 """
 
 import gc
+import os
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
@@ -34,6 +35,8 @@ __all__ = ["crds", "families_access", "family_crds", "family_policies", "manager
 
 # Collecting tests allocates millions of objects that stay. At the default threshold the collector walks them again and again.
 gc.set_threshold(50_000)
+# For each control plane, helm and kubectl. At Go's default, the API server spends 30 % of its time on garbage.
+os.environ.setdefault("GOGC", "400")
 
 # Every run draws the same examples. Machines are shared and noisy, so Hypothesis asserts no time.
 settings.register_profile(

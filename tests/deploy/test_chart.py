@@ -22,6 +22,7 @@ from tests.compatibility.recordings import each_release
 from tests.deploy.values import CONSOLE, EVERYTHING, LEAST, SETS
 from tests.helm.assets import HELM, MODULE
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
+from tests.support.manifests import manifests_in
 from tests.support.programs import pinned
 from tests.support.timeouts import scaled
 
@@ -545,7 +546,7 @@ def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(
     shutil.copy(recording, chart / "values.yaml")
     values = {"networkPolicy": {"apiServerPorts": [6443]}, "resources": {"limits": {"memory": "1Gi"}}} | added
     text = helm.said("template", "copyhold", str(chart), "--namespace", "copyhold-system", *helm.given(values))
-    assert [each for each in yaml.load_all(text, yaml.CSafeLoader) if each] == helm.rendered(values)
+    assert manifests_in(text) == helm.rendered(values)
 
 
 @pytest.mark.e2e

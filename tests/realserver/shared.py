@@ -66,7 +66,6 @@ class Shared:
             process = subprocess.Popen(
                 [sys.executable, "-m", "tests.realserver.supervisor", str(self.folder), str(programs), str(self.run)],
                 cwd=ROOT,
-                env={"GOGC": "400", **os.environ},  # at Go's default the API server spends 30 % of its time on garbage
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

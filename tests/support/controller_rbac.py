@@ -10,6 +10,7 @@ import yaml
 from apis.kind import Kind
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually
+from tests.support.manifests import manifests_in
 from tests.support.rbac import in_force
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "manager"
@@ -42,7 +43,7 @@ def _install(admin: Api, folder: Path) -> None:
 
 def _manifests(folder: Path) -> list[Manifest]:
     names = yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]
-    return [manifest for name in names for manifest in yaml.safe_load_all((folder / name).read_text()) if manifest]
+    return [manifest for name in names for manifest in manifests_in((folder / name).read_text())]
 
 
 def _applied(admin: Api, manifest: Manifest) -> bool:

@@ -8,6 +8,7 @@ from typing import Any
 
 import yaml
 
+from tests.support.manifests import manifests_in
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
@@ -31,7 +32,7 @@ class Helm:
         """Run a command, and return its result even if it fails."""
         places = {f"HELM_{name}_HOME": str(self.folder / name.lower()) for name in ("CACHE", "CONFIG", "DATA")}
         reach = {"KUBECONFIG": str(self.kubeconfig or self.folder / "absent")}
-        environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder), **places, **reach}
+        environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "GOGC": "400", **places, **reach}
         return subprocess.run(
             tethered(str(self.program), *words), env=environment, capture_output=True, text=True, timeout=SECONDS, check=False
         )
@@ -47,7 +48,7 @@ class Helm:
         asked = f"{namespace} {values!r}"
         if asked not in self.texts:
             self.texts[asked] = self.said("template", "copyhold", str(CHART), "--namespace", namespace, *self.given(values))
-        return [manifest for manifest in yaml.load_all(self.texts[asked], yaml.CSafeLoader) if manifest]
+        return manifests_in(self.texts[asked])
 
     def given(self, values: Manifest | None) -> list[str]:
         """The command line options for these values."""

@@ -24,6 +24,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from tests.realserver.access import Access, ControlPlane
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.exchange import trusting
+from tests.support.manifests import manifests_in
 from tests.support.names import fresh
 from tests.support.rbac import bind, in_force
 from tests.support.stage import GROUP, RBAC, VERSION
@@ -587,7 +588,7 @@ def install(api: Api) -> None:
     """Apply `deploy/crds` and `deploy/manager`, and wait until the CRDs are served."""
     names = yaml.safe_load((ROOT / "deploy/manager/kustomization.yaml").read_text())["resources"]
     files = [*sorted((ROOT / "deploy/crds").glob("*.yaml")), *(ROOT / "deploy/manager" / name for name in names)]
-    manifests = [manifest for file in files for manifest in yaml.load_all(file.read_text(), yaml.CSafeLoader) if manifest]
+    manifests = [manifest for file in files for manifest in manifests_in(file.read_text())]
     for manifest in manifests:
         api.apply(manifest, force=True).expect(200, 201)
     in_force(api, *manifests)

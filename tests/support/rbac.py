@@ -34,7 +34,16 @@ def bind(admin: Api, binding: Manifest) -> None:
 def _given(admin: Api, role: Manifest, subject: Manifest, namespace: str) -> bool:
     live = admin.get(role).expect(200).body
     assert live.get("rules") or "aggregationRule" not in live, f"not aggregated yet: {role}"
-    return all(allowed(admin, *_asker(subject), namespace=namespace, **one) for one in _requests(live.get("rules") or ()))
+    return _requests(live.get("rules") or ()) <= _requests(_rules(admin, subject, namespace))
+
+
+def _rules(admin: Api, subject: Manifest, namespace: str) -> list[Manifest]:
+    """The subject's rules, as the authorizer sees them. In a namespace that does not exist, only the cluster's bindings apply."""
+    user, *groups = _asker(subject)
+    spec = {"namespace": namespace or "no-such-namespace"}
+    review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview", "spec": spec}
+    answer = admin.as_user(user, groups=groups).request("POST", "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews", review)
+    return answer.expect(201).body["status"]["resourceRules"]
 
 
 def _asker(subject: Manifest) -> tuple[str, ...]:
@@ -44,9 +53,10 @@ def _asker(subject: Manifest) -> tuple[str, ...]:
     return ("member", subject["name"]) if subject["kind"] == "Group" else (subject["name"],)
 
 
-def _requests(rules: Iterable[Manifest]) -> Iterable[dict[str, str]]:
-    """Every verb on every resource of these rules. All are checked, because some may have been allowed before."""
-    for rule in rules:
-        name = (rule.get("resourceNames") or [""])[0]
-        for verb, group, resource in product(rule["verbs"], rule.get("apiGroups", ()), rule.get("resources", ())):
-            yield {"verb": verb, "group": group, "resource": resource, "name": name}
+def _requests(rules: Iterable[Manifest]) -> set[tuple[str, ...]]:
+    """Each verb, API group, resource and name that these rules allow."""
+    return {
+        one
+        for rule in rules
+        for one in product(rule["verbs"], rule.get("apiGroups", ()), rule.get("resources", ()), rule.get("resourceNames") or [""])
+    }
