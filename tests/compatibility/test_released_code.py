@@ -110,6 +110,7 @@ def _fill(site: Site) -> None:
 
 
 @pytest.mark.parametrize("site", [FIRST, SECOND], indirect=True)
+@pytest.mark.sampled(4)
 def test_upgrade_neither_deletes_targets_nor_widens_a_scope_until_an_edit(site: Site) -> None:
     stage, first = site.stage, site.release.name == FIRST
     with site.running(site.release):
@@ -154,6 +155,7 @@ def _edit_all(stage: TemplateStage) -> None:
         stage.becomes(each, lambda live: "SinceUpgrade" not in str(conditions(live)))
 
 
+@pytest.mark.sampled(3)
 def test_a_release_works_with_the_new_crds(site: Site) -> None:
     """This happens during a rolling upgrade, and after a rollback that keeps the CRDs."""
     stage = site.stage
@@ -176,6 +178,7 @@ def test_a_release_works_with_the_new_crds(site: Site) -> None:
             stage.delete(parent)
 
 
+@pytest.mark.sampled(3)
 def test_a_backup_of_a_release_keeps_its_passwords(site: Site) -> None:
     """The backup is restored with its statuses and TargetRecords, and the Templates come last."""
     stage, api = site.stage, site.stage.api

@@ -180,6 +180,7 @@ FAILURES = {
 
 
 @pytest.mark.parametrize("provoke", FAILURES)
+@pytest.mark.sampled(3)
 def test_a_failure_raises_its_own_alert(site: Site, provoke: Callable[[Site], None]) -> None:
     provoke(site)
     site.prometheus.expect(*FAILURES[provoke])

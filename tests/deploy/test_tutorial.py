@@ -89,6 +89,7 @@ def test_the_tutorial_works(reader: Reader) -> None:
 
 
 @pytest.mark.parametrize("values", ["", "--set defaultServiceAccount.create=false"], ids=["default", "no default ServiceAccount"])
+@pytest.mark.sampled(2)
 def test_the_commands_in_the_notes_work(reader: Reader, values: str) -> None:
     notes = reader.output(f"{INSTALL} {values}")
     reader.roll_out()

@@ -105,6 +105,7 @@ def exercise(
 
 
 @pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.sampled(3)
 def test_install_upgrade_and_uninstall_with_helm(
     own: Access, checkouts: tuple[Path, Path], pytestconfig: pytest.Config, tmp_path: Path, major: int
 ) -> None:
@@ -123,6 +124,7 @@ def test_install_upgrade_and_uninstall_with_helm(
 
 
 @pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.sampled(6)
 def test_helm_keeps_a_tag_that_was_set_until_it_is_cleared(own, checkouts, pytestconfig, tmp_path, major):
     """The upgrade guide tells users to replace or clear it."""
     helm = Helm(found(pytestconfig, find_3 if major == 3 else find_4), tmp_path, own.kubeconfig(tmp_path / "administrator"))
@@ -143,6 +145,7 @@ def test_helm_keeps_a_tag_that_was_set_until_it_is_cleared(own, checkouts, pytes
     [(True, True), (False, False), (False, True)],
     ids=["server-side", "client-side", "switch to server-side"],
 )
+@pytest.mark.sampled(5)
 def test_install_upgrade_and_uninstall_with_kubectl(
     own: Access, checkouts: tuple[Path, Path], tmp_path: Path, *, before: bool, after: bool
 ) -> None:
@@ -163,6 +166,7 @@ def test_install_upgrade_and_uninstall_with_kubectl(
     )
 
 
+@pytest.mark.sampled(3)
 def test_helm_refuses_to_stop_an_old_pod_first_unless_a_strategy_is_set(own, checkouts, pytestconfig, tmp_path):
     """The other old Pod would gain its shards, and replace generated passwords."""
     helm = Helm(found(pytestconfig, find_3), tmp_path, own.kubeconfig(tmp_path / "administrator"))

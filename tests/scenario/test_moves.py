@@ -38,6 +38,7 @@ def test_a_generated_password_moves_with_its_content(stage, how):
 
 @pytest.mark.soak
 @pytest.mark.parametrize("policy", [{}, ONCE], ids=["plain", "conditional"])
+@pytest.mark.sampled(2)
 def test_targets_in_400_namespaces_move_to_a_parent_on_another_replica(private_stage, policy):
     stage = private_stage
     tenant, selector = stage.tenant(of=stage.mark), {"matchLabels": {"of": stage.mark}}

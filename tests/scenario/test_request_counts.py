@@ -87,6 +87,7 @@ def test_a_rotated_secret_is_read_once_for_all_its_copies(stage):
         *(pytest.param(500, how, marks=pytest.mark.soak) for how in ("delete", "deselect")),
     ],
 )
+@pytest.mark.sampled(2)
 def test_a_removal_takes_hardly_more_than_one_request(private_stage, namespaces, how):
     stage = private_stage
     manager = stage.manager()

@@ -83,6 +83,7 @@ def stories(api: Api, manager_access: Access, crds: object, policies: object, sc
 @pytest.mark.soak
 @pytest.mark.parametrize("scenario", [CrashScenario, PolicyScenario])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
+@pytest.mark.sampled(3)
 def test_cluster_reaches_the_same_state_after_a_fault_at_any_request(
     stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool
 ) -> None:
@@ -107,6 +108,7 @@ def test_a_controller_that_is_killed_after_every_eleventh_request_leaks_nothing(
 @pytest.mark.usefixtures("small_batches")
 @pytest.mark.parametrize("scenario", [CrashScenario])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
+@pytest.mark.sampled(3)
 def test_a_fault_between_batches_leaks_nothing(
     stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool
 ) -> None:

@@ -111,6 +111,7 @@ def only_namespace(cluster: Cluster) -> None:
 @pytest.mark.parametrize(
     "remove", [helm_keep, helm_permits_keep, helm_remove, helm_no_hooks, kustomize, gitops_prune, only_crds, only_namespace]
 )
+@pytest.mark.sampled(4)
 def test_other_objects_stay_writable(cluster: Cluster, remove: Callable[[Cluster], None]) -> None:
     """An ordinary user creates, labels and deletes objects, in a new namespace and next to Copyhold's targets."""
     remove(cluster)

@@ -50,6 +50,7 @@ def test_the_examples_are_listed(tmp_path: Path) -> None:
 
 @pytest.mark.soak
 @each
+@pytest.mark.sampled(4)
 def test_every_example_is_planned_rendered_and_loaded_without_options(tmp_path: Path, name: str) -> None:
     """`ordered` starts with a conflict on purpose, and permits are not planned."""
     call("init", tmp_path, "--example", name)

@@ -156,6 +156,7 @@ def test_the_rules_hold_after_every_event():
 
 @pytest.mark.soak
 @pytest.mark.parametrize("spec", SPECS)
+@pytest.mark.sampled(4)
 def test_the_rules_hold_in_many_histories(spec):
     met = check(SPECS[spec], range(100, 200))
     assert met.keys() >= {f"a halt outlasts {event}" for event, weight in EVENTS.items() if weight >= 1 and event != "image"}

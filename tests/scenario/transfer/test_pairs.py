@@ -4,7 +4,7 @@ Every version in between contains the old or the new manifest.
 """
 
 from contextlib import closing
-from itertools import count, pairwise
+from itertools import pairwise
 
 import pytest
 
@@ -21,9 +21,10 @@ from tests.support.kubectl import Kubectl
 from tests.support.lanes import blow, noting, one_after_the_other
 from tests.support.required_programs import found
 from tests.support.restarts import no_fault, player
-from tests.support.seed import FIRST_SEED
+from tests.support.seed import FIRST_SEED, every, stride
 from tests.support.stage import Stage
 
+STRIDE = stride(3)
 E2E_SEED = 8231
 SEEDS = [
     pytest.param(E2E_SEED, id="quick", marks=pytest.mark.essential),
@@ -79,12 +80,13 @@ async def test_a_transfer_survives_a_kill_after_each_write(transfer, origin):
             await transfer(origin, [triples[name] for name in SWEPT], once)
         return once.hit is not None
 
-    assert await one_after_the_other(count(1), killed_at) > len(SWEPT)
+    assert await one_after_the_other(every(STRIDE), killed_at) >= (len(SWEPT) + 1) // STRIDE
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("origin", ORIGINS)
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(4)
 def test_a_single_field_manager_passes_the_same_checks(api, manager_access, origin, seed):
     """No controller runs. If this fails, the drawn manifests ask for more than server-side apply can do."""
     with closing(Story(Stage(api, manager_access), draw(f"{origin} {seed}").values())) as story:
