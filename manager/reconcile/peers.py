@@ -47,6 +47,7 @@ class Peers:
         self._parent = parent
         self._now = now
         self._seconds = TENANT_SECONDS
+        self._unanswered: set[tuple[str, ...]] = set()  # the kinds and namespaces in which a dry run has failed
         self.sources: set[Source] = set()  # the sources that the claims depend on
 
     async def compare(self, items: list[Item]) -> list[Item]:
@@ -254,6 +255,8 @@ class Peers:
         key = decision.key
         if other.kind is not TENANT_RESOURCE or plan_ctx.check_create is None:
             return True
+        if key[:3] in self._unanswered:
+            return None
 
         resource = await current_resource(plan_ctx.reader, resource_of(decision.source))
         ref = replace(decision.source.ref, version=resource.version)
@@ -270,6 +273,7 @@ class Peers:
         except Blocked:
             return False
         except Unavailable:
+            self._unanswered.add(key[:3])
             return None  # the status reports it; one tenant's webhook must not delay the removals of the others
         return True
 

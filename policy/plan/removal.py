@@ -171,7 +171,10 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     if first.permitted is None and seconds == inf:
         offered = ""  # the other parent's time begins after the outage
     change = change._replace(heirs=tuple(claim.parent for claim in awaited if claim.permitted), offered=offered)
-    return with_change(decision, change).postponed(Reason.HANDOVER_PENDING, _handover_message(first, seconds))
+    message = _handover_message(first, seconds)
+    if seconds < inf and decision.verb == Verb.REMOVE and has_data(decision.item.record) and not facts.blocks_namespace:
+        message += "; after that time, it is deleted with its data"
+    return with_change(decision, change).postponed(Reason.HANDOVER_PENDING, message)
 
 
 def _handover_message(claim: Claim, seconds: float) -> str:
@@ -203,6 +206,8 @@ def needs_poll(decision: Decision, facts: Facts) -> bool:
 
 def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
+    if key in facts.people and claim.permitted is None:
+        return 0.0  # each further dry run could take as long as a webhook's timeout
     if key in facts.people or facts.blocks_namespace:
         return SHORT_WAIT
     is_needed = has_data(facts.records.get(key)) or (claim.shares and not grants_access(key))

@@ -246,3 +246,13 @@ def test_only_data_waits_without_a_limit_for_a_failing_dry_run(kind, blocks, ver
     offered = record(want(kind=kind), change=Change(1, offered="2000-01-01T00:00:00Z"))
     claims = {offered.key: [Claim(OTHER, "", tenant=True, permitted=None)]}
     assert judged(offered, records=index(offered), claims=claims, blocks_namespace=blocks).verb == verb
+
+
+def test_people_lose_their_access_without_a_second_dry_run():
+    claims = {MAP.key: [Claim(OTHER, "", tenant=True, permitted=None)]}
+    assert judged(record(), claims=claims, people={MAP.key: frozenset()}).verb == Verb.REMOVE
+
+
+def test_a_limited_wait_for_a_tenant_warns_of_the_deletion_of_data():
+    data = record(want(kind="PersistentVolumeClaim"))
+    assert "deleted with its data" in judged(data, claims={data.key: [Claim(OTHER, "", tenant=True)]}).message
