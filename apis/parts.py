@@ -3,12 +3,16 @@
 A set of units may also contain parts.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
+from hashlib import blake2b
 
 from apis.meta import Key
 
 SEVERAL = "*"
-"""The item of a target that several items render, or an item and a group without `forEach`."""
+"""Starts the item of a target that several items render, or an item and a group without `forEach`."""
+
+MAX_LISTED = 100
+"""Up to this number, such a name has a digest of each item."""
 
 ANY_UNIT = "*"
 """In a queued part: every unit may have the item."""
@@ -26,11 +30,26 @@ def is_several(item: str) -> bool:
     return item.startswith(SEVERAL)
 
 
-def several(items: Iterable[str]) -> str:
-    """The name for these items together. It keeps their namespace if they have only one, as in `* shop/*`."""
+def several(items: Collection[str], *, with_namespace: bool = False) -> str:
+    """The name for these items together: `* NAMESPACE/DIGESTS`. A part that is unknown or too long is left out."""
     namespaces = {item_key(item).namespace for item in items if item}
-    namespace = namespaces.pop() if len(namespaces) == 1 else ""
-    return f"{SEVERAL} {namespace}/{SEVERAL}" if namespace else SEVERAL
+    namespace = namespaces.pop() if with_namespace and len(namespaces) == 1 else ""
+    found = [_digests(item) for item in items if item]
+    digests = frozenset[str]().union(*found)
+    listed = ".".join(sorted(digests)) if all(found) and len(digests) <= MAX_LISTED else ""
+    return f"{SEVERAL} {namespace}/{listed}".removesuffix(" /")
+
+
+def may_overlap(item: str, others: Iterable[str]) -> bool:
+    """Whether one of the other names may stand for an item that this name stands for."""
+    own = _digests(item)
+    return any(not own or not digests or not own.isdisjoint(digests) for digests in map(_digests, others))
+
+
+def _digests(item: str) -> frozenset[str]:
+    if is_several(item):
+        return frozenset(item_key(item).name.split(".")) - {""}
+    return frozenset({blake2b(item.encode(), digest_size=4).hexdigest()})
 
 
 def item_key(item: str) -> Key:

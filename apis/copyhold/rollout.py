@@ -231,7 +231,7 @@ class RolloutStatus(Ruled):
     rosters: tuple[str, ...] = ()
     """For each namespace in which the rollout removes a target: a digest of its previous targets, to recognize a revert."""
     excused: tuple[str, ...] = ()
-    """Digests of up to 2,000 items and copies that failed before the rollout, and therefore do not halt it."""
+    """Digests of up to 2,000 items and copies that do not halt the rollout: they failed before it, or changed during it."""
     item_sources: tuple[str, ...] = ()
     """Digests of up to 2,000 sources that the items of several namespaces read."""
     item_revisions: tuple[str, ...] = ()

@@ -1603,8 +1603,8 @@ spec:
                     items:
                       type: string
                   excused:
-                    description: Digests of up to 2,000 items and copies that failed before the rollout, and therefore do
-                      not halt it.
+                    description: 'Digests of up to 2,000 items and copies that do not halt the rollout: they failed before
+                      it, or changed during it.'
                     type: array
                     items:
                       type: string

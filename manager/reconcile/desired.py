@@ -8,7 +8,7 @@ from itertools import chain, groupby
 
 from apis.intent import NO_GROUP, Group, GroupRef, Intent, ScopeKind
 from apis.meta import Key, Ref
-from apis.parts import is_single
+from apis.parts import is_single, part
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
@@ -135,6 +135,7 @@ def _with_places(
     in_controller = inputs.parent.traits.in_controller
     reads_secrets = group.reads_secrets
     ref = inputs.bases.with_basis(origin.subject)
+    item_digest = inputs.item_digests.get((part(unit.key, item), ref.path), "")
     for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
         where = Place(
             unit,
@@ -152,7 +153,7 @@ def _with_places(
             group=ref,
             lineage=NO_LINEAGE if document.source in independent else _lineage(document, origin),
             item=item,
-            item_digest=origin.item_digest,
+            item_digest=item_digest,
         )
         yield document, where
 

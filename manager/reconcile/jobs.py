@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from apis.intent import Engine, Query
 from apis.meta import Key, Manifest, Ref, split_api_version
+from apis.parts import part
 from apis.problems import Problem
 from manager.common.pacing import gathered
 from manager.reconcile.sources import Inputs
@@ -34,7 +35,6 @@ class Origin(NamedTuple):
     subject: Subject
     lineage: Lineage = NO_LINEAGE  # of its context and its item
     undecided: Sequence[tuple[Key, Problem]] = ()  # the copies for whose source `where` has failed
-    item_digest: str = ""  # if the item belongs to the unit; a change of any other item is rolled out
 
 
 Prepared = tuple[Origin, Job | Problem]
@@ -98,13 +98,12 @@ class Jobs:
         async def job(manifest: Manifest, ancestors: frozenset[str], verdict: bool | Problem) -> Prepared:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
+            if subject.owns_items_in(key.namespace):
+                inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = item_digest(query, manifest)
             if isinstance(verdict, Problem):
                 return _failure(own, verdict)
             lineage = context.lineage.joined(Lineage(frozenset({found.query}), queries_among(ancestors)))
-            origin, result = await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
-            return origin._replace(
-                item_digest=item_digest(query, manifest) if subject.owns_items_in(key.namespace) else ""
-            ), result
+            return await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
 
         rows = (row for row in zip(objects, found.ancestors, verdicts, strict=True) if row[2] is not False)
         return await gathered(job(*row) for row in rows if not keys or Ref.of(row[0]).key in keys)

@@ -67,6 +67,7 @@ class Proposal:
     tenancy: Tenancy | None = None  # the tenancy from which the selection was made
     rendered: Sequence[Unit] = ()
     readers: Mapping[Source, set[SourceReader]] = field(default_factory=dict)
+    item_digests: Mapping[tuple[str, str], str] = field(default_factory=dict)  # `Inputs.item_digests`
 
     @property
     def wanted(self) -> frozenset[Key]:
@@ -136,6 +137,7 @@ async def plan_units(
         tenancy=plan_ctx.tenancy,
         rendered=units,
         readers=inputs.readers,
+        item_digests=inputs.item_digests,
         narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, request),
     )
 

@@ -81,16 +81,21 @@ class Waves:
             await self._update_baselines(stored, Progress())
             return
 
+        continued = None
         if stored.phase is Phase.COMPLETE:
             stored = _excusing(stored, stored.items.excused or self._failing_objects())
+        elif previous and previous.is_of(intent):
+            continued = previous
+        elif previous:  # an edited item that works must test the next edit of the spec
+            stored = _excusing(stored, stored.items.excused & self._failing_objects())
         self._fresh = self._fresh or not stored.digests.revision
-        survey = await self._survey(intent, intent.rollout, self.reads, stored.items)
+        survey = await self._survey(intent, intent.rollout, self.reads, stored.items, continued)
         superseded = False
         found = survey.revision(stored, previous)
         kept = previous.kept if previous else {}
         if kept and is_deferred(stored, found, self._requests):
             reads = dict(kept)
-            earlier = await self._survey(intent, intent.rollout, reads, stored.items)
+            earlier = await self._survey(intent, intent.rollout, reads, stored.items, continued)
             same = earlier.revision(stored, previous)
             if same.groups == stored.digests.groups:
                 survey = earlier
@@ -168,10 +173,10 @@ class Waves:
             await save()
             self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
-    async def _survey(self, intent: Intent, spec: Rollout, reads: Reads, items: Items) -> Survey:
+    async def _survey(self, intent: Intent, spec: Rollout, reads: Reads, items: Items, previous: Survey | None = None) -> Survey:
         ctx = self._ctx
         state = self._state
-        survey = Survey(intent, spec, items)
+        survey = Survey(intent, spec, items, previous)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
         size = forecast_size(intent, state.records, state.inventory.layout)
@@ -196,6 +201,8 @@ class Waves:
             return
         survey = rollout.survey
         tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
+        if rollout.progress.phase is not Phase.COMPLETE:
+            survey.excuse_edited(proposal)
         survey.follow(survey.planned(proposal), units)
         groups = survey.changing(rollout.progress)
         progress = rollout.progress

@@ -91,6 +91,7 @@ class Inputs:
     bases: Bases = field(default_factory=Bases)
     all_groups: Sequence[Group] = ()  # if `intent` has only some of them
     only_items: dict[str, set[Key]] = field(default_factory=dict)  # for the units of which only some parts are planned
+    item_digests: dict[tuple[str, str], str] = field(default_factory=dict)  # of the units' own items, by part and group path
     _screened: dict[tuple[Source, str], Screened] = field(default_factory=dict)  # by the field path of the query
     _distinctions: dict[str, str] = field(default_factory=dict)
 

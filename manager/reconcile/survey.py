@@ -6,7 +6,7 @@ from collections.abc import Container, Iterable
 from apis.intent import Intent, Rollout
 from apis.kind import Parent
 from apis.meta import GROUP, Key
-from apis.parts import is_single
+from apis.parts import is_several, is_single
 from apis.problems import Problem
 from apis.record import Record
 from manager.reconcile.plan_context import UnitProblem
@@ -16,8 +16,9 @@ from manager.render.documents import visible
 from policy.plan.groups import content_digest
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.items import ItemSources, excuses, tag
+from policy.rollout.items import ItemSources, excuses, tag, with_edited
 from policy.rollout.parts import Items
+from policy.rollout.targets import is_refused
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
 
@@ -25,9 +26,11 @@ from policy.tenancy import served_labels
 class Survey(Findings):
     """The findings from the planner's proposals. Call `add` for each batch, and then `conclude`."""
 
-    def __init__(self, intent: Intent, spec: Rollout, items: Items) -> None:
+    def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: "Survey | None" = None) -> None:
         super().__init__(intent, spec)
         self._excused = items.excused
+        self._earlier_items = previous._item_digests if previous else None  # of the same rollout and spec
+        self._item_digests: dict[tuple[str, str], str] = {}
         self._item_sources = ItemSources(items)
         self._item_groups = {path: content_digest(group) for path, group in self._specs.items() if group.for_each}
         self._is_complete = True
@@ -67,6 +70,9 @@ class Survey(Findings):
     async def add(self, parent: Parent, proposal: Proposal, reads: Reads) -> None:
         """Pin the inputs of a plan, and record its changes."""
         await self.admits(parent, proposal, reads)
+        self._item_digests |= proposal.item_digests
+        if self._earlier_items is not None:
+            self._excused = with_edited(self._excused, self._earlier_items, proposal.item_digests)
         self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
         self._is_complete &= not proposal.problems
@@ -88,6 +94,20 @@ class Survey(Findings):
                 sources[path].add(("", revision))
         self.identify(records, self._pinned[None], self._account, sources)
         self._readers.clear()
+        self._earlier_items = None
+
+    def is_of(self, intent: Intent) -> bool:
+        """Whether the groups are unchanged since this survey."""
+        return intent.groups == self._intent.groups
+
+    def excuse_edited(self, proposal: Proposal) -> None:
+        """If an item that is new or edited since the survey fails, that says nothing about the rollout."""
+        self._excused = with_edited(self._excused, self._item_digests, proposal.item_digests)
+
+    def finish(self) -> None:
+        """Free the memory when the rollout is complete."""
+        super().finish()
+        self._item_digests = {}
 
     @property
     def sources(self) -> dict[str, str]:
@@ -113,9 +133,16 @@ class Survey(Findings):
         return not problem.item or problem.part in recorded_parts
 
     def is_excused(self, record: Record, leaving: Container[Key]) -> bool:
-        """Whether a target is still kept or still absent, as before the rollout."""
-        is_untouched = record.key in leaving or not record.uid
+        """Whether a target is kept or refused because of its item. An applied target that is unhealthy always counts."""
+        if is_several(record.item):
+            return record.ok and record.key in leaving
+        if record.item and is_refused(record) and not self._has_target(record.part):
+            return True
+        is_untouched = record.key in leaving or not record.uid or is_refused(record)
         return is_untouched and self._excuses(record.part, record.key)
+
+    def _has_target(self, part: str) -> bool:
+        return any(self._records[key].uid for key in self._records.of((part,)))
 
     def _excuses(self, *names: str | Key) -> bool:
         return bool(self._excused) and not self._excused.isdisjoint(map(tag, names))
@@ -123,9 +150,13 @@ class Survey(Findings):
 
 def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> frozenset[str]:
     """The parts and the copies that fail because of a single object. They must not stop a rollout for the other teams."""
-    refused = [(record.unit, record.part) for record in records.failed.values() if is_single(record.item) and not record.uid]
+    refused = [(record.unit, record.part) for record in records.failed.values() if _is_unapplied(record)]
     unrendered = (problem for problem in problems if problem.only or problem.item)
     return excuses([*refused, *((problem.unit, _subject(problem)) for problem in unrendered)])
+
+
+def _is_unapplied(record: Record) -> bool:
+    return is_single(record.item) and (not record.uid or is_refused(record))
 
 
 def _subject(problem: UnitProblem) -> str | Key:

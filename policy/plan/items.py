@@ -1,13 +1,13 @@
 """Keeps the items of `forEach` independent of each other: their failures, their targets and their namespaces."""
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
 from apis.intent import Group, Intent, Query, ScopeKind
 from apis.meta import Key, Manifest, split_api_version
-from apis.parts import SEVERAL, is_several, is_single, item_key, several
+from apis.parts import is_several, is_single, item_key, may_overlap, several
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -41,6 +41,8 @@ class FailedItems:
         if record.key in self.targets:
             return True
         if not self._groups:
+            return False
+        if is_several(record.item) and not has_data(record) and not may_overlap(record.item, self._units):
             return False
         if not is_single(record.item) or item_key(record.item)[:2] not in self._kinds:
             return any(group.may_want(record) for group in self._groups.values())
@@ -121,7 +123,8 @@ def without_rivals(
         winners = _winners(candidates, record, has_failed_owner=has_failed_owner)
         stays_shared = record is not None and is_several(record.item) and len(by_item) > 1
         is_shared = len(winners) > 1 or has_failed_owner or stays_shared
-        common = shared_by(by_item[min(winners)][0], winners) if winners and is_shared else ""
+        sharers = [*winners, record.item] if record and has_failed_owner else list(winners)
+        common = shared_by(by_item[min(winners)][0], sharers) if winners and is_shared else ""
         for item, renderings in by_item.items():
             if item in winners:
                 accepted += [replace(rendering, item=common) for rendering in renderings] if common else renderings
@@ -131,9 +134,9 @@ def without_rivals(
     return accepted, refused
 
 
-def shared_by(target: Desired, items: Iterable[str]) -> str:
+def shared_by(target: Desired, items: Collection[str]) -> str:
     """`Record.item` for a target of these items. Private data must stay with their namespace after they are deleted."""
-    return several(items) if _is_private(target) else SEVERAL
+    return several(items, with_namespace=_is_private(target))
 
 
 def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *, has_failed_owner: bool) -> dict[str, None]:
@@ -165,7 +168,7 @@ def _takes_data(rendering: Desired, record: Record | None) -> bool:
     """Whether an item would get the data of an item of another namespace."""
     if record is None or not (record.uid and record.item and rendering.item):
         return False
-    if record.item == SEVERAL:
+    if is_several(record.item) and not item_key(record.item).namespace:
         return _is_private(rendering) and record.unit != SHARED and not _overlaps({record.unit}, rendering.unit)
     if item_key(record.item).namespace == item_key(rendering.item).namespace:
         return False
@@ -219,8 +222,8 @@ def _states(group: Group, namespace: str) -> bool:
 
 def may_replace(new: Record | Desired, withdrawn: Record) -> bool:
     """Whether a target of the same unit may be the replacement of a withdrawn one. That of another item is not."""
-    if new.item == withdrawn.item or is_several(new.item) or is_several(withdrawn.item):
+    if new.item == withdrawn.item or may_overlap(withdrawn.item, [new.item]):
         return True
     if withdrawn.change is not None and withdrawn.change.follows:  # the spec is unchanged
         return False
-    return item_key(new.item)[:2] != item_key(withdrawn.item)[:2]
+    return is_several(new.item) or item_key(new.item)[:2] != item_key(withdrawn.item)[:2]

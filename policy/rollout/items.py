@@ -1,7 +1,7 @@
 """Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from itertools import chain, islice, zip_longest
 
 from policy.rollout.parts import Items
@@ -9,6 +9,9 @@ from policy.ssa.payload import digest_of
 
 MAX_DIGESTS = 2000
 """The length of each list in the status."""
+
+ItemDigests = Mapping[tuple[str, str], str]
+"""The digest of each item, by part and group."""
 
 
 def tag(name: object) -> str:
@@ -23,6 +26,12 @@ def excuses(failures: Iterable[tuple[str, object]]) -> frozenset[str]:
         by_unit[unit].add(str(name))
     in_turns = chain.from_iterable(zip_longest(*(sorted(by_unit[unit]) for unit in sorted(by_unit))))
     return frozenset(map(tag, islice(filter(None, in_turns), MAX_DIGESTS)))
+
+
+def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
+    """Add the parts whose items are new or edited."""
+    edited = {tag(part) for (part, group), digest in after.items() if before.get((part, group)) != digest}
+    return excused.union(sorted(edited - excused)[: max(0, MAX_DIGESTS - len(excused))])
 
 
 class ItemSources:

@@ -9,7 +9,7 @@ from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
 from apis.seen import MISSING_TARGET
-from policy.kube.contents import grants_access
+from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.groups import CurrentGroups
@@ -154,7 +154,8 @@ class Waiting:
         if is_withdrawn_in_waves(record):
             return True
 
-        renamed = Slot.of(record) in self.creates and not grants_access(record.key)
+        is_withdrawn_secret = bool(record.item) and record.key.kind == "Secret" and not has_data(record)
+        renamed = Slot.of(record) in self.creates and not (grants_access(record.key) or is_withdrawn_secret)
         return renamed and record.policy.rollout is Pace.WAVES
 
 
@@ -202,6 +203,11 @@ def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:
 def counts(record: Record) -> bool:
     """Whether an unfinished target makes its unit unready. One in a cordoned namespace does not, as that can last for weeks."""
     return record.policy.rollout is Pace.WAVES and record.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
+
+
+def is_refused(record: Record) -> bool:
+    """Whether a target has not received its manifest, and a retry is unlikely to change that."""
+    return not record.ok and record.reason not in _TRANSIENT and record.reason != Reason.UNHEALTHY
 
 
 def unready_units(

@@ -214,8 +214,9 @@ def test_a_target_of_several_items_stays_until_the_last_one_is_deleted(stage):
     def owner():
         return stage.items(parent)[f"ConfigMap {space}/common"]["item"]
 
+    item(stage, "odd", space, other="1")
     second = item(stage, "y", space)
-    eventually(lambda: owner() == "*")
+    eventually(lambda: owner().startswith("*"))
     stage.delete(first)
     eventually(lambda: owner() == f"ConfigMap {space}/y")
     assert has(stage, "common", space, "1")["metadata"]["uid"] == uid

@@ -49,6 +49,29 @@ def test_items_that_failed_before_do_not_halt_a_rollout_even_after_a_restart(sta
         has(stage, "x-d", space, "1!")
 
 
+@pytest.mark.essential
+def test_items_that_their_teams_break_during_a_rollout_do_not_halt_it(stage):
+    a, b, c = spaces = [stage.namespace(name) for name in "abc"]
+    items = {(name, space): item(stage, name, space) for name in ("x", "unrendered", "refused") for space in spaces}
+    first, second = (
+        each(stage, config_map("{{ item.metadata.name }}-d", {"v": v}, labels={"v": "{{ item.data.v }}"})) for v in "12"
+    )
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    edit(stage, parent, second, spaces, rollout=SLOWLY)
+    eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
+
+    for space in (a, b):
+        change(stage, items["unrendered", space], v=None, other="1")
+        change(stage, items["refused", space], v="no label")
+    eventually(lambda: len(rollout(stage, parent).get("excused", ())) == 4)
+    manager.stop()
+    item(stage, "new", b, v="no label")
+    stage.edit(parent, rollout=SLOWLY | {"interval": "0s"})
+    manager.start()
+    has(stage, "x-d", c, "2")
+
+
 def test_an_edit_that_breaks_the_items_halts_a_rollout(stage):
     spaces = [stage.namespace(name) for name in "ab"]
     item(stage, "x", spaces[0])
@@ -139,3 +162,15 @@ def test_only_the_content_of_a_source_that_items_name_starts_a_rollout(stage):
     manager.start()
     stage.gone(config_map("x-d", None, b))
     assert rollout(stage, parent)["revision"] == revision
+
+
+def test_a_secret_that_an_item_withdraws_does_not_wait_for_its_replacement(stage):
+    spaces = [stage.namespace(name) for name in "ab"]
+    _, edited = (item(stage, "x", space, v="old") for space in spaces)
+    first, second = (each(stage, ref("v1", "Secret", "{{ item.data.v }}") | {"stringData": {"k": v}}) for v in "12")
+    stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    edit(stage, parent, second, spaces, rollout=SLOWLY)
+    stage.becomes(ref("v1", "Secret", "old", spaces[0]), lambda live: live["data"] == {"k": "Mg=="})
+    change(stage, edited, v="new")
+    stage.gone(ref("v1", "Secret", "old", spaces[1]))

@@ -7,7 +7,7 @@ import pytest
 
 from apis.intent import Group, Intent, Query, Scope, ScopeKind
 from apis.meta import Key
-from apis.parts import item_key, part, split_part
+from apis.parts import MAX_LISTED, is_several, item_key, part, several, split_part
 from apis.problems import Problem
 from apis.record import Change
 from policy.inventory import decode, encode, records_of, status_items
@@ -100,7 +100,7 @@ def test_the_item_that_has_a_target_keeps_it(rendered, owner, failed, accepted, 
     old = rendering("", "old")
     records = {old.key: record(old, item=owner)} if owner else {}
     winners, losers = without_rivals([rendering(*pair) for pair in rendered.items()], records, failing(*failed))
-    assert {(one.item, one.manifest["data"]["v"]) for one in winners} == accepted
+    assert {("*" if is_several(one.item) else one.item, one.manifest["data"]["v"]) for one in winners} == accepted
     assert {one.item for one, _ in losers} == refused
 
 
@@ -190,3 +190,19 @@ def test_an_edit_of_the_query_is_no_edit_of_its_items(edit, edited):
     rendered = replace(want(), item_digest=item_digest(replace(query, **edit), {"a": 2}))
     assert is_item_edited(record(item_digest=item_digest(query, {"a": 1})), rendered) is edited
     assert not is_item_edited(record(), rendered)
+
+
+@pytest.mark.parametrize(
+    ("sharers", "related"),
+    [([A, B], True), ([several([A, ""]), B], True), ([B, ""], False), ([f"{B}{at}" for at in range(MAX_LISTED + 1)], True)],
+)
+def test_a_shared_target_waits_only_for_its_own_items(sharers, related):
+    shared = record(want("a-d"), item=several(sharers), change=Change(1, follows=True))
+    assert failing(A).keep(shared) is related
+    assert may_replace(record(item=A), shared) is related
+
+
+def test_a_failed_item_stays_among_those_of_a_shared_target():
+    old = rendering(B, "old")
+    (winner,), _ = without_rivals([old], {old.key: record(old, item=several([A, B]))}, failing(A))
+    assert winner.item == several([A, B])
