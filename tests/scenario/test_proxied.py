@@ -59,8 +59,8 @@ def test_a_replica_without_watches_is_not_ready_and_releases_its_shards(place: P
     replica.ready()
     place.settled(replica)
     proxy.fail(lambda sent: Fault(404, "text") if is_watch(sent) and not sent.lease else None)
-    eventually(lambda: replica.probe("/readyz")[0] == 503, timeout=30)
-    assert "has been down for" in replica.probe("/readyz")[1]
+    eventually(lambda: "has been down for" in replica.probe("/readyz")[1], timeout=30)  # the cut can first delay a Lease
+    assert replica.probe("/readyz")[0] == 503
     eventually(lambda: not place.shards(replica), timeout=30)
     proxy.recover()
     eventually(lambda: replica.probe("/readyz")[0] == 200, timeout=30)
