@@ -19,6 +19,7 @@ from manager.reconcile.observe import _is_known
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers, _can_join
 from manager.reconcile.prune import OUTDATED_DELAY, prune, prune_all, record_choices
+from manager.reconcile.revocation import unrendered_bindings
 from manager.reconcile.state import WHOLE
 from policy.plan.decide import decide
 from policy.plan.order import Plan
@@ -26,7 +27,7 @@ from policy.plan.removal import SHORT_WAIT, Claim
 from policy.ssa.ownership import observe
 from tests.policy.test_tenancy import WORLD, intent
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
-from tests.support.pruning import ACCOUNT, ENDED, LATER, MAP, NOW, Scene, save_nothing
+from tests.support.pruning import ACCOUNT, BINDING, ENDED, LATER, MAP, NOW, Scene, save_nothing
 from tests.support.stage import config_map, group
 
 SETTINGS = config_map("settings")
@@ -143,6 +144,7 @@ async def test_all_units_of_a_ready_parent_are_rendered_only_for_a_target_that_i
         (MAP, "operator", True, True),
         (MAP, "", False, False),
         (want(creation="Merge"), "", False, True),
+        (want(creation="TakeOver"), "", False, False),
         (want(creation="Merge", condition="true"), "", False, False),
         (want(write_options=WriteOptions(owner={"uid": OTHER})), "", True, True),
         (want(write_options=WriteOptions(owner={"uid": OTHER})), "operator", True, False),
@@ -378,3 +380,17 @@ async def test_a_failed_dry_run_delays_only_its_own_target(scene, shared):
     assert scene.cluster.sent == [("delete", ACCOUNT, ME)]
     assert f"it is kept {'' if shared else 'for up to 30 s '}until a dry run" in state.records[MAP.key].message
     assert not state.records[MAP.key].change.heirs
+
+
+@pytest.mark.parametrize(("applied", "claimed"), [({}, True), ({"f:data": {"f:theirs": {}}}, False)])
+async def test_a_release_does_not_wait_for_a_broken_parent_that_has_applied_its_fields(scene, applied, claimed):
+    plan = removal(scene, scene.add_parent(other(group(SETTINGS, BROKEN))))
+    mine, theirs = scene.read(MAP)["metadata"]["managedFields"]
+    mine["fieldsV1"]["f:data"] = {"f:mine": {}}
+    theirs["fieldsV1"] |= applied
+    assert bool(await Peers(scene.plan_ctx, parent(), NOW).claims(plan)) is claimed
+
+
+def test_the_bindings_of_a_parent_that_cannot_render_are_still_judged():
+    (decision,) = unrendered_bindings([record(), record(BINDING)])
+    assert (decision.key, decision.item.known) == (BINDING.key, False)

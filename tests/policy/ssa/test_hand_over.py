@@ -44,6 +44,7 @@ def contents(found):
         pytest.param(shared(".secrets", mark="adopted", **MERGED), MERGING, True, id="entries of a list move"),
         pytest.param(shared(".secrets", "", mark="adopted", **MERGED), MERGING, False, id="both have merged their entries"),
         pytest.param(shared(".secrets", mark="adopted", **MERGED), wanting(secrets=[]), False, id="a list of users"),
+        pytest.param(shared(".secrets", ".data.a", **MERGED), wanting(secrets=[]), True, id="a list of a created object"),
     ],
 )
 def test_a_release_waits_only_if_the_other_parent_would_miss_a_field(found, desired, waits):

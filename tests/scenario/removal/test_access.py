@@ -51,6 +51,14 @@ def test_neither_a_dependency_nor_another_target_delays_a_revocation(stage, obst
     assert [subjects(stage, space, name) for name in ("mixed", "both")] == [["alice", "robot"], ["alice", "bob"]]
 
 
+def test_a_blocked_parent_revokes_a_binding_that_all_its_namespaces_rendered(stage):
+    stage.manager(patience=0)
+    shared = binding("alice", name=stage.name("all")) | {"kind": "ClusterRoleBinding"}
+    parent, *_ = distribute(stage, group(shared, OTHER), count=2)
+    stage.edit(parent, resources=[group(OTHER)], **BLOCKED)
+    stage.gone(shared)
+
+
 @pytest.mark.e2e(but="refused")
 @pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["refused", "dependency"])
 def test_a_binding_waits_for_its_replacement_only_for_those_who_stay(stage, spec):
