@@ -106,7 +106,7 @@ class FaultProxy(Proxy):
     async def _between(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._clients.add(writer)
         try:
-            there, to_there = await asyncio.open_connection(*self._there, ssl=self._trust)
+            there, to_there = await self._connect()
             try:
                 while await self._exchange(reader, writer, there, to_there):
                     pass

@@ -183,12 +183,18 @@ class Proxy:
             _hang_up(writer)
             self._busy.discard(task)
 
-    async def _between(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _connect(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        """TLS starts separately: a cancelled `open_connection` keeps its socket until the server has ended TLS."""
         self._connecting += 1
         try:
-            there, to_there = await asyncio.open_connection(*self._there, ssl=self._trust)
+            there, to_there = await asyncio.open_connection(*self._there)
+            await to_there.start_tls(self._trust, server_hostname=self._there[0])
         finally:
             self._connecting -= 1
+        return there, to_there
+
+    async def _between(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        there, to_there = await self._connect()
         under_way: list[Sent] = []
         answers = asyncio.ensure_future(_answers(there, writer, under_way))
         asks = asyncio.ensure_future(self._asks(reader, to_there, under_way))
