@@ -101,12 +101,12 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
 async def read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     """The whole live target, read as the ServiceAccount. Raises Stale if it was deleted or replaced since planning.
 
-    Any change raises Stale if it may be that of a restore.
+    Any change raises Stale if it may be that of a restore, or an edit in a cycle.
     """
     key = decision.key
     found = await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
     found = _require_same_object(decision, found)
-    if decision.may_be_restored:
+    if decision.may_be_restored or decision.may_undo_edit:
         check_unchanged(decision, found)
     return found
 

@@ -137,6 +137,12 @@ class Decision:
         return self.item.desired is not None and (self.item.desired.policy.force or self.reason == Reason.TAKE_OVER)
 
     @property
+    def may_undo_edit(self) -> bool:
+        """Whether the apply is forced in a cycle. That is safe only for the version that the plan has found unedited."""
+        desired = self.item.desired
+        return desired is not None and desired.policy.force and desired.is_in_cycle
+
+    @property
     def keeps_content(self) -> bool:
         """Whether an instance takes over a restored target without applying its manifest."""
         return self.remark and self.reason == Reason.RESTORED

@@ -3,7 +3,9 @@
 import pytest
 
 from policy.plan.settling import REWRITES
+from policy.ssa.lineage import parse_lineage
 from tests.support.api import eventually
+from tests.support.interleaving import Interleaved
 from tests.support.stage import config_map, group
 
 pytestmark = pytest.mark.essential
@@ -97,6 +99,22 @@ def test_an_edit_that_a_cycle_does_not_pass_on_is_reported_until_it_is_reverted(
     stage.api.merge_patch(edited, {"data": {"peer": None}}).expect(200)
     stage.becomes(edited, lambda live: live["data"].get("peer") == "1")
     stage.ready(parent)
+
+
+def test_a_forced_apply_in_a_cycle_keeps_an_edit_that_arrives_after_its_plan(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    edited, _ = (stage.create(config_map("x", {"v": "1"}, space)) for space in (a, b))
+
+    def closes_cycle(call):
+        annotations = call.body["metadata"]["annotations"] if (call.verb, call.namespace) == ("apply", a) else {}
+        return any(len(parse_lineage(text).inherited) == 2 for text in annotations.values())
+
+    Interleaved(stage, closes_cycle, lambda: stage.api.merge_patch(edited, {"data": {"peer": "2"}}).expect(200)).start()
+    parent = stage.global_resource("p", mirroring(a, b, "peer"), mirroring(b, a, "peer"), scope="AllNamespaces")
+    for _ in range(4):  # each reconcile passes the lineage on by one step
+        stage.nudge(parent)
+    assert stage.read(edited)["data"]["peer"] == "2"
+    eventually(lambda: "cycle" in stage.condition(parent)["message"])
 
 
 @pytest.mark.e2e
