@@ -40,10 +40,25 @@ def several(items: Collection[str], *, with_namespace: bool = False) -> str:
     return f"{SEVERAL} {namespace}/{listed}".removesuffix(" /")
 
 
-def may_overlap(item: str, others: Iterable[str]) -> bool:
-    """Whether one of the other names may stand for an item that this name stands for."""
-    own = _digests(item)
-    return any(not own or not digests or not own.isdisjoint(digests) for digests in map(_digests, others))
+class ItemSet:
+    """Names of items, of which each may stand for several."""
+
+    def __init__(self, items: Iterable[str] = ()) -> None:
+        self._digests: set[str] = set()
+        self._has_unlisted = False
+        for item in items:
+            self.add(item)
+
+    def add(self, item: str) -> None:
+        """Add a name."""
+        digests = _digests(item)
+        self._digests |= digests
+        self._has_unlisted |= not digests
+
+    def may_overlap(self, item: str) -> bool:
+        """Whether the set may contain an item that this name stands for."""
+        digests = _digests(item)
+        return self._has_unlisted or bool(digests & self._digests if digests else self._digests)
 
 
 def _digests(item: str) -> frozenset[str]:

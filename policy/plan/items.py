@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from apis.intent import Group, Intent, Query, ScopeKind
 from apis.meta import Key, Manifest, split_api_version
-from apis.parts import is_several, is_single, item_key, may_overlap, several
+from apis.parts import ItemSet, is_several, is_single, item_key, several
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -24,6 +24,7 @@ class FailedItems:
         queries = filter(None, (group.for_each for group in (intent.groups if intent else ())))
         self._kinds = {(split_api_version(query.api_version)[0], query.kind) for query in queries}
         self._units: dict[str, set[str]] = {}  # by item
+        self._items = ItemSet()
         self._groups: dict[int, _FailedGroup] = {}
         self._by_tenant = intent is not None and intent.scope.kind is ScopeKind.TENANT
         self.targets: set[Key] = set()  # those that a failure names
@@ -31,6 +32,7 @@ class FailedItems:
     def add(self, unit: str, item: str, group: Group) -> None:
         """Record a failure."""
         self._units.setdefault(item, {SHARED}).add(unit)
+        self._items.add(item)
         if id(group) not in self._groups:
             self._groups[id(group)] = _FailedGroup(group, Mentions(group), {SHARED}, set())
         self._groups[id(group)].units.add(unit)
@@ -42,7 +44,7 @@ class FailedItems:
             return True
         if not self._groups:
             return False
-        if is_several(record.item) and not has_data(record) and not may_overlap(record.item, self._units):
+        if is_several(record.item) and not has_data(record) and not self._items.may_overlap(record.item):
             return False
         if not is_single(record.item) or item_key(record.item)[:2] not in self._kinds:
             return any(group.may_want(record) for group in self._groups.values())
@@ -222,7 +224,7 @@ def _states(group: Group, namespace: str) -> bool:
 
 def may_replace(new: Record | Desired, withdrawn: Record) -> bool:
     """Whether a target of the same unit may be the replacement of a withdrawn one. That of another item is not."""
-    if new.item == withdrawn.item or may_overlap(withdrawn.item, [new.item]):
+    if new.item == withdrawn.item or ItemSet([new.item]).may_overlap(withdrawn.item):
         return True
     if withdrawn.change is not None and withdrawn.change.follows:  # the spec is unchanged
         return False

@@ -2,6 +2,8 @@
 
 from contextlib import nullcontext
 from dataclasses import replace
+from hashlib import blake2b
+from unittest.mock import Mock
 
 import pytest
 
@@ -200,6 +202,13 @@ def test_a_shared_target_waits_only_for_its_own_items(sharers, related):
     shared = record(want("a-d"), item=several(sharers), change=Change(1, follows=True))
     assert failing(A).keep(shared) is related
     assert may_replace(record(item=A), shared) is related
+
+
+def test_a_shared_target_is_not_compared_with_each_failed_item(monkeypatch):
+    failed, shared = failing(A), record(want("a-d"), item=several([B, ""]))
+    monkeypatch.setattr("apis.parts.blake2b", hashing := Mock(wraps=blake2b))
+    assert not failed.keep(shared)
+    assert not hashing.called
 
 
 def test_a_failed_item_stays_among_those_of_a_shared_target():
