@@ -35,7 +35,7 @@ def _arguments(key: Key) -> list[str]:
     return [kind, key.name, *(["--namespace", key.namespace] if key.namespace else [])]
 
 
-def describe(cause: str, keys: Sequence[Key], parent: str, *, deletable: bool = False) -> str:
+def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bool = False) -> str:
     """The note of the Event. It ends with the command, so that it can be pasted.
 
     A target shows only its last applied policy, so the note suggests deleting only if no target is to be orphaned.
@@ -47,7 +47,8 @@ def describe(cause: str, keys: Sequence[Key], parent: str, *, deletable: bool = 
             return note
 
     option = " With --delete, the command deletes the objects that the parent created, except data." if deletable else ""
-    return f"{head}{option} To unlock, run: copyhold release --parent {parent}"
+    selection = f"--parent {parent}" if parent else "--all"
+    return f"{head}{option} To unlock, run: copyhold release {selection}"
 
 
 class Cleanup(StrEnum):
