@@ -67,7 +67,7 @@ class Record:
     people: str = ""  # digests of the users and groups that the parent has applied to a binding (`policy.plan.subjects`)
     baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
     item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
-    item_digest: str = ""  # for a binding whose item belongs to its unit: a digest of that item; it waits for a wave too
+    item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
 
     @property
     def key(self) -> Key:

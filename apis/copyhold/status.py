@@ -133,7 +133,7 @@ class ProcessedItem(Ruled):
     """The item of `forEach` that the target was rendered for, such as `Deployment.apps shop/web`. It starts with `*` for
     several items."""
     item_digest: str | None = None
-    """For a binding: a digest of its item. If the item changes, its withdrawn users and groups do not wait for a wave."""
+    """A digest of that item, with which a rollout recognises its edits."""
     basis: str | None = None
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None

@@ -154,6 +154,7 @@ def _with_places(
             lineage=NO_LINEAGE if document.source in independent else _lineage(document, origin),
             item=item,
             item_digest=item_digest,
+            in_waves=intent.rollout is not None,
         )
         yield document, where
 

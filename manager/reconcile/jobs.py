@@ -20,7 +20,7 @@ from policy.copies import is_helm_release
 from policy.plan.apply_condition import identifiers
 from policy.plan.feedback import Screened, cycle_finding, is_ancestor
 from policy.plan.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
-from policy.plan.items import item_digest
+from policy.plan.item_edits import item_digest
 from policy.plan.queries import depends_on_item, templated_texts
 from policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
 from policy.tenancy import Tenancy, TenantSource, Unit

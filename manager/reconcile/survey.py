@@ -14,9 +14,10 @@ from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
 from policy.plan.groups import content_digest
+from policy.plan.item_edits import with_edited_access
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.items import ItemSources, excuses, tag, with_edited
+from policy.rollout.items import ItemSources, excuses, tag, with_edited, with_outdated
 from policy.rollout.parts import Items
 from policy.rollout.targets import is_refused
 from policy.ssa.payload import digest_of
@@ -38,6 +39,7 @@ class Survey(Findings):
         self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
         self.shared_sources: set[Source] = set()  # those that several units read
+        self.edited_access: set[tuple[str, str]] = set()  # `Waiting.edited` at the time of the survey
         self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
 
     @property
@@ -73,7 +75,11 @@ class Survey(Findings):
         self._item_digests |= proposal.item_digests
         if self._earlier_items is not None:
             self._excused = with_edited(self._excused, self._earlier_items, proposal.item_digests)
+        elif proposal.item_digests:
+            records = (each.item.record for each in proposal.plan.decisions if each.item.record)
+            self._excused = with_outdated(self._excused, records, proposal.item_digests)
         self.note(self.planned(proposal))
+        self.edited_access |= with_edited_access(proposal.plan.decisions)
         self._account = proposal.plan.owner.account
         self._is_complete &= not proposal.problems
         for source, readers in proposal.readers.items():

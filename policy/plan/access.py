@@ -15,7 +15,6 @@ from policy.plan.changes import withdrawal
 from policy.plan.decision import Decision
 from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
-from policy.plan.items import is_item_edited
 from policy.plan.removal import SHORT_WAIT, Facts
 from policy.plan.subjects import Person, Subjects, granted, names_in
 
@@ -105,14 +104,10 @@ class AccessRule:
             withdrawn = granted(record, withdrawn)
         elif left_to_users:
             return Verdict()
-        # The previous spec is not stored, so it is unknown whether an edited item or the rollout withdraws a person.
-        skips_wave = cause == Reason.ROLLOUT_PENDING and is_item_edited(record, decision.item.desired)
-        is_due = skips_wave or cause in (Reason.INVALID, Reason.RECREATE_BLOCKED)
+        is_due = cause in (Reason.INVALID, Reason.RECREATE_BLOCKED)
         if is_due and _changes_role(decision, subjects) and not subjects.taken:
             staying = subjects.people - withdrawn
-            return Verdict(withdrawn, Revocation(staying, cause, _WAITS.get(cause, _OLD_ROLE)) if staying else None)
-        if skips_wave:
-            unfinished = Unfinished(decision, Reason.WAITING)
+            return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)
         return self._divide(unfinished, record, withdrawn, taken=subjects.taken) if withdrawn else Verdict()
 
     def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, taken: bool) -> Verdict:

@@ -5,15 +5,15 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, Query, ScopeKind
-from apis.meta import Key, Manifest, split_api_version
+from apis.intent import Group, Intent, ScopeKind
+from apis.meta import Key, split_api_version
 from apis.parts import ItemSet, is_several, is_single, item_key, several
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
 from policy.plan.mentions import Mention, Mentions, has_unknown_unit, may_name_namespace
-from policy.ssa.payload import Desired, digest_of
+from policy.ssa.payload import Desired
 from policy.tenancy import Tenancy, Unit, is_outside, is_reserved
 
 
@@ -187,18 +187,6 @@ def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
     if isinstance(rival, Record) and has_data(rival):
         remedy += "; if that other item is deleted, the present target is then deleted with its data"
     return Invalid(Reason.DUPLICATE_TARGET, f"{rendering.sources[0]}: {rendering.ref} is also a target of {other}: {remedy}")
-
-
-def item_digest(query: Query, manifest: Manifest) -> str:
-    """`Record.item_digest`. Its first half stands for the form in which the query shows the item."""
-    return f"{digest_of([query.api_version, query.kind, query.status])[:4]}/{digest_of(manifest)}"
-
-
-def is_item_edited(record: Record, desired: Desired | None) -> bool:
-    """Whether the item of a binding is known to differ from the one that was applied."""
-    form, _, content = record.item_digest.partition("/")
-    new_form, _, new_content = (desired.item_digest if desired else "").partition("/")
-    return form == new_form and content != new_content
 
 
 def check_namespace(

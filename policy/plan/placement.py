@@ -11,7 +11,8 @@ from apis.parts import item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import is_binding, is_stateless
+from policy.kube.contents import is_stateless
+from policy.plan.item_edits import recorded_digest
 from policy.ssa.fields import at, steps
 from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.masking import is_secret
@@ -51,6 +52,7 @@ class Place:
     lineage: Lineage = NO_LINEAGE
     item: str = ""  # of `forEach`
     item_digest: str = ""
+    in_waves: bool = False  # the parent has `spec.rollout`
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -139,6 +141,7 @@ def place(
         clean["metadata"]["namespace"] = namespace
 
     gone = tuple(nulls(manifest)) if where.write_options.retain else ()
+    digest = digest_of([_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone)])
     return Desired(
         ref=Ref(intern(ref.group), intern(ref.version), intern(ref.kind), namespace, intern(ref.name)),  # records share them
         resource=served.plural,
@@ -147,7 +150,7 @@ def place(
         tenant=where.unit.tenant,
         policy=where.policy,
         manifest=clean,
-        digest=digest_of([_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone)]),
+        digest=digest,
         sources=(where.source,),
         groups=(where.group,),
         until=where.until,
@@ -157,7 +160,7 @@ def place(
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
         lineage=where.lineage,
         item=where.item,
-        item_digest=where.item_digest if where.item and is_binding(ref.key) else "",
+        item_digest=where.item_digest and recorded_digest(where.item_digest, ref.key, digest, in_waves=where.in_waves),
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 

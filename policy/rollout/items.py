@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from itertools import chain, islice, zip_longest
 
+from apis.record import Record
+from policy.plan.item_edits import ItemDigest
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 
@@ -30,7 +32,22 @@ def excuses(failures: Iterable[tuple[str, object]]) -> frozenset[str]:
 
 def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
     """Add the parts whose items are new or edited."""
-    edited = {tag(part) for (part, group), digest in after.items() if before.get((part, group)) != digest}
+    return _extended(excused, {tag(part) for (part, group), digest in after.items() if before.get((part, group)) != digest})
+
+
+def with_outdated(excused: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:
+    """Add the parts whose items differ from their records. They may have been edited while the controller was down."""
+    by_part: dict[str, list[ItemDigest]] = defaultdict(list)
+    for (part, _), digest in present.items():
+        by_part[part].append(ItemDigest.parse(digest))
+
+    def is_outdated(record: Record) -> bool:
+        return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in by_part.get(record.part, ()))
+
+    return _extended(excused, {tag(record.part) for record in records if record.item_digest and is_outdated(record)})
+
+
+def _extended(excused: frozenset[str], edited: set[str]) -> frozenset[str]:
     return excused.union(sorted(edited - excused)[: max(0, MAX_DIGESTS - len(excused))])
 
 

@@ -15,7 +15,8 @@ SCOPE = {
     "policy.plan.decide": "decide _decide_unwanted after_delete _prune _stays_for_another _awaits_own_finalizer",
     "policy.plan.provenance": "is_managed restored_origin was_created has_lost_ownership is_taken_over",
     "policy.plan.records": "_settle_unwanted _never_created",
-    "policy.plan.items": "FailedItems.* _FailedGroup.* has_left_tenant _overlaps without_rivals _winners may_replace is_item_*",
+    "policy.plan.items": "FailedItems.* _FailedGroup.* has_left_tenant _overlaps without_rivals _winners may_replace",
+    "policy.plan.item_edits": "ItemDigest.is_edit_of with_edited_access",
     "policy.plan.orphaning": "*",
     "manager.reconcile.orphans": "*",
     # Whether it is pruned now.

@@ -13,6 +13,11 @@ def edit(stage, parent, one, spaces, **spec):
     return stage.edit(parent, resources=[one | {"namespaceNames": {"include": spaces}}], **spec)
 
 
+def pause(stage, parent, one, spaces):
+    edit(stage, parent, one, spaces, rollout=SLOWLY)
+    eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
+
+
 def rollout(stage, parent):
     return stage.read(parent)["status"]["rollout"]
 
@@ -58,8 +63,7 @@ def test_items_that_their_teams_break_during_a_rollout_do_not_halt_it(stage):
     )
     manager = stage.manager()
     stage.ready(parent := distribute(stage, first, *spaces))
-    edit(stage, parent, second, spaces, rollout=SLOWLY)
-    eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
+    pause(stage, parent, second, spaces)
 
     for space in (a, b):
         change(stage, items["unrendered", space], v=None, other="1")
@@ -68,6 +72,28 @@ def test_items_that_their_teams_break_during_a_rollout_do_not_halt_it(stage):
     manager.stop()
     item(stage, "new", b, v="no label")
     stage.edit(parent, rollout=SLOWLY | {"interval": "0s"})
+    manager.start()
+    has(stage, "x-d", c, "2")
+
+
+@pytest.mark.e2e(but="during")
+@pytest.mark.parametrize("when", ["before", "during"])
+def test_items_that_break_while_the_controller_is_down_do_not_halt_a_rollout(stage, when):
+    a, b, c = spaces = [stage.namespace(name) for name in "abc"]
+    items = {(name, space): item(stage, name, space) for name in ("x", "unrendered", "refused") for space in spaces}
+    first, second = (
+        each(stage, config_map("{{ item.metadata.name }}-d", {"v": v}, labels={"v": "{{ item.data.v }}"})) for v in "12"
+    )
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces, rollout={"batchSize": 1}))
+    if when == "during":
+        pause(stage, parent, second, spaces)
+
+    manager.stop()
+    for space in (a, b):
+        change(stage, items["unrendered", space], v=None, other="1")
+        change(stage, items["refused", space], v="no label")
+    edit(stage, parent, second, spaces, rollout=SLOWLY | {"interval": "0s"})
     manager.start()
     has(stage, "x-d", c, "2")
 
@@ -84,35 +110,48 @@ def test_an_edit_that_breaks_the_items_halts_a_rollout(stage):
 
 
 @pytest.mark.essential
-def test_an_edited_item_revokes_its_people_before_its_wave(stage):
+def test_only_an_edit_of_its_access_takes_an_item_ahead_of_its_wave(stage):
     a, b = spaces = [stage.namespace(name) for name in "ab"]
     item(stage, "x", a, v="alice")
-    edited, _ = (item(stage, name, b, v="bob") for name in "xy")
+    edited, touched = (item(stage, name, b, v="bob") for name in "xy")
     manager = stage.manager()
-    stage.ready(parent := distribute(stage, each(stage, binding("{{ item.data.v }}", "ops", "old")), *spaces))
-    edit(stage, parent, each(stage, binding("{{ item.data.v }}", "ops", "new")), spaces, rollout=SLOWLY)
-    eventually(lambda: users(stage, "x", a) == ["alice", "ops", "new"])
+    stage.ready(parent := distribute(stage, each(stage, binding("{{ item.data.v }}", "old")), *spaces))
+    pause(stage, parent, each(stage, binding("{{ item.data.v }}", "new")), spaces)
 
     manager.stop()
     change(stage, edited, v="carol")
+    change(stage, touched, other="1")
     manager.start()
-    eventually(lambda: users(stage, "x", b) == ["ops"])
-    assert users(stage, "y", b) == ["bob", "ops", "old"]
-
-    stage.ready(stage.edit(parent, rollout=None))
-    assert users(stage, "x", b) == ["carol", "ops", "new"]
+    eventually(lambda: users(stage, "x", b) == ["carol", "new"])
+    manager.idle()
+    assert users(stage, "y", b) == ["bob", "old"]
 
 
-@pytest.mark.e2e
-def test_a_role_that_an_item_changes_before_its_wave_is_reported(stage):
-    spaces = [stage.namespace(name) for name in "ab"]
+ACCESS = {
+    "rules": ref(f"{RBAC}/v1", "Role", "x")
+    | {"rules": [{"apiGroups": [""], "resources": ["{{ item.data.v }}"], "verbs": ["get"]}]},
+    "roleRef": binding("bob", role="{{ item.data.v }}"),
+    "subjects": binding() | {"subjects": [{"kind": "ServiceAccount", "name": "{{ item.data.v }}"}]},
+}
+
+
+@pytest.mark.e2e(but="rules-x")
+@pytest.mark.parametrize(("field", "name"), [*((field, "x") for field in ACCESS), ("subjects", "renamed")])
+def test_the_access_that_an_item_withdraws_ends_before_its_wave(stage, field, name):
+    _, b = spaces = [stage.namespace(word) for word in "ab"]
     _, edited = (item(stage, "x", space, v="edit") for space in spaces)
-    stage.manager()
-    stage.ready(parent := distribute(stage, each(stage, binding("bob", role="{{ item.data.v }}")), *spaces))
-    edit(stage, parent, each(stage, binding("bob", "ops", role="{{ item.data.v }}")), spaces, rollout=SLOWLY)
-    eventually(lambda: users(stage, "x", spaces[0]) == ["bob", "ops"])
+    target, data = ACCESS[field], config_map("x-d", {"v": "{{ item.data.v }}"})
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage) | {"targets": [target, data]}, *spaces))
+    changed = target | {"metadata": {"name": name, "labels": {"v": "2"}}}
+    pause(stage, parent, each(stage) | {"targets": [changed, data]}, spaces)
+
     change(stage, edited, v="view")
-    eventually(lambda: "the access of User bob remains" in str(stage.read(parent)["status"]["conditions"]))
+    stage.becomes(ref(f"{RBAC}/v1", target["kind"], name, b), lambda live: "view" in str(live[field]))
+    if name != "x":
+        stage.gone(ref(f"{RBAC}/v1", target["kind"], "x", b))
+    manager.idle()
+    has(stage, "x-d", b, "edit")
 
 
 def test_a_withdrawn_share_does_not_wait_for_the_new_targets_of_its_namespace(stage):

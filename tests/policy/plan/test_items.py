@@ -13,12 +13,11 @@ from apis.parts import MAX_LISTED, is_several, item_key, part, several, split_pa
 from apis.problems import Problem
 from apis.record import Change
 from policy.inventory import decode, encode, records_of, status_items
+from policy.plan.item_edits import ItemDigest, item_digest
 from policy.plan.items import (
     FailedItems,
     check_namespace,
     has_left_tenant,
-    is_item_edited,
-    item_digest,
     may_replace,
     without_rivals,
 )
@@ -189,9 +188,14 @@ def test_an_item_that_fails_for_its_new_tenant_keeps_only_its_data(kind, kept):
 @pytest.mark.parametrize(("edit", "edited"), [({}, True), ({"status": True}, False), ({"api_version": "v2"}, False)])
 def test_an_edit_of_the_query_is_no_edit_of_its_items(edit, edited):
     query = Query("", "v1", "Secret")
-    rendered = replace(want(), item_digest=item_digest(replace(query, **edit), {"a": 2}))
-    assert is_item_edited(record(item_digest=item_digest(query, {"a": 1})), rendered) is edited
-    assert not is_item_edited(record(), rendered)
+    after = ItemDigest.parse(item_digest(replace(query, **edit), {"a": 2}))
+    assert after.is_edit_of(ItemDigest.parse(item_digest(query, {"a": 1}))) is edited
+    assert not after.is_edit_of(ItemDigest.parse(""))
+
+
+@pytest.mark.parametrize(("kind", "digests"), [("Service", 2), ("TenantResource", 1), ("GlobalTenantResource", 1)])
+def test_a_status_that_may_store_the_digest_does_not_change_it(kind, digests):
+    assert len({item_digest(Query("", "v1", kind, status=True), {"status": {"a": at}}) for at in (1, 2)}) == digests
 
 
 @pytest.mark.parametrize(

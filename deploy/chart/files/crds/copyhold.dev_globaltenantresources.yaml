@@ -1179,8 +1179,7 @@ spec:
                         It starts with `*` for several items.
                       type: string
                     itemDigest:
-                      description: 'For a binding: a digest of its item. If the item changes, its withdrawn users and groups
-                        do not wait for a wave.'
+                      description: A digest of that item, with which a rollout recognises its edits.
                       type: string
                     basis:
                       description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
