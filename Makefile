@@ -10,11 +10,12 @@ PYTHON ?= python3
 VENV ?= .venv
 TESTS ?= tests
 ARGS ?=
-AREA ?= $$($(BIN)/python -m tests.tiers)
+AREA ?=
 # Scenarios wait for servers, Leases and watches, so there are more workers than cores. `make test` gets fewer, because its
-# tests wait less and each worker has to collect all tests.
+# tests wait less and each worker has to collect all tests. So does the soak of several areas, which runs two at a time.
 CORES := $(shell $(PYTHON) -c 'import os; print(os.cpu_count() or 1)')
-WORKERS ?= $$(($(CORES) * $(if $(filter test,$@),1,2) + 1))
+FEWER = test $(if $(filter 1,$(words $(AREA))),,soak)
+WORKERS ?= $$(($(CORES) * $(if $(filter $(FEWER),$@),1,2) + 1))
 UV ?= uv
 
 VERSION := $(shell sed -n 's/^version = "\(.*\)"$$/\1/p' pyproject.toml)
@@ -80,13 +81,8 @@ test: bytecode ## Run the quick tests, which need only Python
 e2e: bytecode programs ## Run the tests that need the real control plane, helm or Chromium, and the slower scenarios
 	$(REPEATABLE) --tier e2e $(ARGS) $(TESTS)
 
-# A failed area does not stop the following ones.
 soak: bytecode soak-programs ## Run the long tests of all areas, or of one with AREA=permits
-	@failed=; for area in $(AREA); do \
-	  printf '\n== soak: %s\n' "$$area"; \
-	  $(PYTEST) --dist worksteal -o console_output_style=count --tier soak --area "$$area" $(ARGS) $(TESTS) || failed="$$failed $$area"; \
-	done; \
-	test -z "$$failed" || { echo "soak: failed areas:$$failed" >&2; exit 1; }
+	@$(BIN)/python -m tests.soak "$(AREA)" -n $(WORKERS) $(ARGS) $(TESTS)
 
 bench: $(READY) ## Run the benchmarks
 	$(BIN)/python -m bench $(ARGS)

@@ -204,7 +204,3 @@ class _ByFile(LoadFileScheduling):
 def pytest_xdist_make_scheduler(config: pytest.Config, log: object) -> LoadFileScheduling | None:
     """With `--dist loadfile`, as in `make e2e`, each test has a real server to itself, in the same order in every run."""
     return _ByFile(config, log) if config.getoption("dist") == "loadfile" else None
-
-
-if __name__ == "__main__":
-    print(*AREAS)
