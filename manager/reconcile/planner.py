@@ -32,6 +32,7 @@ from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
+from policy.plan.item_edits import with_item_edits
 from policy.plan.items import may_be_kept_elsewhere
 from policy.plan.merge_guards import guarded
 from policy.plan.order import Plan, in_apply_order
@@ -120,6 +121,8 @@ async def plan_units(
     items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
     items = [guarded(item, intent, owner.manager) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
+    if intent.rollout is not None and any(group.for_each for group in intent.groups):
+        plan = with_item_edits(plan, inputs.item_digests, parent.generation)
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
         identity=actor.identity,

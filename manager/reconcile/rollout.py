@@ -23,7 +23,6 @@ from policy.kube.timestamps import parse_time
 from policy.plan.batching import forecast_size
 from policy.plan.changes import with_record
 from policy.plan.decide import Decision
-from policy.plan.item_edits import with_edited_access
 from policy.plan.order import Plan
 from policy.plan.restore import is_restored
 from policy.rollout.advance import Evidence, advance, next_check, passes, with_joined
@@ -51,7 +50,6 @@ class Waves:
         self.reads = Reads()
         self._requests = Requests.of(state.parent.annotations)
         self._creates: set[Slot] = set()
-        self._edited: set[tuple[str, str]] = set()
         self._waiting: Waiting | None = None
         self._forecast: tuple[Progress, Fleet] | None = None
         self._fresh = False  # the parent had no rollout in its status: it is new, or restored
@@ -145,9 +143,7 @@ class Waves:
 
         plan_ctx = self._ctx.scheduler.plan_context(self._state.parent)
         tenants = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).tenants or plan_ctx.tenancy.tenants
-        waits = Waiting(
-            progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups, edited=survey.edited_access
-        )
+        waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups)
         withdrawn = {record.key: record for record in survey.withdrawn(stored)}
         return lambda decision: waits(with_record(decision, withdrawn[decision.key]) if decision.key in withdrawn else decision)
 
@@ -211,10 +207,7 @@ class Waves:
         groups = survey.changing(rollout.progress)
         progress = rollout.progress
         halted = survey.halted(progress, self._state.records)
-        self._edited |= with_edited_access(proposal.plan.decisions)
-        self._waiting = Waiting(
-            progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates, halted, self._edited
-        )
+        self._waiting = Waiting(progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates, halted)
 
     def postpones(self, decision: Decision) -> bool:
         """Whether a decision waits for a later wave."""

@@ -14,7 +14,6 @@ from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
 from policy.plan.groups import content_digest
-from policy.plan.item_edits import with_edited_access
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
 from policy.rollout.items import ItemSources, excuses, tag, with_edited, with_outdated
@@ -39,7 +38,6 @@ class Survey(Findings):
         self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
         self.shared_sources: set[Source] = set()  # those that several units read
-        self.edited_access: set[tuple[str, str]] = set()  # `Waiting.edited` at the time of the survey
         self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
 
     @property
@@ -79,7 +77,6 @@ class Survey(Findings):
             records = (each.item.record for each in proposal.plan.decisions if each.item.record)
             self._excused = with_outdated(self._excused, records, proposal.item_digests)
         self.note(self.planned(proposal))
-        self.edited_access |= with_edited_access(proposal.plan.decisions)
         self._account = proposal.plan.owner.account
         self._is_complete &= not proposal.problems
         for source, readers in proposal.readers.items():

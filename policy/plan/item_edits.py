@@ -1,13 +1,20 @@
 """Tells the edits of an item from those of its parent, with the digests in the records."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import NamedTuple
 
 from apis.intent import Query
 from apis.meta import Key, Manifest
+from apis.record import Record
 from policy.kube.contents import grants_access
+from policy.plan.changes import with_record
 from policy.plan.decision import Decision
+from policy.plan.order import Plan
 from policy.ssa.payload import digest_of
+
+ItemDigests = Mapping[tuple[str, str], str]
+"""The digest of each item, by part and group."""
 
 
 class ItemDigest(NamedTuple):
@@ -15,7 +22,7 @@ class ItemDigest(NamedTuple):
 
     form: str = ""  # how the query shows the item; only the contents of one form can be compared
     content: str = ""
-    rendering: str = ""  # the manifest of a role or a binding, which may still wait for its wave
+    rendering: str = ""  # of a role or a binding: the last planned manifest, or `@` and the generation that plans its removal
 
     @classmethod
     def parse(cls, text: str) -> "ItemDigest":
@@ -41,19 +48,58 @@ def recorded_digest(item: str, target: Key, payload: str, *, in_waves: bool) -> 
     return item if in_waves else ""
 
 
-def with_edited_access(decisions: Iterable[Decision]) -> frozenset[tuple[str, str]]:
-    """The units and the items whose edit may have changed a role or a binding."""
-    access = [decision for decision in decisions if decision.source.item_digest and grants_access(decision.key)]
-    rendered = {(desired.unit, desired.item): desired for decision in access if (desired := decision.item.desired)}
-    edited = set()
+def by_part(digests: ItemDigests) -> dict[str, list[ItemDigest]]:
+    """The digests of each part. Several groups may show its item."""
+    found: dict[str, list[ItemDigest]] = {}
+    for (part, _), digest in digests.items():
+        found.setdefault(part, []).append(ItemDigest.parse(digest))
+    return found
+
+
+def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
+    """Whether a record is from before an edit of its item."""
+    return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in present)
+
+
+def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
+    """Set `skips_wave` for the roles and bindings of the items that may have withdrawn access.
+
+    The previous spec is not stored, so only the present one can end that access.
+    """
+    access = [each for each in plan.decisions if each.source.item_digest and each.item.known and grants_access(each.key)]
+    if not access:
+        return plan
+    present = by_part(digests)
+    removal = f"@{generation}"
+    edited = {_owner(each) for each in access if _may_withdraw(each, _present(each, present), removal)}
+
+    changed = {}
     for decision in access:
-        name = decision.source.unit, decision.source.item
         record = decision.item.record
-        desired = decision.item.desired or rendered.get(name)  # the rollout may rename the target
-        if record is None or desired is None:
-            continue
-        before = ItemDigest.parse(record.item_digest)
-        after = ItemDigest.parse(desired.item_digest)
-        if after.is_edit_of(before) and after.rendering != before.rendering:
-            edited.add(name)
-    return frozenset(edited)
+        versions = _present(decision, present)
+        is_behind = record is None or not record.uid or not versions or is_outdated(record, versions)
+        if is_behind and _owner(decision) in edited:
+            changed[decision.key] = replace(decision, skips_wave=True)
+        elif record is not None and decision.item.desired is None and versions:
+            digest = "/".join(min(versions)._replace(rendering=removal))
+            changed[decision.key] = with_record(decision, replace(record, item_digest=digest))
+    return plan.having(changed.get(decision.key, decision) for decision in plan.decisions)
+
+
+def _owner(decision: Decision) -> tuple[str, str]:
+    return decision.source.unit, decision.source.item
+
+
+def _present(decision: Decision, present: Mapping[str, list[ItemDigest]]) -> list[ItemDigest]:
+    desired = decision.item.desired
+    return [ItemDigest.parse(desired.item_digest)] if desired else present.get(decision.source.part, [])
+
+
+def _may_withdraw(decision: Decision, versions: list[ItemDigest], removal: str) -> bool:
+    record = decision.item.record
+    if record is None:
+        return False
+    before = ItemDigest.parse(record.item_digest)
+    if not versions:
+        return before.rendering == removal  # this spec had selected the item, so the item itself has left
+    return any(each.is_edit_of(before) and each.rendering != before.rendering for each in versions)

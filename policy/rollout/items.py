@@ -1,19 +1,16 @@
 """Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable
 from itertools import chain, islice, zip_longest
 
 from apis.record import Record
-from policy.plan.item_edits import ItemDigest
+from policy.plan.item_edits import ItemDigests, by_part, is_outdated
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 
 MAX_DIGESTS = 2000
 """The length of each list in the status."""
-
-ItemDigests = Mapping[tuple[str, str], str]
-"""The digest of each item, by part and group."""
 
 
 def tag(name: object) -> str:
@@ -36,15 +33,13 @@ def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests
 
 
 def with_outdated(excused: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:
-    """Add the parts whose items differ from their records. They may have been edited while the controller was down."""
-    by_part: dict[str, list[ItemDigest]] = defaultdict(list)
-    for (part, _), digest in present.items():
-        by_part[part].append(ItemDigest.parse(digest))
-
-    def is_outdated(record: Record) -> bool:
-        return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in by_part.get(record.part, ()))
-
-    return _extended(excused, {tag(record.part) for record in records if record.item_digest and is_outdated(record)})
+    """Add the parts whose items differ from all their records. They may have been edited while the controller was down."""
+    versions = by_part(present)
+    outdated: dict[str, bool] = {}
+    for record in records:
+        if record.item_digest:
+            outdated[record.part] = outdated.get(record.part, True) and is_outdated(record, versions.get(record.part, ()))
+    return _extended(excused, {tag(part) for part in outdated if outdated[part]})
 
 
 def _extended(excused: frozenset[str], edited: set[str]) -> frozenset[str]:

@@ -102,15 +102,14 @@ class Waiting:
     current_groups: CurrentGroups
     creates: Container[Slot] = ()  # of the targets whose creation waits
     halted: Callable[[Decision], bool] | None = None  # `Findings.halted`
-    edited: Container[tuple[str, str]] = ()  # `with_edited_access`
 
     def __call__(self, decision: Decision) -> bool:
         """Only changes wait. Nothing waits in a namespace or a Tenant that has left the scope."""
         item = decision.item
         if not self._unit_waits(decision.source.unit) and not self._waits_for_halt(decision):
             return False
-        if (decision.source.unit, decision.source.item) in self.edited and grants_access(decision.key):
-            return False  # the previous spec is not stored, so only the present one can end what the item has withdrawn
+        if decision.skips_wave:
+            return False
         if item.desired is not None:
             return self._apply_waits(item.desired, item.record) and is_change(decision)
         if item.record is None or decision.verb not in PRUNES:

@@ -140,11 +140,12 @@ ACCESS = {
 def test_the_access_that_an_item_withdraws_ends_before_its_wave(stage, field, name):
     _, b = spaces = [stage.namespace(word) for word in "ab"]
     _, edited = (item(stage, "x", space, v="edit") for space in spaces)
+    one = each(stage) | {"policy": {"recreate": True}}
     target, data = ACCESS[field], config_map("x-d", {"v": "{{ item.data.v }}"})
     manager = stage.manager()
-    stage.ready(parent := distribute(stage, each(stage) | {"targets": [target, data]}, *spaces))
+    stage.ready(parent := distribute(stage, one | {"targets": [target, data]}, *spaces))
     changed = target | {"metadata": {"name": name, "labels": {"v": "2"}}}
-    pause(stage, parent, each(stage) | {"targets": [changed, data]}, spaces)
+    pause(stage, parent, one | {"targets": [changed, data]}, spaces)
 
     change(stage, edited, v="view")
     stage.becomes(ref(f"{RBAC}/v1", target["kind"], name, b), lambda live: "view" in str(live[field]))
@@ -152,6 +153,23 @@ def test_the_access_that_an_item_withdraws_ends_before_its_wave(stage, field, na
         stage.gone(ref(f"{RBAC}/v1", target["kind"], "x", b))
     manager.idle()
     has(stage, "x-d", b, "edit")
+
+
+@pytest.mark.e2e
+def test_a_binding_that_the_rollout_removes_ends_early_with_its_item(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    item(stage, "x", a)
+    edited, deleted, _ = (item(stage, name, b, v="bob") for name in "xyz")
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, binding("u{{ item.data.v }}")), *spaces))
+    pause(stage, parent, each(stage), spaces)
+
+    change(stage, edited, v="carol")
+    stage.delete(deleted)
+    for name in "xy":
+        stage.gone(ref(f"{RBAC}/v1", "RoleBinding", name, b))
+    manager.idle()
+    assert users(stage, "z", b) == ["ubob"]
 
 
 def test_a_withdrawn_share_does_not_wait_for_the_new_targets_of_its_namespace(stage):

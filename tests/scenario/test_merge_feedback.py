@@ -111,10 +111,8 @@ def test_a_forced_apply_in_a_cycle_keeps_an_edit_that_arrives_after_its_plan(sta
 
     Interleaved(stage, closes_cycle, lambda: stage.api.merge_patch(edited, {"data": {"peer": "2"}}).expect(200)).start()
     parent = stage.global_resource("p", mirroring(a, b, "peer"), mirroring(b, a, "peer"), scope="AllNamespaces")
-    for _ in range(4):  # each reconcile passes the lineage on by one step
-        stage.nudge(parent)
+    eventually(lambda: "cycle" in stage.nudge(parent)["message"])  # each reconcile passes the lineage on by one step
     assert stage.read(edited)["data"]["peer"] == "2"
-    eventually(lambda: "cycle" in stage.condition(parent)["message"])
 
 
 @pytest.mark.e2e

@@ -1,0 +1,64 @@
+"""Which edits of an item take its roles and bindings ahead of their wave."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.reasons import Reason
+from policy.plan.decision import Decision, Item, Verb
+from policy.plan.item_edits import with_item_edits
+from policy.plan.order import Plan
+from policy.rollout.items import tag, with_outdated
+from tests.support.build import OWNER, record, want
+
+ITEM = "Secret solar-dev/a"
+PART = f"solar-dev|{ITEM}"
+
+
+def role(recorded, rendered, name="a", item=ITEM, known=True):
+    target = replace(want(name, kind="Role", api="rbac.authorization.k8s.io/v1"), item=item, item_digest=rendered)
+    stored = recorded and record(target, item=item, item_digest=recorded)
+    return Decision(Item(target.key, rendered and target, None, stored, known=known), Verb.APPLY, Reason.CHANGED)
+
+
+def planned(present, *decisions):
+    return with_item_edits(Plan(OWNER, decisions), {(PART, "g"): present} if present else {}, 7).decisions
+
+
+@pytest.mark.parametrize(
+    ("recorded", "rendered", "present", "skips"),
+    [
+        pytest.param("f/1/p", "f/2/q", "f/2", True, id="changed by the item"),
+        pytest.param("f/1/p", "f/1/q", "f/1", False, id="changed by the spec"),
+        pytest.param("f/1/p", "f/2/p", "f/2", False, id="an unrelated edit"),
+        pytest.param("f/1/p", "g/2/q", "g/2", False, id="another query"),
+        pytest.param(None, "f/1/p", "f/1", False, id="new"),
+        pytest.param("f/1/p", None, "f/1", False, id="removed by the spec"),
+        pytest.param("f/1/@7", None, "f/2", True, id="removed, and the item is edited"),
+        pytest.param("f/1/@7", None, None, True, id="removed, and the item is deleted"),
+        pytest.param("f/1/p", None, None, False, id="deselected by the spec"),
+        pytest.param("f/1/@6", None, None, False, id="deselected by a later spec"),
+    ],
+)
+def test_a_role_skips_its_wave_only_because_of_its_item(recorded, rendered, present, skips):
+    assert planned(present, role(recorded, rendered))[0].skips_wave is skips
+
+
+def test_a_failed_query_does_not_count_as_a_deleted_item():
+    assert not planned(None, role("f/1/@7", None, known=False))[0].skips_wave
+
+
+def test_a_waiting_removal_records_the_present_form_of_its_item():
+    assert planned("g/2", role("f/1/p", None))[0].item.record.item_digest == "g/2/@7"
+
+
+def test_the_other_roles_of_the_item_follow_once():
+    others = role("f/1/p", "f/2/p", "behind"), role(None, "f/2/p", "new"), role("f/2/p", "f/2/q", "followed")
+    decisions = planned("f/2", role("f/1/p", None), *others, role(None, "f/3/p", "foreign", item=f"{ITEM}b"))
+    assert [each.key.name for each in decisions if each.skips_wave] == ["a", "behind", "new"]
+
+
+@pytest.mark.parametrize(("digests", "excused"), [(["f/1"], {tag(PART)}), (["f/2", "f/1"], set()), ([""], set())])
+def test_an_edited_item_is_excused_until_it_has_been_planned(digests, excused):
+    records = [record(item=ITEM, item_digest=digest) for digest in digests]
+    assert with_outdated(frozenset(), records, {(PART, "g"): "f/2"}) == excused
