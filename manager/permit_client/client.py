@@ -125,7 +125,13 @@ def follow_up_spec(permit: Manifest, duration: str, reason: str | None) -> Manif
 
 async def create(connection: Session, permit: Manifest, *, dry_run: bool = False) -> Manifest:
     """Create a permit. Raises the server's refusal."""
-    return await connection.cluster.create(await resource(connection), connection.namespace, permit, dry_run=dry_run)
+    try:
+        return await connection.cluster.create(await resource(connection), connection.namespace, permit, dry_run=dry_run)
+    except Forbidden as problem:
+        if 'cannot create resource "resourcepermits"' not in problem.message:
+            raise
+        remedy = "ask an administrator for the ClusterRole copyhold-permit-requester in that namespace"
+        raise problem.reworded(f"{problem}: {remedy}") from problem
 
 
 async def ask(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:

@@ -4,6 +4,7 @@ import copy
 import json
 from collections.abc import Callable
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import click
 import pytest
@@ -147,6 +148,15 @@ def test_user_who_cannot_read_the_template_can_still_request(opened: Open) -> No
     assert result.exit_code == 0
     assert result.stderr == "copyhold: ResourcePermitTemplate x: not yours; the parameters are sent as they are\n"
     assert bureau.objects[-1]["spec"]["params"] == {"user": "alice", "days": 2}
+
+
+@pytest.mark.parametrize(("text", "named"), [('User "a" cannot create resource "resourcepermits"', True), ("too long", False)])
+def test_only_a_missing_permission_names_the_requester_role(opened: Open, monkeypatch, text, named) -> None:
+    bureau = opened(refused={"ResourcePermitTemplate": Forbidden("not yours")})
+    monkeypatch.setattr(type(bureau), "create", AsyncMock(side_effect=Forbidden(text)))
+    result = call("request", "pod-reader")
+    assert text in result.stderr
+    assert ("ClusterRole copyhold-permit-requester" in result.stderr) is named
 
 
 # request --wait
