@@ -11,6 +11,7 @@ from policy.kube.contents import grants_access
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision
 from policy.plan.order import Plan
+from policy.plan.subjects import loses_people
 from policy.ssa.payload import digest_of
 
 ItemDigests = Mapping[tuple[str, str], str]
@@ -22,7 +23,9 @@ class ItemDigest(NamedTuple):
 
     form: str = ""  # how the query shows the item; only the contents of one form can be compared
     content: str = ""
-    rendering: str = ""  # of a role or a binding: the last planned manifest, or `@` and the generation that plans its removal
+    rendering: str = (
+        ""  # the last planned manifest of a role or a binding, or `@` and a generation that does not render the target
+    )
 
     @classmethod
     def parse(cls, text: str) -> "ItemDigest":
@@ -62,44 +65,54 @@ def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
 
 
 def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
-    """Set `skips_wave` for the roles and bindings of the items that may have withdrawn access.
+    """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
     The previous spec is not stored, so only the present one can end that access.
     """
-    access = [each for each in plan.decisions if each.source.item_digest and each.item.known and grants_access(each.key)]
-    if not access:
-        return plan
     present = by_part(digests)
-    removal = f"@{generation}"
-    edited = {_owner(each) for each in access if _may_withdraw(each, _present(each, present), removal)}
+    unrendered = f"@{generation}"
+    edited = {_owner(each) for each in plan.decisions if _is_access(each) and _may_withdraw(each, _versions(each, present), plan)}
 
-    changed = {}
-    for decision in access:
+    def marked(decision: Decision) -> Decision:
         record = decision.item.record
-        versions = _present(decision, present)
-        is_behind = record is None or not record.uid or not versions or is_outdated(record, versions)
-        if is_behind and _owner(decision) in edited:
-            changed[decision.key] = replace(decision, skips_wave=True)
-        elif record is not None and decision.item.desired is None and versions:
-            digest = "/".join(min(versions)._replace(rendering=removal))
-            changed[decision.key] = with_record(decision, replace(record, item_digest=digest))
-    return plan.having(changed.get(decision.key, decision) for decision in plan.decisions)
+        if _owner(decision) in edited and _is_access(decision) and _is_behind(record, _versions(decision, present)):
+            return replace(decision, skips_wave=True)
+        if record is None or not record.item or decision.item.desired is not None:
+            return decision
+
+        before = ItemDigest.parse(record.item_digest)
+        versions = _versions(decision, present)
+        if not versions:
+            has_left = decision.item.known and before.rendering == unrendered  # this very spec had selected the item
+            return replace(decision, skips_wave=has_left)
+        kept = before if any(each.form == before.form for each in versions) else min(versions)
+        return with_record(decision, replace(record, item_digest="/".join(kept._replace(rendering=unrendered))))
+
+    return plan.having(map(marked, plan.decisions))
 
 
 def _owner(decision: Decision) -> tuple[str, str]:
     return decision.source.unit, decision.source.item
 
 
-def _present(decision: Decision, present: Mapping[str, list[ItemDigest]]) -> list[ItemDigest]:
+def _is_access(decision: Decision) -> bool:
+    return bool(decision.source.item_digest) and decision.item.known and grants_access(decision.key)
+
+
+def _versions(decision: Decision, present: Mapping[str, list[ItemDigest]]) -> list[ItemDigest]:
     desired = decision.item.desired
     return [ItemDigest.parse(desired.item_digest)] if desired else present.get(decision.source.part, [])
 
 
-def _may_withdraw(decision: Decision, versions: list[ItemDigest], removal: str) -> bool:
+def _is_behind(record: Record | None, versions: list[ItemDigest]) -> bool:
+    return record is None or not record.uid or is_outdated(record, versions)
+
+
+def _may_withdraw(decision: Decision, versions: list[ItemDigest], plan: Plan) -> bool:
     record = decision.item.record
-    if record is None:
+    desired = decision.item.desired
+    if record is None or not is_outdated(record, versions):
         return False
-    before = ItemDigest.parse(record.item_digest)
-    if not versions:
-        return before.rendering == removal  # this spec had selected the item, so the item itself has left
-    return any(each.is_edit_of(before) and each.rendering != before.rendering for each in versions)
+    if desired is None or loses_people(record, desired, plan.owner):
+        return True
+    return versions[0].rendering != ItemDigest.parse(record.item_digest).rendering

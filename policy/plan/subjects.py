@@ -101,6 +101,11 @@ def recorded_people(applied: Desired, owner: Owner) -> str:
     return _joined({person.digest for person in people}) if len(people) <= MAX_RECORDED else ""
 
 
+def loses_people(record: Record, desired: Desired, owner: Owner) -> bool:
+    """Whether a manifest lacks one of the recorded people."""
+    return not set(record.people.split()) <= {_NO_PEOPLE, *recorded_people(desired, owner).split()}
+
+
 def recorded_without(record: Record, removed: Set[Person]) -> str:
     """`Record.people` after a removal. A user may add these people again."""
     return record.people and _joined(set(record.people.split()) - {person.digest for person in removed})

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.scenario.test_for_each import change, distribute, each, fails_with, has, item
+from tests.scenario.test_for_each import change, derived, distribute, each, fails_with, has, item
 from tests.support.api import eventually, ref
 from tests.support.stage import RBAC, config_map
 
@@ -115,7 +115,7 @@ def test_only_an_edit_of_its_access_takes_an_item_ahead_of_its_wave(stage):
     item(stage, "x", a, v="alice")
     edited, touched = (item(stage, name, b, v="bob") for name in "xy")
     manager = stage.manager()
-    stage.ready(parent := distribute(stage, each(stage, binding("{{ item.data.v }}", "old")), *spaces))
+    stage.ready(parent := distribute(stage, each(stage, binding("{{ item.data.v }}")), *spaces))
     pause(stage, parent, each(stage, binding("{{ item.data.v }}", "new")), spaces)
 
     manager.stop()
@@ -124,7 +124,7 @@ def test_only_an_edit_of_its_access_takes_an_item_ahead_of_its_wave(stage):
     manager.start()
     eventually(lambda: users(stage, "x", b) == ["carol", "new"])
     manager.idle()
-    assert users(stage, "y", b) == ["bob", "old"]
+    assert users(stage, "y", b) == ["bob"]
 
 
 ACCESS = {
@@ -170,6 +170,21 @@ def test_a_binding_that_the_rollout_removes_ends_early_with_its_item(stage):
         stage.gone(ref(f"{RBAC}/v1", "RoleBinding", name, b))
     manager.idle()
     assert users(stage, "z", b) == ["ubob"]
+
+
+def test_a_deleted_item_loses_its_targets_while_a_render_error_halts_the_rollout(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    *_, deleted = (item(stage, name, space) for name, space in (("x", a), ("x", b), ("y", b)))
+    first, broken = (each(stage) | {"targets": [binding(user), derived()]} for user in ("bob", "{{ item.data.typo }}"))
+    stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    edit(stage, parent, broken, spaces, rollout=SLOWLY)
+    fails_with(stage, parent, "rollout halted")
+
+    stage.delete(deleted)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "y", b))
+    stage.gone(config_map("y-d", None, b))
+    assert users(stage, "x", b) == ["bob"]
 
 
 def test_a_withdrawn_share_does_not_wait_for_the_new_targets_of_its_namespace(stage):

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from apis.reasons import Reason
+from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
 from policy.plan.item_edits import with_item_edits
 from policy.plan.order import Plan
@@ -42,6 +43,12 @@ def planned(present, *decisions):
 )
 def test_a_role_skips_its_wave_only_because_of_its_item(recorded, rendered, present, skips):
     assert planned(present, role(recorded, rendered))[0].skips_wave is skips
+
+
+@pytest.mark.parametrize(("people", "skips"), [("0b0b0b0b", True), ("none", False)])
+def test_any_edit_counts_if_the_waiting_change_withdraws_a_person(people, skips):
+    decision = role("f/1/p", "f/2/p")
+    assert planned("f/2", with_record(decision, replace(decision.item.record, people=people)))[0].skips_wave is skips
 
 
 def test_a_failed_query_does_not_count_as_a_deleted_item():
