@@ -7,7 +7,7 @@ from typing import NamedTuple
 from apis.intent import Query
 from apis.meta import Key, Manifest
 from apis.record import Record
-from policy.kube.contents import grants_access
+from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision
 from policy.plan.order import Plan
@@ -84,7 +84,7 @@ def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
         versions = _versions(decision, present)
         if not versions:
             has_left = decision.item.known and before.rendering == unrendered  # this very spec had selected the item
-            return replace(decision, skips_wave=has_left)
+            return replace(decision, skips_wave=has_left and not has_data(record))  # a shared source can deselect it too
         kept = before if any(each.form == before.form for each in versions) else min(versions)
         return with_record(decision, replace(record, item_digest="/".join(kept._replace(rendering=unrendered))))
 

@@ -51,6 +51,12 @@ def test_any_edit_counts_if_the_waiting_change_withdraws_a_person(people, skips)
     assert planned("f/2", with_record(decision, replace(decision.item.record, people=people)))[0].skips_wave is skips
 
 
+@pytest.mark.parametrize(("kind", "skips"), [("Secret", True), ("PersistentVolumeClaim", False)])
+def test_data_waits_for_its_wave_after_its_item_has_left(kind, skips):
+    stored = record(want(kind=kind), item=ITEM, item_digest="f/1/@7")
+    assert planned(None, Decision(Item(stored.key, None, None, stored), Verb.REMOVE, Reason.DELETING))[0].skips_wave is skips
+
+
 def test_a_failed_query_does_not_count_as_a_deleted_item():
     assert not planned(None, role("f/1/@7", None, known=False))[0].skips_wave
 
