@@ -12,6 +12,7 @@ from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Record
 from apis.seen import KeptGeneration
+from policy.kube.contents import has_data
 from policy.plan.prune_budget import is_blocked
 from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, is_outside
 
@@ -62,8 +63,13 @@ def kept_departures(
         may_stay = was_kept or (upgraded and was_spared(record))
         if may_stay and has_left(record):
             found[key] = replace(record, ok=True, reason=Reason.KEPT_SINCE_UPGRADE, message=LEFT, seen=generation)
+        elif may_stay and not tenancy_is_known and has_data(record):
+            found[key] = replace(record, seen=generation)  # the next status no longer shows the upgrade
         elif was_kept and tenancy_is_known:
-            found[key] = replace(record, reason=Reason.SUCCEEDED, message="", seen="")
+            has_returned = record.reason == Reason.KEPT_SINCE_UPGRADE
+            found[key] = (
+                replace(record, reason=Reason.SUCCEEDED, message="", seen="") if has_returned else replace(record, seen="")
+            )
     return found
 
 
