@@ -27,6 +27,7 @@ from policy.inventory import (
     FULL,
     OBJECT,
     Layout,
+    Records,
     Shard,
     StoredInventory,
     StoredShard,
@@ -39,6 +40,7 @@ from policy.inventory import (
     stored_size,
     unreadable,
 )
+from policy.plan.save_order import shard_writes
 from policy.record_index import RecordIndex
 
 API_VERSION = f"{GROUP}/v1alpha1"
@@ -169,8 +171,8 @@ class Inventory:
             keys = self.records.keys()
             plan = await self._plan_all(updates, room)
 
-        for shard in plan.puts:
-            await self._put(shard, plan)
+        for shard, content in shard_writes(self._stored, plan):
+            await self._put(shard, content, plan)
         try:
             status_written = await self._write_status(_without_nulls(status | plan.status))
         except Invalid:
@@ -225,13 +227,13 @@ class Inventory:
             self.records |= found
         self._stored = StoredInventory(index.layout, parts)
 
-    async def _put(self, shard: Shard, plan: WritePlan) -> None:
+    async def _put(self, shard: Shard, content: Records, plan: WritePlan) -> None:
         metadata = self._shards.get(shard.name)
         answer = await (self._replace(shard, metadata) if metadata else self._create(shard))
         self._shards[shard.name] = answer["metadata"]
         # If a later write fails, the next save starts from this shard. A new layout takes effect only once the status names it.
         if plan.stored.layout == self._stored.layout:
-            parts = dict(self._stored.parts) | {shard.name: plan.stored.parts[shard.name]}
+            parts = dict(self._stored.parts) | {shard.name: StoredShard(content, shard.digest)}
             self._stored = changed(self._stored, parts=parts)
 
     async def _create(self, shard: Shard) -> Manifest:

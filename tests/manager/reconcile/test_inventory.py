@@ -9,7 +9,7 @@ from apis.kind import Parent, find
 from apis.meta import FINALIZER, Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Stale, Unavailable
 from apis.reasons import Reason
-from apis.record import Record
+from apis.record import Change, Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.reconcile.inventory import Inventory, merge_patch, sweep
@@ -92,6 +92,24 @@ async def test_shards_are_written_before_the_status_that_counts_them():
         f"delete targetrecords {UID}-3",
     ]
     assert not objects.objects(RECORDS)
+
+
+async def test_no_crash_leaves_a_change_without_the_withdrawals_of_its_save(monkeypatch):
+    records = many(1_500)
+    objects, memory = await written(records)
+    changes = {"cm-0": Change(1), "cm-1": Change(1, 1, "new")}
+    after = {key: replace(each, change=changes.get(key.name)) for key, each in records.items()}
+    store_shard, states = objects.replace, []
+
+    async def observed(*arguments):
+        answer = await store_shard(*arguments)
+        states.append([key.name for key, each in (await loaded(objects)).items() if each.change])
+        return answer
+
+    monkeypatch.setattr(objects, "replace", observed)
+    await memory.write(after, {})
+    assert {names.count("cm-0") for names in states if "cm-1" in names} == {150}
+    assert await loaded(objects) == after
 
 
 async def test_only_the_shard_that_changed_is_replaced():
