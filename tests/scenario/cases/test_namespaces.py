@@ -120,9 +120,8 @@ def test_case_038_queue_drains_after_many_namespaces_are_deleted_at_once(stage: 
         return bool(stage.ready(parent, timeout=1)["message"].startswith("reconciled 0 targets; "))
 
     eventually(empty, timeout=240)
-    manager.idle()
-    assert manager.call(_length) == 0
-    assert manager.call(_tasks) <= tasks + 2
+    # The namespaces are still terminating, and each of their events fills the queue again.
+    eventually(lambda: manager.call(_length) == 0 and manager.call(_tasks) <= tasks + 2)
     # Nothing is written in terminating namespaces, and the number of deletions limits the number of reads.
     assert target_writes(manager.since(mark)) == []
     assert len([one for one in manager.since(mark) if one.method == "GET"]) <= 3 * len(places)
