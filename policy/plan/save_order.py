@@ -21,10 +21,12 @@ def shard_writes(before: StoredInventory, plan: WritePlan) -> Iterator[tuple[Sha
             stored = before.parts[shard.name].records
             if withdrawn := _newly_withdrawn(stored, after[shard.name]):
                 records = {**stored, **withdrawn}
-                yield encode(shard.name, shard.number, records), records
+                if records == after[shard.name]:
+                    yield shard, after.pop(shard.name)
+                else:
+                    yield encode(shard.name, shard.number, records), records
 
-    for shard in plan.puts:
-        yield shard, after[shard.name]
+    yield from ((shard, after[shard.name]) for shard in plan.puts if shard.name in after)
 
 
 def _has_unfinished_change(records: Records) -> bool:

@@ -2,6 +2,7 @@
 
 from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -109,6 +110,17 @@ async def test_no_crash_leaves_a_change_without_the_withdrawals_of_its_save(monk
     monkeypatch.setattr(objects, "replace", observed)
     await memory.write(after, {})
     assert {names.count("cm-0") for names in states if "cm-1" in names} == {150}
+    assert await loaded(objects) == after
+
+
+async def test_a_shard_with_only_withdrawals_is_written_once(monkeypatch):
+    records = many(1_500)
+    objects, memory = await written(records)
+    after = {key: replace(each, change=Change(1)) for key, each in records.items()}
+    after[min(after)] = replace(after[min(after)], change=Change(1, 1, "new"))
+    monkeypatch.setattr(objects, "replace", writing := AsyncMock(wraps=objects.replace))
+    await memory.write(after, {})
+    assert writing.call_count == len(objects.objects(RECORDS)) + 1
     assert await loaded(objects) == after
 
 
