@@ -104,8 +104,8 @@ class AccessRule:
             withdrawn = granted(record, withdrawn)
         elif left_to_users:
             return Verdict()
-        is_due = cause in (Reason.INVALID, Reason.RECREATE_BLOCKED)
-        if is_due and _changes_role(decision, subjects) and not subjects.taken:
+        is_refused = cause in (Reason.INVALID, Reason.RECREATE_BLOCKED)
+        if is_refused and _changes_role(decision, subjects) and not subjects.taken:
             staying = subjects.people - withdrawn
             return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)
         return self._divide(unfinished, record, withdrawn, taken=subjects.taken) if withdrawn else Verdict()
