@@ -21,7 +21,9 @@ class Ancestry:
             if key.namespace:
                 by_name[key._replace(namespace="")][key] = ancestors
 
-        common = Lineage(sources.lineage.direct, frozenset(sorted(sources.lineage.inherited)[:MAX_INHERITED]))
+        lineage = sources.lineage
+        own_output = lineage.inherited & as_merged(lineage.direct)  # for `Desired.is_in_cycle`
+        common = Lineage(lineage.direct, own_output.union(sorted(lineage.inherited)[:MAX_INHERITED]))
         self._namesakes = {name: _Namesakes(found, common) for name, found in by_name.items()}
         self._unrelated = _Namesakes({}, common)
 

@@ -7,7 +7,7 @@ import pytest
 from apis.meta import Key
 from apis.problems import Invalid
 from policy.plan.feedback import Screened
-from policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, object_id
+from policy.ssa.lineage import MAX_INHERITED, NO_LINEAGE, Lineage, as_merged, object_id, query_id
 from policy.stakater.v2lineage import Ancestry
 from tests.support.api import ref
 
@@ -37,3 +37,10 @@ def test_the_work_for_a_target_does_not_grow_with_the_sources(monkeypatch):
     for at in range(3 * MAX_INHERITED):
         with pytest.raises(Invalid, match=f"the original of the source Secret copy{at}/x"):
             found.lineage(key(f"original{at}"), ())
+
+
+def test_a_cycle_stays_visible_among_many_ancestors():
+    merged = as_merged([query := query_id("own")])
+    ancestors = merged | {query_id(str(at)) for at in range(MAX_INHERITED)}
+    found = Ancestry(Screened(query, [ref("v1", "Secret", "x", "a")], [ancestors], []))
+    assert merged <= found.lineage(key("b"), ()).inherited
