@@ -11,6 +11,7 @@ import orjson
 from bench.stand import CONFIG_MAPS, NAMESPACES, resident
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
+from manager.transport.connections import BUSY_RATE
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
 
@@ -95,6 +96,7 @@ async def _latencies(cluster: ApiCluster, count: int) -> list[float]:
             pass
         times.append(perf_counter() - sent)
         await applying
+        await asyncio.sleep(1 / BUSY_RATE)  # the client reads a busier watch in bursts
     await events.aclose()  # type: ignore[attr-defined]
     return times
 
