@@ -61,6 +61,20 @@ class ItemSet:
         return self._has_unlisted or bool(digests & self._digests if digests else self._digests)
 
 
+class PartIndex:
+    """Finds the parts of the items that a name stands for."""
+
+    def __init__(self, parts: Iterable[str]) -> None:
+        self._by_digest: dict[str, list[str]] = {}
+        for name in parts:
+            for digest in _digests(split_part(name)[1]):
+                self._by_digest.setdefault(digest, []).append(name)
+
+    def of(self, item: str) -> list[str]:
+        """A name without digests may stand for any item."""
+        return [name for digest in _digests(item) or self._by_digest for name in self._by_digest.get(digest, ())]
+
+
 def _digests(item: str) -> frozenset[str]:
     if is_several(item):
         return frozenset(item_key(item).name.split(".")) - {""}

@@ -30,7 +30,6 @@ from policy.rollout.baseline import with_baseline, with_rosters, without_baselin
 from policy.rollout.blocked import AccessWaves
 from policy.rollout.history import with_cause, with_result
 from policy.rollout.messages import events, wave_event
-from policy.rollout.parts import Items
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
 from policy.rollout.targets import Slot, Waiting, counts, pending_record, unready_units
@@ -89,13 +88,13 @@ class Waves:
         elif previous:  # an edited item that works must test the next edit of the spec
             stored = _excusing(stored, stored.items.excused & self._failing_objects())
         self._fresh = self._fresh or not stored.digests.revision
-        survey = await self._survey(intent, intent.rollout, self.reads, stored.items, continued)
+        survey = await self._survey(intent, intent.rollout, self.reads, stored, continued)
         superseded = False
         found = survey.revision(stored, previous)
         kept = previous.kept if previous else {}
         if kept and is_deferred(stored, found, self._requests):
             reads = dict(kept)
-            earlier = await self._survey(intent, intent.rollout, reads, stored.items, continued)
+            earlier = await self._survey(intent, intent.rollout, reads, stored, continued)
             same = earlier.revision(stored, previous)
             if same.groups == stored.digests.groups:
                 survey = earlier
@@ -129,7 +128,7 @@ class Waves:
         if intent.rollout is None:
             return lambda _decision: False
         stored = Progress.of(self._state.inventory.status)
-        survey = await self._survey(intent, intent.rollout, reads, stored.items)
+        survey = await self._survey(intent, intent.rollout, reads, stored)
         progress = begin(stored, survey.fleet, survey.revision(stored), self._requests)
         if progress.digests.revision != stored.digests.revision:
             # Units without their bindings are no longer outdated, so each forecast would otherwise begin one wave later.
@@ -173,10 +172,12 @@ class Waves:
             await save()
             self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
-    async def _survey(self, intent: Intent, spec: Rollout, reads: Reads, items: Items, previous: Survey | None = None) -> Survey:
+    async def _survey(
+        self, intent: Intent, spec: Rollout, reads: Reads, stored: Progress, previous: Survey | None = None
+    ) -> Survey:
         ctx = self._ctx
         state = self._state
-        survey = Survey(intent, spec, items, previous)
+        survey = Survey(intent, spec, stored.items, previous)
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
         size = forecast_size(intent, state.records, state.inventory.layout)
@@ -187,7 +188,7 @@ class Waves:
                 if isinstance(failure.problem, Unavailable):  # an outage must not look like a change
                     raise failure.problem
             await survey.add(state.parent, proposal, reads)
-        survey.conclude(state.records)
+        survey.conclude(state.records, is_running=stored.phase is not Phase.COMPLETE)
         return survey
 
     async def admits(self, proposal: Proposal) -> bool:

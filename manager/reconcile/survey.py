@@ -16,7 +16,7 @@ from manager.render.documents import visible
 from policy.plan.groups import content_digest
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.items import ItemSources, excuses, tag, with_edited, with_outdated
+from policy.rollout.items import ItemSources, excuses, tag, with_edited, with_new, with_outdated
 from policy.rollout.parts import Items
 from policy.rollout.targets import is_refused
 from policy.ssa.payload import digest_of
@@ -82,8 +82,11 @@ class Survey(Findings):
         for source, readers in proposal.readers.items():
             self._readers[source].update(reader for reader in readers if not reader.for_item)
 
-    def conclude(self, records: RecordIndex) -> None:
-        """Compute the results, after all units are planned."""
+    def conclude(self, records: RecordIndex, *, is_running: bool = False) -> None:
+        """Compute the results, after all units are planned. A rollout `is_running` if its records have their baselines."""
+        if self._earlier_items is None:
+            self._excused = with_new(self._excused, records, self._item_digests, is_running=is_running)
+
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source, readers in self._readers.items():
             if _has_several_units(readers):

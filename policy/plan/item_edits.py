@@ -2,11 +2,13 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from functools import cached_property
 from typing import NamedTuple
 
 from apis.intent import Query
 from apis.meta import Key, Manifest
-from apis.record import Record
+from apis.parts import PartIndex, is_several, split_part
+from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision
@@ -23,9 +25,7 @@ class ItemDigest(NamedTuple):
 
     form: str = ""  # how the query shows the item; only the contents of one form can be compared
     content: str = ""
-    rendering: str = (
-        ""  # the last planned manifest of a role or a binding, or `@` and a generation that does not render the target
-    )
+    rendering: str = ""  # the last planned manifest of a role or a binding, or `@` and a generation that drops the target
 
     @classmethod
     def parse(cls, text: str) -> "ItemDigest":
@@ -64,24 +64,57 @@ def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
     return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in present)
 
 
+class _PresentItems:
+    """The items that a plan has read."""
+
+    def __init__(self, digests: ItemDigests) -> None:
+        self._versions = by_part(digests)
+
+    @cached_property
+    def _index(self) -> PartIndex:
+        return PartIndex(self._versions)
+
+    def parts(self, decision: Decision) -> list[str]:
+        """The parts that want a target, or have wanted it."""
+        target = decision.source
+        if not is_several(target.item):
+            return [target.part]
+        return [part for part in self._index.of(target.item) if target.unit in (SHARED, split_part(part)[0])]
+
+    def versions(self, decision: Decision) -> list[ItemDigest]:
+        """The digests to compare with the record. That of several items has the digest of one, which vouches for it."""
+        own = ItemDigest.parse(decision.source.item_digest)
+        if decision.item.desired is not None:
+            return [own]
+        found = [version for part in self.parts(decision) for version in self._versions.get(part, ())]
+        recorded = ItemDigest(own.form, own.content)
+        return [recorded] if recorded in found else found
+
+
 def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
     The previous spec is not stored, so only the present one can end that access.
     """
-    present = by_part(digests)
+    present = _PresentItems(digests)
     unrendered = f"@{generation}"
-    edited = {_owner(each) for each in plan.decisions if _is_access(each) and _may_withdraw(each, _versions(each, present), plan)}
+    edited = {each.key: each for each in plan.decisions if _is_access(each) and _may_withdraw(each, present.versions(each), plan)}
+    hastened = {part for each in edited.values() if _hastens_its_items(each) for part in present.parts(each)}
+
+    def follows(decision: Decision) -> bool:
+        if not _is_access(decision) or hastened.isdisjoint(present.parts(decision)):
+            return False
+        return _is_behind(decision.item.record, present.versions(decision))
 
     def marked(decision: Decision) -> Decision:
         record = decision.item.record
-        if _owner(decision) in edited and _is_access(decision) and _is_behind(record, _versions(decision, present)):
+        if decision.key in edited or follows(decision):
             return replace(decision, skips_wave=True)
         if record is None or not record.item or decision.item.desired is not None:
             return decision
 
         before = ItemDigest.parse(record.item_digest)
-        versions = _versions(decision, present)
+        versions = present.versions(decision)
         if not versions:
             has_left = decision.item.known and before.rendering == unrendered  # this very spec had selected the item
             return replace(decision, skips_wave=has_left and not has_data(record))  # a shared source can deselect it too
@@ -91,17 +124,13 @@ def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
     return plan.having(map(marked, plan.decisions))
 
 
-def _owner(decision: Decision) -> tuple[str, str]:
-    return decision.source.unit, decision.source.item
+def _hastens_its_items(decision: Decision) -> bool:
+    """A target of several namespaces takes their other targets along only if it is removed, because they may replace it."""
+    return decision.source.unit != SHARED or decision.item.desired is None
 
 
 def _is_access(decision: Decision) -> bool:
     return bool(decision.source.item_digest) and decision.item.known and grants_access(decision.key)
-
-
-def _versions(decision: Decision, present: Mapping[str, list[ItemDigest]]) -> list[ItemDigest]:
-    desired = decision.item.desired
-    return [ItemDigest.parse(desired.item_digest)] if desired else present.get(decision.source.part, [])
 
 
 def _is_behind(record: Record | None, versions: list[ItemDigest]) -> bool:

@@ -102,7 +102,9 @@ def recorded_people(applied: Desired, owner: Owner) -> str:
 
 
 def loses_people(record: Record, desired: Desired, owner: Owner) -> bool:
-    """Whether a manifest lacks one of the recorded people."""
+    """Whether a manifest may lack one of the applied people. A large binding does not record them."""
+    if not record.people:
+        return is_binding(record.key) and bool(record.uid)
     return not set(record.people.split()) <= {_NO_PEOPLE, *recorded_people(desired, owner).split()}
 
 

@@ -6,6 +6,7 @@ from itertools import chain, islice, zip_longest
 
 from apis.record import Record
 from policy.plan.item_edits import ItemDigests, by_part, is_outdated
+from policy.record_index import RecordIndex
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 
@@ -42,8 +43,20 @@ def with_outdated(excused: frozenset[str], records: Iterable[Record], present: I
     return _extended(excused, {tag(part) for part in outdated if outdated[part]})
 
 
-def _extended(excused: frozenset[str], edited: set[str]) -> frozenset[str]:
-    return excused.union(sorted(edited - excused)[: max(0, MAX_DIGESTS - len(excused))])
+def with_new(excused: frozenset[str], records: RecordIndex, present: ItemDigests, *, is_running: bool) -> frozenset[str]:
+    """Add the parts without records, if their group has older items that can test the change.
+
+    A wider selector can add thousands at once, so half of the list stays free for the items that are edited later.
+    """
+    recorded = {part: [records[key] for key in records.of((part,))] for part, _ in present}
+    older = {part for part, found in recorded.items() if any(each.baseline if is_running else each.uid for each in found)}
+    tested = {group for part, group in present if part in older}
+    new = {tag(part) for part, group in present if group in tested and not recorded[part]}
+    return _extended(excused, new, MAX_DIGESTS // 2)
+
+
+def _extended(excused: frozenset[str], edited: set[str], limit: int = MAX_DIGESTS) -> frozenset[str]:
+    return excused.union(sorted(edited - excused)[: max(0, limit - len(excused))])
 
 
 class ItemSources:

@@ -98,6 +98,31 @@ def test_items_that_break_while_the_controller_is_down_do_not_halt_a_rollout(sta
     has(stage, "x-d", c, "2")
 
 
+def labelled(stage, version):
+    """A group of which only the second target is refused if the item's value is no valid label."""
+    second = config_map("{{ item.metadata.name }}-l", {"v": version}, labels={"v": "{{ item.data.v }}"})
+    return each(stage) | {"targets": [derived(), second]}
+
+
+@pytest.mark.e2e(but="during")
+@pytest.mark.parametrize("when", ["before", "during"])
+def test_a_partly_refused_item_that_is_created_while_the_controller_is_down_halts_no_rollout(stage, when):
+    a, b, c = spaces = [stage.namespace(name) for name in "abc"]
+    for space in spaces:
+        item(stage, "x", space)
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, labelled(stage, "1"), *spaces, rollout={"batchSize": 1}))
+    if when == "during":
+        pause(stage, parent, labelled(stage, "2"), spaces)
+
+    manager.stop()
+    for space in (a, b):
+        item(stage, "new", space, v="no label")
+    edit(stage, parent, labelled(stage, "2"), spaces, rollout=SLOWLY | {"interval": "0s"})
+    manager.start()
+    has(stage, "x-l", c, "2")
+
+
 def test_an_edit_that_breaks_the_items_halts_a_rollout(stage):
     spaces = [stage.namespace(name) for name in "ab"]
     item(stage, "x", spaces[0])
@@ -170,6 +195,52 @@ def test_a_binding_that_the_rollout_removes_ends_early_with_its_item(stage):
         stage.gone(ref(f"{RBAC}/v1", "RoleBinding", name, b))
     manager.idle()
     assert users(stage, "z", b) == ["ubob"]
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("event", ["edited", "deleted"])
+@pytest.mark.parametrize("where", ["own", "central"])
+def test_a_renamed_binding_of_several_items_ends_early_with_them(stage, where, event):
+    a, b, c = spaces = [stage.namespace(name) for name in "abc"]
+    item(stage, "x", a, v="alice", to=a)
+    place = b if where == "own" else stage.namespace("central")
+    sharers = [item(stage, name, space, v="bob", to=place) for name, space in (("x", b), ("y", b if where == "own" else c))]
+    first, second = (
+        each(stage, binding("{{ item.data.v }}") | {"metadata": {"name": name, "namespace": "{{ item.data.to }}"}})
+        for name in ("old", "new")
+    )
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    pause(stage, parent, second, spaces)
+    manager.idle()
+    assert users(stage, "old", place) == ["bob"]
+
+    for sharer in sharers:
+        change(stage, sharer, v="carol") if event == "edited" else stage.delete(sharer)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old", place))
+    if event == "edited":
+        eventually(lambda: users(stage, "new", place) == ["carol"])
+    else:
+        stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "new", place))
+
+
+@pytest.mark.e2e
+def test_a_renamed_item_loses_its_role_and_its_binding_before_its_wave(stage):
+    _, b = spaces = [stage.namespace(name) for name in "ab"]
+    _, old = (item(stage, "x", space, v="pods") for space in spaces)
+    name = "{{ item.metadata.name }}"
+    role = ACCESS["rules"] | {"metadata": {"name": name}}
+    to_role = {"roleRef": {"apiGroup": RBAC, "kind": "Role", "name": name}}
+    first, second = (each(stage) | {"targets": [role, binding(*people) | to_role]} for people in (["bob"], ["bob", "new"]))
+    stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    pause(stage, parent, second, spaces)
+
+    item(stage, "renamed", b, v="pods")
+    stage.delete(old)
+    for kind in ("RoleBinding", "Role"):
+        stage.gone(ref(f"{RBAC}/v1", kind, "x", b))
+    assert rollout(stage, parent)["pending"] == [b]
 
 
 def test_a_deleted_item_loses_its_targets_while_a_render_error_halts_the_rollout(stage):

@@ -4,20 +4,22 @@ from dataclasses import replace
 
 import pytest
 
+from apis.parts import several
 from apis.reasons import Reason
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
 from policy.plan.item_edits import with_item_edits
 from policy.plan.order import Plan
-from policy.rollout.items import tag, with_outdated
+from policy.record_index import indexed
+from policy.rollout.items import tag, with_new, with_outdated
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
 PART = f"solar-dev|{ITEM}"
 
 
-def role(recorded, rendered, name="a", item=ITEM, known=True):
-    target = replace(want(name, kind="Role", api="rbac.authorization.k8s.io/v1"), item=item, item_digest=rendered)
+def role(recorded, rendered, name="a", item=ITEM, known=True, kind="Role"):
+    target = replace(want(name, kind=kind, api="rbac.authorization.k8s.io/v1"), item=item, item_digest=rendered)
     stored = recorded and record(target, item=item, item_digest=recorded)
     return Decision(Item(target.key, rendered and target, None, stored, known=known), Verb.APPLY, Reason.CHANGED)
 
@@ -45,9 +47,9 @@ def test_a_role_skips_its_wave_only_because_of_its_item(recorded, rendered, pres
     assert planned(present, role(recorded, rendered))[0].skips_wave is skips
 
 
-@pytest.mark.parametrize(("people", "skips"), [("0b0b0b0b", True), ("none", False)])
+@pytest.mark.parametrize(("people", "skips"), [("0b0b0b0b", True), ("none", False), ("", True)])
 def test_any_edit_counts_if_the_waiting_change_withdraws_a_person(people, skips):
-    decision = role("f/1/p", "f/2/p")
+    decision = role("f/1/p", "f/2/p", kind="RoleBinding")
     assert planned("f/2", with_record(decision, replace(decision.item.record, people=people)))[0].skips_wave is skips
 
 
@@ -75,3 +77,30 @@ def test_the_other_roles_of_the_item_follow_once():
 def test_an_edited_item_is_excused_until_it_has_been_planned(digests, excused):
     records = [record(item=ITEM, item_digest=digest) for digest in digests]
     assert with_outdated(frozenset(), records, {(PART, "g"): "f/2"}) == excused
+
+
+@pytest.mark.parametrize(
+    ("contents", "early"),
+    [
+        pytest.param({"": "1", "b": "3"}, [], id="the recorded item still wants it"),
+        pytest.param({"": "2", "b": "3"}, ["old", "new"], id="that item is edited"),
+        pytest.param({"b": "3"}, ["old", "new"], id="that item is deleted"),
+        pytest.param({"c": "4"}, ["old"], id="all are deleted"),
+    ],
+)
+def test_a_renamed_role_of_several_items_follows_them(contents, early):
+    old = role("f/1/@7", None, "old", several([ITEM, f"{ITEM}b"]))
+    plan = Plan(OWNER, (old, role(None, "f/3/p", "new", f"{ITEM}b"), role(None, "f/4/p", "foreign", f"{ITEM}c")))
+    digests = {(PART + suffix, "g"): f"f/{content}" for suffix, content in contents.items()}
+    assert [each.key.name for each in with_item_edits(plan, digests, 7).decisions if each.skips_wave] == early
+
+
+@pytest.mark.parametrize(
+    ("group", "baseline", "is_running", "excused"),
+    [("g", "", False, True), ("g", "p", True, True), ("g", "", True, False), ("new", "", False, False)],
+)
+def test_a_new_item_is_excused_if_older_items_test_its_group(group, baseline, is_running, excused):
+    older = record(item=ITEM, baseline=baseline)
+    digests = {(PART, "g"): "f/1", (f"{PART}b", group): "f/2"}
+    found = with_new(frozenset(), indexed({older.key: older}), digests, is_running=is_running)
+    assert found == ({tag(f"{PART}b")} if excused else set())
