@@ -21,8 +21,9 @@ from tests.support.embedded import EmbeddedServer
 from tests.support.helm import Helm, named
 from tests.support.permit_requests import SERVING, permit_namespace, phases, request_permit
 from tests.support.permits import LOCAL
-from tests.support.process import NAMESPACE, RUNNER, Place, Replica
+from tests.support.process import RUNNER, Place, Replica
 from tests.support.process import place as places
+from tests.support.proxy import NAMESPACE
 from tests.support.receiver import Receiver
 from tests.support.required_programs import found
 from tests.support.stage import RBAC, VERSION, config_map, group

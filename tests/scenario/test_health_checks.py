@@ -16,7 +16,8 @@ from manager.controller.controller import Controller
 from manager.controller.queue import Queue
 from tests.support.api import eventually, ref
 from tests.support.fault_proxy import Fault, FaultProxy, is_watch
-from tests.support.process import NAMESPACE, SHORT_LEASES, Place, Replica, Sent, install, lasts
+from tests.support.process import SHORT_LEASES, Place, Replica, install, lasts
+from tests.support.proxy import NAMESPACE, Sent
 from tests.support.stage import RBAC, config_map, group
 from tests.support.timeouts import scaled
 

@@ -15,7 +15,8 @@ from manager.telemetry.metrics import CONTENT_TYPE
 from tests.scenario.removal.manifests import ORPHAN, claim
 from tests.support.api import Manifest, eventually, ref
 from tests.support.exchange import Broken
-from tests.support.process import Place, Proxy, Replica, Sent, failed_start, install, lasts
+from tests.support.process import Place, Replica, failed_start, install, lasts
+from tests.support.proxy import Proxy, Sent
 from tests.support.stage import GROUP, config_map, group
 
 ADMISSION = "admissionregistration.k8s.io/v1"

@@ -12,7 +12,8 @@ from manager.kube.retries import PAGE_RETRIES
 from tests.support.api import eventually
 from tests.support.fault_proxy import Fault, FaultProxy, first, is_watch
 from tests.support.permit_requests import SERVING
-from tests.support.process import ROOT, SHORT_LEASES, Place, Sent, environment
+from tests.support.process import ROOT, SHORT_LEASES, Place, environment
+from tests.support.proxy import Sent
 from tests.support.stage import config_map, group
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled

@@ -22,8 +22,9 @@ from tests.realserver.server import RealServer
 from tests.support.api import Manifest, eventually, ref
 from tests.support.fault_proxy import FaultProxy, at_random
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
-from tests.support.process import NAMESPACE, Place
+from tests.support.process import Place
 from tests.support.process import place as places
+from tests.support.proxy import NAMESPACE
 from tests.support.seed import FULL, SEED
 from tests.support.stage import GROUP, VERSION, config_map, group
 

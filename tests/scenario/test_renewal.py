@@ -12,7 +12,8 @@ from manager.transport.tls import client_context, present
 from tests.manager.kube.auth.setting import DAY, NOW, Setting, client_pair, encoded
 from tests.realserver.server import RealServer
 from tests.support.api import Api, eventually, ref
-from tests.support.process import ACCOUNT, LEASES, NAMESPACE, ROOT, Place, command, environment, install
+from tests.support.process import ACCOUNT, ROOT, Place, command, environment, install
+from tests.support.proxy import LEASES, NAMESPACE
 from tests.support.stage import group
 
 pytestmark = pytest.mark.soak

@@ -11,7 +11,8 @@ from manager.app.leases import SHARDS
 from policy.election.membership import shard_of
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import manager_of
-from tests.support.process import Place, Proxy, Replica, Sent, children, lasts, runs
+from tests.support.process import Place, Replica, children, lasts, runs
+from tests.support.proxy import Proxy, Sent
 from tests.support.stage import config_map, group
 from tests.support.timeouts import scaled
 

@@ -12,8 +12,9 @@ from tests.scenario.test_replicas import applied_for, parents_everywhere, shard
 from tests.support import required_programs
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import manager_of
-from tests.support.process import ROOT, SHORT_LEASES, Place, Proxy, Replica, Sent, lasts
+from tests.support.process import ROOT, SHORT_LEASES, Place, Replica, lasts
 from tests.support.programs import Unavailable
+from tests.support.proxy import Proxy, Sent
 from tests.support.stage import config_map, group
 
 pytestmark = pytest.mark.soak

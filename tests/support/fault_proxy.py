@@ -10,7 +10,7 @@ from typing import Any
 from httptools import HttpResponseParser
 
 from tests.realserver.access import Access
-from tests.support.process import Proxy, Sent
+from tests.support.proxy import Proxy, Sent
 
 BODIES = {
     "html": ("text/html", b"<html><body><h1>Request failed</h1></body></html>"),

@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from tests.support.fault_proxy import FaultProxy
-from tests.support.process import Proxy
+from tests.support.proxy import Proxy
 from tests.support.timeouts import scaled
 
 

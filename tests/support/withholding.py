@@ -2,7 +2,7 @@
 
 import asyncio
 
-from tests.support.process import Proxy
+from tests.support.proxy import Proxy
 
 CHUNKED, LAST_CHUNK = b"transfer-encoding: chunked", b"0\r\n\r\n"
 

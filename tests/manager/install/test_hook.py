@@ -11,8 +11,8 @@ from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.embedded import beside
 from tests.support.library import definition
-from tests.support.process import NAMESPACE
 from tests.support.process import place as places
+from tests.support.proxy import NAMESPACE
 
 HOOKS = ["pre-delete-finalizer.argocd.argoproj.io", "pre-delete-finalizer.argocd.argoproj.io/cleanup"]
 CASCADE = "resources-finalizer.argocd.argoproj.io"

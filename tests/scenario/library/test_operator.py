@@ -13,7 +13,7 @@ from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.embedded import beside
 from tests.support.library import EXAMPLE, Shop, define
-from tests.support.process import Proxy
+from tests.support.proxy import Proxy
 from tests.support.tether import tethered
 
 

@@ -15,7 +15,8 @@ from policy.kube.timestamps import parse_time
 from tests.support.api import Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.permits import LOCAL
-from tests.support.process import NAMESPACE, Place, Replica
+from tests.support.process import Place, Replica
+from tests.support.proxy import NAMESPACE
 from tests.support.rbac import bind
 from tests.support.stage import RBAC, VERSION, group
 

@@ -13,7 +13,8 @@ from apis.stakater import LEGACY, V1, V2, V2_VERSION, VERSION
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.ownership import marks
-from tests.support.process import LEASES, SHORT_LEASES, Place, Replica, failed_start, uninstalled
+from tests.support.process import SHORT_LEASES, Place, Replica, failed_start, uninstalled
+from tests.support.proxy import LEASES
 from tests.support.stage import config_map, group
 from tests.support.v2 import settings
 
