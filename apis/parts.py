@@ -62,7 +62,7 @@ class ItemSet:
 
 
 class PartIndex:
-    """Finds the parts of the items that a name stands for."""
+    """Finds the parts of the items that a name lists."""
 
     def __init__(self, parts: Iterable[str]) -> None:
         self._by_digest: dict[str, list[str]] = {}
@@ -71,8 +71,12 @@ class PartIndex:
                 self._by_digest.setdefault(digest, []).append(name)
 
     def of(self, item: str) -> list[str]:
-        """A name without digests may stand for any item."""
-        return [name for digest in _digests(item) or self._by_digest for name in self._by_digest.get(digest, ())]
+        """The result is empty for more than `MAX_LISTED` items."""
+        return [name for digest in _digests(item) for name in self._by_digest.get(digest, ())]
+
+    def has_all(self, item: str) -> bool:
+        """Whether each listed item has a part."""
+        return all(digest in self._by_digest for digest in _digests(item))
 
 
 def _digests(item: str) -> frozenset[str]:

@@ -84,8 +84,8 @@ class Survey(Findings):
 
     def conclude(self, records: RecordIndex, *, is_running: bool = False) -> None:
         """Compute the results, after all units are planned. A rollout `is_running` if its records have their baselines."""
-        if self._earlier_items is None:
-            self._excused = with_new(self._excused, records, self._item_digests, is_running=is_running)
+        if self._item_digests and self._earlier_items is None:
+            self._excused = with_new(self._excused, records.values(), self._item_digests, is_running=is_running)
 
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source, readers in self._readers.items():

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from apis.intent import Query
 from apis.meta import Key, Manifest
-from apis.parts import PartIndex, is_several, split_part
+from apis.parts import PartIndex, is_several
 from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
@@ -64,73 +64,85 @@ def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
     return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in present)
 
 
-class _PresentItems:
-    """The items that a plan has read."""
-
-    def __init__(self, digests: ItemDigests) -> None:
-        self._versions = by_part(digests)
-
-    @cached_property
-    def _index(self) -> PartIndex:
-        return PartIndex(self._versions)
-
-    def parts(self, decision: Decision) -> list[str]:
-        """The parts that want a target, or have wanted it."""
-        target = decision.source
-        if not is_several(target.item):
-            return [target.part]
-        return [part for part in self._index.of(target.item) if target.unit in (SHARED, split_part(part)[0])]
-
-    def versions(self, decision: Decision) -> list[ItemDigest]:
-        """The digests to compare with the record. That of several items has the digest of one, which vouches for it."""
-        own = ItemDigest.parse(decision.source.item_digest)
-        if decision.item.desired is not None:
-            return [own]
-        found = [version for part in self.parts(decision) for version in self._versions.get(part, ())]
-        recorded = ItemDigest(own.form, own.content)
-        return [recorded] if recorded in found else found
-
-
 def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
     The previous spec is not stored, so only the present one can end that access.
     """
-    present = _PresentItems(digests)
-    unrendered = f"@{generation}"
-    edited = {each.key: each for each in plan.decisions if _is_access(each) and _may_withdraw(each, present.versions(each), plan)}
-    hastened = {part for each in edited.values() if _hastens_its_items(each) for part in present.parts(each)}
+    edits = _Edits(plan, digests, generation)
+    return plan.having(map(edits.marked, plan.decisions))
 
-    def follows(decision: Decision) -> bool:
-        if not _is_access(decision) or hastened.isdisjoint(present.parts(decision)):
-            return False
-        return _is_behind(decision.item.record, present.versions(decision))
 
-    def marked(decision: Decision) -> Decision:
+class _Edits:
+    """Compares the records of one plan with its items. The record of several items has the digest of one of them."""
+
+    def __init__(self, plan: Plan, digests: ItemDigests, generation: int) -> None:
+        self._present = by_part(digests)
+        self._unrendered = f"@{generation}"
+        self._plain_kinds = {each.key.kind for each in plan.decisions if each.item.desired and not each.source.item}
+        edited = [each for each in plan.decisions if self._is_access(each) and _may_withdraw(each, self._versions(each), plan)]
+        self._edited = {each.key for each in edited}
+        self._hastened = {part for each in edited if _hastens_its_items(each) for part in self._parts(each)}
+
+    def marked(self, decision: Decision) -> Decision:
+        """A removal that waits records its item, so that a later plan can see a change of it."""
         record = decision.item.record
-        if decision.key in edited or follows(decision):
+        if decision.key in self._edited or self._follows(decision):
             return replace(decision, skips_wave=True)
-        if record is None or not record.item or decision.item.desired is not None:
+        if record is None or not record.item or decision.item.desired is not None or self._may_be_plain(record):
             return decision
 
         before = ItemDigest.parse(record.item_digest)
-        versions = present.versions(decision)
+        versions = self._versions(decision)
         if not versions:
-            has_left = decision.item.known and before.rendering == unrendered  # this very spec had selected the item
+            has_left = decision.item.known and before.rendering == self._unrendered  # this very spec had selected the item
             return replace(decision, skips_wave=has_left and not has_data(record))  # a shared source can deselect it too
-        kept = before if any(each.form == before.form for each in versions) else min(versions)
-        return with_record(decision, replace(record, item_digest="/".join(kept._replace(rendering=unrendered))))
+        is_comparable = any(each.form == before.form for each in versions) and not self._may_be_deselected(record)
+        kept = before if is_comparable else min(versions)
+        return with_record(decision, replace(record, item_digest="/".join(kept._replace(rendering=self._unrendered))))
 
-    return plan.having(map(marked, plan.decisions))
+    def _follows(self, decision: Decision) -> bool:
+        if not self._hastened or not self._is_access(decision) or self._hastened.isdisjoint(self._parts(decision)):
+            return False
+        return _is_behind(decision.item.record, self._versions(decision))
+
+    def _is_access(self, decision: Decision) -> bool:
+        """Whether a target is a role or a binding for which an edit of its item can be recognised."""
+        target = decision.source
+        if isinstance(target, Record) and (self._may_be_plain(target) or self._may_be_deselected(target)):
+            return False
+        return bool(target.item_digest) and decision.item.known and grants_access(decision.key)
+
+    def _may_be_plain(self, record: Record) -> bool:
+        """Whether a group without `forEach` may have shared a target, and then needs it until its wave."""
+        return is_several(record.item) and not record.group_id and record.key.kind in self._plain_kinds
+
+    def _may_be_deselected(self, record: Record) -> bool:
+        """Whether one of several items is missing, and the edit of the spec may be the cause."""
+        is_new_spec = ItemDigest.parse(record.item_digest).rendering != self._unrendered
+        return is_several(record.item) and is_new_spec and not self._index.has_all(record.item)
+
+    @cached_property
+    def _index(self) -> PartIndex:
+        return PartIndex(self._present)
+
+    def _parts(self, decision: Decision) -> list[str]:
+        target = decision.source
+        return self._index.of(target.item) if is_several(target.item) else [target.part]
+
+    def _versions(self, decision: Decision) -> list[ItemDigest]:
+        """The digests to compare with the record. While the recorded item is unchanged, the others do not matter."""
+        own = ItemDigest.parse(decision.source.item_digest)
+        if decision.item.desired is not None:
+            return [own]
+        found = [version for part in self._parts(decision) for version in self._present.get(part, ())]
+        recorded = ItemDigest(own.form, own.content)
+        return [recorded] if recorded in found else found
 
 
 def _hastens_its_items(decision: Decision) -> bool:
     """A target of several namespaces takes their other targets along only if it is removed, because they may replace it."""
     return decision.source.unit != SHARED or decision.item.desired is None
-
-
-def _is_access(decision: Decision) -> bool:
-    return bool(decision.source.item_digest) and decision.item.known and grants_access(decision.key)
 
 
 def _is_behind(record: Record | None, versions: list[ItemDigest]) -> bool:

@@ -1,12 +1,12 @@
 """Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Set
 from itertools import chain, islice, zip_longest
 
+from apis.parts import PartIndex, is_several, split_part
 from apis.record import Record
 from policy.plan.item_edits import ItemDigests, by_part, is_outdated
-from policy.record_index import RecordIndex
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 
@@ -19,13 +19,13 @@ def tag(name: object) -> str:
     return digest_of(str(name))[:10]
 
 
-def excuses(failures: Iterable[tuple[str, object]]) -> frozenset[str]:
+def excuses(failures: Iterable[tuple[str, object]], limit: int = MAX_DIGESTS) -> frozenset[str]:
     """`Items.excused` for these units and their failing objects. The units take turns, so that none fills the list."""
     by_unit: dict[str, set[str]] = defaultdict(set)
     for unit, name in failures:
         by_unit[unit].add(str(name))
     in_turns = chain.from_iterable(zip_longest(*(sorted(by_unit[unit]) for unit in sorted(by_unit))))
-    return frozenset(map(tag, islice(filter(None, in_turns), MAX_DIGESTS)))
+    return frozenset(map(tag, islice(filter(None, in_turns), limit)))
 
 
 def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
@@ -43,20 +43,27 @@ def with_outdated(excused: frozenset[str], records: Iterable[Record], present: I
     return _extended(excused, {tag(part) for part in outdated if outdated[part]})
 
 
-def with_new(excused: frozenset[str], records: RecordIndex, present: ItemDigests, *, is_running: bool) -> frozenset[str]:
+def with_new(excused: frozenset[str], records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> frozenset[str]:
     """Add the parts without records, if their group has older items that can test the change.
 
-    A wider selector can add thousands at once, so half of the list stays free for the items that are edited later.
+    A wider selector can add thousands at once, so they get only half of the list.
     """
-    recorded = {part: [records[key] for key in records.of((part,))] for part, _ in present}
-    older = {part for part, found in recorded.items() if any(each.baseline if is_running else each.uid for each in found)}
+    index = PartIndex(part for part, _ in present)
+    recorded: set[str] = set()
+    older: set[str] = set()
+    for record in records:
+        parts = index.of(record.item) if is_several(record.item) else [record.part]
+        recorded.update(parts)
+        if record.baseline if is_running else record.uid:
+            older.update(parts)
+
     tested = {group for part, group in present if part in older}
-    new = {tag(part) for part, group in present if group in tested and not recorded[part]}
-    return _extended(excused, new, MAX_DIGESTS // 2)
+    new = ((split_part(part)[0], part) for part, group in present if group in tested and part not in recorded)
+    return _extended(excused, excuses(new, MAX_DIGESTS // 2))
 
 
-def _extended(excused: frozenset[str], edited: set[str], limit: int = MAX_DIGESTS) -> frozenset[str]:
-    return excused.union(sorted(edited - excused)[: max(0, limit - len(excused))])
+def _extended(excused: frozenset[str], edited: Set[str]) -> frozenset[str]:
+    return excused.union(sorted(edited - excused)[: max(0, MAX_DIGESTS - len(excused))])
 
 
 class ItemSources:

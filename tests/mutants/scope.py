@@ -16,7 +16,7 @@ SCOPE = {
     "policy.plan.provenance": "is_managed restored_origin was_created has_lost_ownership is_taken_over",
     "policy.plan.records": "_settle_unwanted _never_created",
     "policy.plan.items": "FailedItems.* _FailedGroup.* has_left_tenant _overlaps without_rivals _winners may_replace",
-    "policy.plan.item_edits": "ItemDigest.is_edit_of with_item_edits _may_withdraw",
+    "policy.plan.item_edits": "ItemDigest.is_edit_of _Edits.* _may_withdraw",
     "policy.plan.orphaning": "*",
     "manager.reconcile.orphans": "*",
     # Whether it is pruned now.

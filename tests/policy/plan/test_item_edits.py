@@ -10,7 +10,6 @@ from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
 from policy.plan.item_edits import with_item_edits
 from policy.plan.order import Plan
-from policy.record_index import indexed
 from policy.rollout.items import tag, with_new, with_outdated
 from tests.support.build import OWNER, record, want
 
@@ -102,5 +101,31 @@ def test_a_renamed_role_of_several_items_follows_them(contents, early):
 def test_a_new_item_is_excused_if_older_items_test_its_group(group, baseline, is_running, excused):
     older = record(item=ITEM, baseline=baseline)
     digests = {(PART, "g"): "f/1", (f"{PART}b", group): "f/2"}
-    found = with_new(frozenset(), indexed({older.key: older}), digests, is_running=is_running)
+    found = with_new(frozenset(), [older], digests, is_running=is_running)
     assert found == ({tag(f"{PART}b")} if excused else set())
+
+
+def test_items_with_only_a_shared_target_are_not_new():
+    records = [record(item=several([ITEM, f"{ITEM}b"]))]
+    digests = {(PART + suffix, "g"): "f/1" for suffix in ("", "b", "c")}
+    assert with_new(frozenset(), records, digests, is_running=False) == {tag(f"{PART}c")}
+
+
+def test_the_new_items_of_one_unit_leave_room_for_the_others():
+    digests = dict.fromkeys([(PART, "g"), (f"wind|{ITEM}", "g"), *((f"{PART}{at}", "g") for at in range(3000))], "f/1")
+    found = with_new(frozenset(), [record(item=ITEM)], digests, is_running=False)
+    assert tag(f"wind|{ITEM}") in found
+    assert len(found) == 1000
+
+
+def test_a_spec_that_deselects_one_of_several_items_skips_no_wave():
+    [decision] = planned("f/3", role("f/1/p", None, item=several([ITEM, f"{ITEM}b"])))
+    assert (decision.skips_wave, decision.item.record.item_digest) == (False, "f/3/@7")
+
+
+@pytest.mark.parametrize("present", [None, "f/2"])
+@pytest.mark.parametrize(("group", "skips"), [("", False), ("only", True)])
+def test_a_role_that_a_plain_group_may_have_shared_waits_for_its_wave(present, group, skips):
+    old = role("f/1/@7", None, item=several([ITEM, ""]))
+    old = with_record(old, replace(old.item.record, group_id=group))
+    assert planned(present, old, role(None, "-", "new", item=""))[0].skips_wave is skips
