@@ -57,6 +57,7 @@ class Collected:
         ([pytest.mark.e2e], "e2e", "soak"),
         ([pytest.mark.e2e(but="a-1")], "test", "soak"),
         ([pytest.mark.e2e(but="a")], "e2e", "soak"),
+        ([pytest.mark.e2e, pytest.mark.soak(but="a-1")], "e2e", "soak"),
         ([pytest.mark.e2e, pytest.mark.essential], "e2e", "e2e"),
         ([pytest.mark.e2e, pytest.mark.essential, pytest.mark.soak], "soak", "soak"),
     ],

@@ -101,6 +101,7 @@ def test_a_target_is_kept_as_it_was_written() -> None:
     assert list(kept) == list(target)
 
 
+@pytest.mark.e2e
 @given(specs())
 def test_spec_round_trips(spec: dict[str, Any]) -> None:
     kind = kind_of(gtr())

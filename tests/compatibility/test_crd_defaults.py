@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 
 from apis.crd import crd
@@ -20,6 +21,7 @@ def defaults(node: Any, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tupl
             yield from defaults(value, (*path, key))
 
 
+@pytest.mark.e2e
 @each_release("deploy.tar.xz")
 def test_the_crds_have_the_defaults_of_the_release(recording: Path) -> None:
     """A new field needs `UNSTORED_DEFAULT`: the release refuses a spec with a field that it does not know.

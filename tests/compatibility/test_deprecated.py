@@ -64,7 +64,7 @@ def test_every_old_attribute_is_a_property_of_its_class() -> None:
     assert {type(each) for each in found} == {property}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("code", "warning"),
     [

@@ -80,7 +80,7 @@ async def test_stored_permits_verify_and_continue(opened: Opened) -> None:
     await asyncio.to_thread(expect, Requested="Expired", Active="Expired", Approved="Active")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_a_denied_permit_is_kept_as_long_as_its_release_promised(opened: Opened, recording: Path) -> None:
     """Release 0.1.0 kept it beyond its `keepFor`, until a user deleted it."""
     controller, denied = await opened.upgrade(), permit("Denied")
@@ -95,7 +95,7 @@ def _exists(api: Api, manifest: Manifest, wanted: bool) -> bool:
     return bool(api.get(manifest).expect(200 if wanted else 404))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_stored_parents_repair_and_clean_up_their_targets(opened: Opened) -> None:
     await opened.upgrade()
     api = opened.api

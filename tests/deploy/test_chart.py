@@ -251,7 +251,7 @@ WIDGETS = [{"apiGroup": "example.com", "resources": ["widgets"]}]
 READ = ["get", "list", "watch"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("values", "look", "seen"),
     [
@@ -374,7 +374,7 @@ def test_no_cluster_role_grants_secrets_if_watch_secrets_is_false(helm: Helm) ->
             assert not any("secrets" in rule.get("resources", ()) for rule in each.get("rules", ())), key(each)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_default_service_account_is_created_or_existing_or_absent(helm: Helm) -> None:
     flag = "--default-service-account"
     made = helm.rendered(
@@ -393,7 +393,7 @@ def test_default_service_account_is_created_or_existing_or_absent(helm: Helm) ->
     assert "distributor" not in names("ServiceAccount")(without)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("family", "account"), [*((each, "copyhold-templates") for each in EVERY[:2]), (EVERY[2], "copyhold-templates-v2")]
 )
@@ -527,7 +527,7 @@ def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, v
     assert rendered == {kind.crd_name: crd(kind, selectable=selectable)["spec"] for kind in kinds()}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @each_release("values.yaml")
 @pytest.mark.parametrize(
     "added",

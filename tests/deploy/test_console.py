@@ -20,7 +20,7 @@ from tests.support.process import ROOT, environment
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 NAME = "copyhold-console"
 ROUTE = {"enabled": True, "parentRefs": [{"name": "public", "namespace": "gateways"}], "annotations": {"note": "x"}}
@@ -221,7 +221,6 @@ def test_the_arguments_and_files_of_the_pod_start_the_console(helm: Helm, server
             assert process.wait(scaled(30)) == 0
 
 
-@pytest.mark.soak
 def test_upgrade_adds_the_console_and_uninstall_deletes_it(helm: Helm, server: Access, tmp_path: Path) -> None:
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         helm = Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator"))

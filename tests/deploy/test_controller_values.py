@@ -44,7 +44,7 @@ def test_the_roles_name_exactly_the_admission_policies_of_the_controller(family:
         assert granted(manifests, verb, resource) == own
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("values", "allowed"),
     [
@@ -70,19 +70,19 @@ def test_limited_impersonation_allows_only_the_configured_service_accounts(helm:
     assert granted(rendered, "bind", "clusterroles") == set()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_impersonation_is_not_limited_by_default(helm: Helm) -> None:
     assert granted(helm.rendered(), "impersonate", "serviceaccounts") == {"*/*"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(("version", "policy"), [("1.29.4", False), ("1.30.0-gke.1", True)])
 def test_the_policy_for_the_controllers_webhooks_needs_kubernetes_1_30(helm: Helm, version: str, policy: bool) -> None:
     text = helm.said("template", "copyhold", str(CHART), "--set=impersonation.limited=true", f"--kube-version={version}")
     assert ("name: copyhold-controller-webhooks" in text) is policy
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("create", [True, False])
 def test_every_reference_to_the_service_account_uses_its_name(helm: Helm, create: bool) -> None:
     account = {"create": create, "name": "123", "annotations": {"role": "x"}, "labels": {"team": "a"}}
@@ -99,27 +99,27 @@ def test_every_reference_to_the_service_account_uses_its_name(helm: Helm, create
         assert (accounts["123"]["annotations"], accounts["123"]["labels"]["team"]) == ({"role": "x"}, "a")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("account", [{"automountServiceAccountToken": False}, {"create": False}])
 def test_the_pods_mount_the_token_whatever_the_service_account_says(helm: Helm, account: Manifest) -> None:
     assert pod_of(helm.rendered({"serviceAccount": account}))["automountServiceAccountToken"] is True
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_without_rbac_there_are_no_roles_and_no_uninstall_job(helm: Helm) -> None:
     rendered = helm.rendered(EVERYTHING | {"rbac": {"create": False}, "uninstall": {}, "tenants": "capsule"} | LIMITED)
     assert [each["metadata"]["name"] for each in rendered if each["apiVersion"] in (RBAC, "batch/v1")] == []
     assert named(rendered, "ServiceAccount", "copyhold")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_extra_volumes_are_added_to_those_of_the_chart(helm: Helm) -> None:
     pod = pod_of(helm.rendered(EVERYTHING))
     assert [volume["name"] for volume in pod["volumes"]] == ["tmp", "certificate", "ca"]
     assert [mount["name"] for mount in pod["containers"][0]["volumeMounts"]] == ["tmp", "certificate", "ca"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_probe_values_are_merged_into_the_defaults(helm: Helm) -> None:
     probes = {
         "livenessProbe": {"periodSeconds": 20},
@@ -133,7 +133,7 @@ def test_probe_values_are_merged_into_the_defaults(helm: Helm) -> None:
     assert container["readinessProbe"] == {"tcpSocket": {"port": "health"}, "periodSeconds": 5, "timeoutSeconds": 5}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("strategy", "expected"),
     [({}, {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}), ({"type": "Recreate"},) * 2],
@@ -147,13 +147,13 @@ def test_on_the_host_network_an_update_needs_no_free_node(helm: Helm, strategy: 
     assert "--listen=:18080" in pod["containers"][0]["args"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_with_template_instances_a_new_pod_runs_before_an_old_one_stops(helm: Helm) -> None:
     rendered = helm.rendered({"families": ["stakater-v2"], "replicas": 4})
     assert named(rendered, "Deployment", "copyhold")["spec"]["strategy"]["rollingUpdate"] == {"maxUnavailable": 0}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("values", "message"),
     [
@@ -170,7 +170,7 @@ def test_values_that_cannot_work_are_refused(helm: Helm, values: Manifest, messa
     assert message in helm.run("template", "copyhold", str(CHART), *helm.given(values)).stderr
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("enabled", [True, False])
 def test_the_chart_works_as_a_conditional_subchart(helm: Helm, tmp_path: Path, enabled: bool) -> None:
     shutil.copytree(CHART, tmp_path / "charts/copyhold")
@@ -182,12 +182,12 @@ def test_the_chart_works_as_a_conditional_subchart(helm: Helm, tmp_path: Path, e
     assert ("kind: Deployment" in text) is enabled
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("values", [{}, {"confirmDataDeletion": True}])
 def test_data_needs_a_confirmation_only_on_request(helm: Helm, values: Manifest) -> None:
     assert ("--confirm-data-deletion" in pod_of(helm.rendered(values))["containers"][0]["args"]) == bool(values)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_limit_of_a_tenants_targets_is_passed_as_an_integer(helm: Helm) -> None:
     assert "--max-tenant-targets=2000000" in pod_of(helm.rendered({"maxTenantTargets": 2_000_000}))["containers"][0]["args"]

@@ -12,7 +12,7 @@ from tests.docs.pages import DOCS, blocks
 from tests.support.helm import Helm
 from tests.support.timeouts import scaled
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 FILES = {
     block.title: block.text

@@ -85,13 +85,13 @@ def test_the_dashboard_uses_only_existing_metrics_and_labels() -> None:
     assert [target for target in targets if unknown(target["expr"], target.get("legendFormat", ""))] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_alerts_use_only_existing_metrics_and_labels(helm: Helm) -> None:
     assert [rule for rule in alerts(helm) if unknown(rule["expr"], " ".join(rule["annotations"].values()))] == []
     assert any(f"copyhold_leases_held) < {SHARDS}" in rule["expr"] for rule in alerts(helm))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_every_alert_links_to_its_runbook(helm: Helm) -> None:
     sections = re.findall(r"^### (Copyhold\w+)\n\n\*\*(\w+)\.", PAGE, re.MULTILINE)
     assert [(rule["alert"], rule["labels"]["severity"].title()) for rule in alerts(helm)] == sections
@@ -100,7 +100,7 @@ def test_every_alert_links_to_its_runbook(helm: Helm) -> None:
         assert rule["annotations"]["runbook_url"] == f"https://docs.example/monitoring#{rule['alert'].lower()}"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_dashboard_is_installed_only_on_request(helm: Helm) -> None:
     config = named(helm.rendered(EVERYTHING), "ConfigMap", "copyhold-dashboard")
     assert json.loads(config["data"]["copyhold.json"]) == DASHBOARD

@@ -40,7 +40,7 @@ def follow_recipes(terminal):
     terminal.run(Step("kubectl get deployment/cart -n shop -o name", ("deployment.apps/cart",), 0))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_recipes_work_on_the_embedded_cluster(environment, tmp_path):
     """All recipes run in one session, to check that they work together."""
     with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:

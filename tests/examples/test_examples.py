@@ -30,7 +30,8 @@ def unhurried(read: Example) -> Example:
     return replace(read, script=read.script.model_copy(update={"steps": tuple(map(longer, read.script.steps))}))
 
 
-@pytest.mark.e2e(but="adopt")
+@pytest.mark.e2e
+@pytest.mark.soak(but="adopt")
 @each
 @pytest.mark.usefixtures("own_namespaces")
 async def test_example_passes_its_steps(server: Access, api: Api, family_crds: object, policies: object, folder: Path) -> None:

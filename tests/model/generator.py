@@ -44,7 +44,7 @@ def generate(seed, *, noise):
 
 
 def quick():
-    """The histories of `make test`."""
+    """The histories of `make e2e`."""
     return generate(0, noise=1)
 
 

@@ -1,4 +1,4 @@
-"""The histories of `make test` cover the model, and a failure can be shortened and replayed. These tests need no server."""
+"""The histories of `make e2e` cover the model, and a failure can be shortened and replayed. These tests need no server."""
 
 import shlex
 from pathlib import Path
@@ -22,7 +22,7 @@ def bursts(histories):
 
 @pytest.fixture(scope="module")
 def histories():
-    """The histories of `make test`."""
+    """The histories of `make e2e`."""
     return quick()
 
 

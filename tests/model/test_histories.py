@@ -63,6 +63,7 @@ def check(play, server):
     return check
 
 
+@pytest.mark.e2e
 def test_a_few_generated_histories_agree_with_the_model(check):
     check(quick())
 

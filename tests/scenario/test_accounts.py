@@ -70,6 +70,7 @@ def test_parent_without_a_service_account_is_blocked_and_reports_the_remedy(stag
     stage.ready(parent)
 
 
+@pytest.mark.e2e
 def test_copies_fail_until_the_service_account_may_read_the_sources(stage: Stage) -> None:
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY, TAKE_BACK)
@@ -120,6 +121,7 @@ def test_parent_fails_until_the_service_account_may_create_the_targets(stage: St
     assert hold_of(stage.read(config_map("x", namespace=namespace)), parent) == "created"
 
 
+@pytest.mark.e2e
 def test_group_with_a_forbidden_context_is_not_applied(stage: Stage) -> None:
     """Capsule aborts the whole reconcile. Copyhold still applies the groups that need no context."""
     namespace, selected = place(stage)
@@ -146,6 +148,7 @@ def test_group_with_a_forbidden_context_is_not_applied(stage: Stage) -> None:
     assert stage.read(config_map("needs", namespace=namespace))["data"] == {"a": "1"}
 
 
+@pytest.mark.e2e
 def test_forbidden_deletion_keeps_the_status_item_and_the_finalizer(stage: Stage) -> None:
     namespace, selected = place(stage)
     weak = account(stage, "weak", APPLY)

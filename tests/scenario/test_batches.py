@@ -62,6 +62,7 @@ def test_a_change_of_kind_is_blocked_before_its_new_targets_raise_the_budget(sta
     eventually(lambda: len(stage.items(made.parent)) == 16)
 
 
+@pytest.mark.e2e
 def test_a_restart_repairs_drift_before_it_plans_the_other_namespaces(stage: Stage) -> None:
     """Each namespace reads a source, so the read shows when the namespace is planned."""
     it = observed(stage)

@@ -128,6 +128,7 @@ def migration(stage: Stage, server: Access, tmp_path: Path, monkeypatch: pytest.
     return made
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migration: Migration) -> None:
     stored, user = migration.replicate(), stage.api.as_user("bob")
@@ -153,8 +154,7 @@ def test_no_version_of_a_target_is_changed_or_unprotected(stage: Stage, migratio
     assert (inherited, "copyhold.dev/protected" in applied) == (before["metadata"]["labels"], True)
 
 
-@pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.soak
 def test_the_successor_changes_drops_and_deletes_like_any_parent(stage: Stage, migration: Migration) -> None:
     existing = stage.create(config_map("existing", {"theirs": "1"}, migration.namespace))
     stored = migration.replicate(migration.target, config_map("existing", DATA, migration.namespace), settings={"adopt": True})
@@ -191,8 +191,7 @@ def test_interrupted_hand_over_reaches_the_same_state(stage: Stage, migration: M
     stage.api.get(before).expect(404)
 
 
-@pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.soak
 def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate()
     before = stage.read(migration.target)
@@ -210,8 +209,7 @@ def test_nothing_is_deleted_if_pruning_is_turned_on_again(stage: Stage, migratio
     migration.assert_moved(stored, before)
 
 
-@pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.soak
 def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: Migration) -> None:
     space = migration.namespace
     stored = migration.replicate(*(config_map(name, DATA, space) for name in ("value", "key", "gone", "copied", "legacy")))
@@ -237,8 +235,7 @@ def test_hand_over_is_refused_if_a_target_would_change(stage: Stage, migration: 
     assert "hunter2" not in error
 
 
-@pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.soak
 def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migration: Migration) -> None:
     other = migration.replicate(word="other")
     labelled = stage.create(
@@ -262,7 +259,7 @@ def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migrati
     assert list(map(stage.read, before)) == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_replications_with_shared_targets_or_dependencies_move_together(stage: Stage, migration: Migration) -> None:
     first = migration.replicate()
     sharing = migration.replicate(config_map("settings", {"more": "1"}, migration.namespace), word="sharing")
@@ -279,7 +276,7 @@ def test_replications_with_shared_targets_or_dependencies_move_together(stage: S
         migration.assert_moved(stored, before)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_false_condition_keeps_the_content(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate(namespace=migration.namespace, policy={"condition": "object == null"})
     before, (edited,) = stage.read(migration.target), migration.convert(stored)
@@ -293,7 +290,7 @@ def test_a_false_condition_keeps_the_content(stage: Stage, migration: Migration)
     assert stage.read(before)["data"] == {"level": "debug"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_parent_that_was_applied_too_early_takes_over(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate(settings={"adopt": True})
     before = stage.read(migration.target)
@@ -331,7 +328,7 @@ def test_the_controller_finishes_after_a_failed_cleanup(stage: Stage, migration:
     migration.assert_moved(stored, before)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migration) -> None:
     """An apply without fields leaves no managedFields entry, so Capsule's status is the proof."""
     stored = migration.replicate(account := ref("v1", "ServiceAccount", "builder", migration.namespace))
@@ -343,7 +340,7 @@ def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migr
     migration.assert_moved(stored, before)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_field_of_another_manager_is_not_forced(stage: Stage, migration: Migration) -> None:
     stored = migration.replicate()
     stage.api.apply(migration.target, manager="flux").expect(200)

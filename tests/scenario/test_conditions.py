@@ -45,6 +45,7 @@ def writes_to(manager: RunningController, mark: int, plural: str = "configmaps")
 # While the condition is false.
 
 
+@pytest.mark.e2e
 def test_protection_follows_the_policy_while_the_condition_is_false(stage: Stage) -> None:
     manager = stage.manager()
     condition = after(manager, hours=1)
@@ -205,6 +206,7 @@ def test_an_empty_condition_is_refused(stage: Stage) -> None:
         assert "omit the field" in refused.message
 
 
+@pytest.mark.e2e
 def test_failing_condition_affects_only_its_own_target(stage: Stage) -> None:
     opaque = stage.create(here(stage, "opaque", a="theirs"))
     stage.manager()
@@ -222,6 +224,7 @@ def test_failing_condition_affects_only_its_own_target(stage: Stage) -> None:
     assert stage.api.get(here(stage, "gone")).status == 404
 
 
+@pytest.mark.e2e
 def test_unreadable_target_is_skipped_and_not_treated_as_absent(stage: Stage) -> None:
     blind = stage.service_account("blind")
     stage.grant(blind, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch", "delete"]}])
@@ -404,6 +407,7 @@ def test_tenant_resource_with_a_create_only_condition_ignores_template_changes(s
     assert hold_of(again, parent) == "created"
 
 
+@pytest.mark.e2e
 def test_a_tenant_resource_writes_nothing_while_its_condition_is_false(stage: Stage) -> None:
     namespace = tenants_place(stage)
     manager = stage.manager()

@@ -153,6 +153,7 @@ def named(manifest: Manifest) -> Manifest:
     return ref(manifest["apiVersion"], manifest["kind"], manifest["metadata"]["name"])
 
 
+@pytest.mark.e2e
 def test_a_copy_of_each_kind_is_created_and_follows_its_source(stage: Stage) -> None:
     sources = [stage.create(within(case.source, stage.home)) for case in CASES]
     stage.manager()

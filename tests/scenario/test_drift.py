@@ -181,7 +181,7 @@ def fight(stage: Stage, alice: Api, seconds: float) -> int:
     return count
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_two_writers_that_fight_are_slowed_down_and_reported(stage: Stage) -> None:
     alice = someone(stage)
     manager = stage.manager()

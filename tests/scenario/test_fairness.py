@@ -11,8 +11,6 @@ from tests.support.api import eventually
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows
 
-pytestmark = pytest.mark.essential
-
 CONFIG_MAPS = {"apiVersion": "v1", "kind": "ConfigMap"}
 
 
@@ -22,6 +20,7 @@ def space_with_account(stage, word):
     return space
 
 
+@pytest.mark.essential
 def test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more(stage):
     def maps(names, value="1"):
         return group(*(config_map(name, {"v": value}) for name in names))
@@ -45,6 +44,7 @@ def test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more(stage):
     assert stage.read(config_map("a", None, full))["metadata"]["uid"] == uid
 
 
+@pytest.mark.soak
 def test_hundreds_of_selectors_share_a_watch_and_see_a_removed_label(stage):
     space = stage.namespace("team")
     manager = stage.manager()
@@ -82,6 +82,7 @@ def test_large_namespaces_are_read_in_steps_and_only_an_oversized_one_fails(stag
     stage.ready(stage.edit(parent, resources=[counting(operator="In", values=["n0"])]))
 
 
+@pytest.mark.e2e
 def test_an_unchanged_refusal_stores_no_status(stage):
     space = stage.namespace("team", stage.tenant())
     account = stage.service_account("default", space)
@@ -98,6 +99,7 @@ def test_an_unchanged_refusal_stores_no_status(stage):
     stage.ready(parent, timeout=40)
 
 
+@pytest.mark.essential
 def test_parents_that_wait_for_a_webhook_report_it_and_give_way(stage):
     ended = threading.Event()
 

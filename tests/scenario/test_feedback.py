@@ -6,8 +6,6 @@ from manager.reconcile.retries import Retries
 from tests.support.api import eventually
 from tests.support.stage import config_map, group
 
-pytestmark = pytest.mark.essential
-
 CONFIG_MAPS = {"apiVersion": "v1", "kind": "ConfigMap"}
 
 DERIVING = """
@@ -36,7 +34,7 @@ def names(stage, space):
     return {item["metadata"]["name"] for item in items} - {"kube-root-ca.crt"}
 
 
-@pytest.mark.e2e(but="pair")
+@pytest.mark.e2e
 @pytest.mark.parametrize("edges", ["01 10", "01 12 20", "012 102 201"], ids=["pair", "ring", "mesh"])
 def test_a_deleted_original_does_not_return_from_its_copies(stage, edges):
     spaces = [stage.namespace(f"n{at}") for at in range(len(edges.split()))]
@@ -57,6 +55,8 @@ def test_a_deleted_original_does_not_return_from_its_copies(stage, edges):
     assert not [one for one in manager.since(mark) if one.method == "PATCH" and f"{spaces[0]}/configmaps/x" in one.path]
 
 
+@pytest.mark.e2e
+@pytest.mark.essential
 def test_templates_in_a_cycle_go_round_once(stage):
     a, b = stage.namespace("a"), stage.namespace("b")
     original = stage.create(config_map("x", None, a))
@@ -77,6 +77,7 @@ def test_templates_in_a_cycle_go_round_once(stage):
     eventually(lambda: not names(stage, a) | names(stage, b))
 
 
+@pytest.mark.soak
 def test_templates_that_start_together_come_to_rest(stage):
     a, b = stage.namespace("a"), stage.namespace("b")
     stage.create(config_map("x", None, a))
@@ -93,6 +94,7 @@ def test_templates_that_start_together_come_to_rest(stage):
     eventually(rests)
 
 
+@pytest.mark.essential
 def test_a_group_reads_the_output_of_another_group_and_not_its_own(stage):
     a, b, c = (stage.namespace(word) for word in "abc")
     stage.create(config_map("x", None, a))
@@ -158,6 +160,7 @@ def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, t
     eventually(lambda: all(names(stage, space) == left for space in spaces))
 
 
+@pytest.mark.e2e
 def test_a_detour_takes_over_when_the_direct_copy_is_withdrawn(stage):
     a, b, c = (stage.namespace(word) for word in "abc")
     original = stage.create(config_map("x", {"v": "1"}, a))
@@ -173,6 +176,7 @@ def test_a_detour_takes_over_when_the_direct_copy_is_withdrawn(stage):
     assert stage.read(copy)["metadata"]["uid"] == copy["metadata"]["uid"]
 
 
+@pytest.mark.e2e
 def test_a_copy_does_not_pass_to_a_detour_whose_source_is_pruned_a_moment_later(stage, monkeypatch):
     a, b, c = (stage.namespace(word) for word in "abc")
 

@@ -67,6 +67,7 @@ def test_the_stricter_of_two_parents_decides(stage: Stage) -> None:
     stage.api.merge_patch(target, {"data": {"hers": "1"}}).expect(200)
 
 
+@pytest.mark.e2e
 def test_an_adopted_namespace_can_be_relabelled_and_deleted(stage: Stage) -> None:
     tenant = stage.tenant(mark=stage.mark)
     stays, leaves, deleted = (ref("v1", "Namespace", stage.namespace(word, tenant)) for word in ("stays", "leaves", "deleted"))

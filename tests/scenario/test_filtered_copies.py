@@ -51,6 +51,7 @@ def test_a_tls_secret_with_a_renamed_key_is_opaque(stage):
     assert (copy["type"], copy["data"]) == ("Opaque", {"cert.pem": "YQ==", "tls.key": "Yg=="})
 
 
+@pytest.mark.e2e
 def test_release_records_of_helm_are_left_out_unless_they_have_a_copy(stage):
     home, space = stage.namespace("source"), stage.namespace("a")
     name = "sh.helm.release.v1.shop.v1"

@@ -65,8 +65,7 @@ def settle(manager):
     manager.idle()
 
 
-@pytest.mark.e2e(but="AllNamespaces")
-@pytest.mark.essential(only="AllNamespaces")
+@pytest.mark.e2e
 @pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
 def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rendered, scope):
     space = stage.namespace("a")
@@ -241,6 +240,7 @@ def test_a_tenant_resource_stays_inside_its_tenant(stage):
     stage.gone(config_map("x-d", None, sibling))
 
 
+@pytest.mark.e2e
 def test_deleted_items_need_no_confirmation_but_an_edit_does(stage):
     space = stage.namespace("a")
     items = [item(stage, f"x{at}", space) for at in range(23)]
@@ -286,7 +286,6 @@ def test_a_target_does_not_become_an_item(stage):
 
 
 @pytest.mark.e2e(but="True")
-@pytest.mark.essential(only="True")
 @pytest.mark.parametrize("status", [True, False])
 def test_a_change_of_status_renders_only_if_the_query_asks_for_it(stage, rendered, status):
     space = stage.namespace("a")

@@ -278,6 +278,7 @@ def test_a_withdrawn_share_does_not_wait_for_the_new_targets_of_its_namespace(st
     assert rollout(stage, parent)["pending"] == [b]
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_only_the_content_of_a_source_that_items_name_starts_a_rollout(stage):
     a, b = spaces = [stage.namespace(name) for name in "ab"]
@@ -307,6 +308,7 @@ def test_only_the_content_of_a_source_that_items_name_starts_a_rollout(stage):
     assert rollout(stage, parent)["revision"] == revision
 
 
+@pytest.mark.e2e
 def test_a_secret_that_an_item_withdraws_does_not_wait_for_its_replacement(stage):
     spaces = [stage.namespace(name) for name in "ab"]
     _, edited = (item(stage, "x", space, v="old") for space in spaces)

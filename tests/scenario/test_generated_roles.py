@@ -14,8 +14,6 @@ from tests.support.process import place as places
 from tests.support.process import uninstalled
 from tests.support.stage import VERSION, config_map
 
-pytestmark = pytest.mark.essential
-
 
 def folder(stage, space, *words, sources=(), **fields):
     """Apply the output for a parent with one group, and the parent. Returns the parent and the output."""
@@ -32,6 +30,7 @@ def folder(stage, space, *words, sources=(), **fields):
     return parent, printed
 
 
+@pytest.mark.essential
 @pytest.mark.e2e(but="roles first")
 @pytest.mark.parametrize(("scope", "order"), [("cluster", 1), ("namespace", -1)], ids=["roles first", "parent first"])
 def test_a_removed_folder_leaves_nothing(stage, scope, order):
@@ -59,6 +58,7 @@ def test_a_removed_folder_waits_for_a_confirmation_without_its_service_account(s
         stage.gone(each)
 
 
+@pytest.mark.essential
 def test_a_binding_that_is_deleted_alone_is_revoked(stage):
     space = stage.namespace("team")
     manager = stage.manager()
@@ -82,6 +82,7 @@ def test_a_named_namespace_may_be_created_later(stage):
     stage.there(config_map("a", None, stage.namespace("late")))
 
 
+@pytest.mark.essential
 def test_a_copied_binding_gets_bind_and_a_fixed_name_can_be_recreated(stage):
     space = stage.namespace("team")
     source = BINDING | {"metadata": {"name": "team", "namespace": stage.home}}
@@ -95,7 +96,7 @@ def test_a_copied_binding_gets_bind_and_a_fixed_name_can_be_recreated(stage):
     assert stage.read(source | {"metadata": {"name": "team", "namespace": space}})["roleRef"] == BINDING["roleRef"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("mode", ["--keep", "--keep-parents"])
 def test_an_uninstall_releases_a_deleted_role(server, tmp_path, mode):
     with beside(server) as own, places(own, tmp_path) as place:

@@ -1,5 +1,7 @@
 """A GlobalTenantResource creates, updates and prunes objects in each namespace of the selected Tenants."""
 
+import pytest
+
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import hold_of, holders, manager_of, marks
 from tests.support.stage import Stage, config_map, group
@@ -54,6 +56,7 @@ def test_a_namespace_selector_narrows_one_group_and_no_other(stage: Stage) -> No
     assert stage.api.get(config_map("dev-only", namespace=prod)).status == 404
 
 
+@pytest.mark.e2e
 def test_a_tenant_that_stops_matching_loses_its_objects_and_the_others_keep_theirs(stage: Stage) -> None:
     solar, wind = gold(stage, "solar"), gold(stage, "wind")
     leaving, staying = stage.namespace("sa", solar), stage.namespace("wa", wind)
@@ -93,6 +96,7 @@ def test_change_of_a_tenant_label_renders_the_template_again(stage: Stage) -> No
     stage.becomes(config_map("x", namespace=namespace), lambda live: live["data"] == {"tier": "one"})
 
 
+@pytest.mark.e2e
 def test_a_namespace_that_stops_matching_loses_its_objects(stage: Stage) -> None:
     solar = gold(stage, "solar")
     leaving, staying = stage.namespace("sa", solar, stage="dev"), stage.namespace("sb", solar, stage="dev")
@@ -216,6 +220,7 @@ def test_deleting_the_parent_leaves_orphans_without_copyhold_metadata(stage: Sta
     assert holders(left) == set()
 
 
+@pytest.mark.e2e
 def test_target_that_names_another_namespace_is_invalid(stage: Stage) -> None:
     """Capsule silently replaces `metadata.namespace`. Copyhold reports the target as Invalid."""
     namespace, foreign = stage.namespace("sa", gold(stage, "solar")), stage.namespace("foreign")

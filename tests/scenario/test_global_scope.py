@@ -146,6 +146,7 @@ def test_scopes_tenant_and_none_require_a_namespace_in_the_manifest(stage: Stage
     assert f"metadata.namespace is missing: set it, because scope {scope} has no default namespace" in stalled["message"]
 
 
+@pytest.mark.e2e
 def test_changing_the_scope_replaces_the_targets(stage: Stage) -> None:
     tenant = stage.tenant("solar", of=stage.mark)
     namespace, second = stage.namespace("a", tenant), stage.namespace("b", tenant)

@@ -112,7 +112,7 @@ def test_a_broken_kind_of_target_fails_no_check_and_is_listed_again(place: Place
     place.remove(parent)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("check", ["tasks", "workers"])
 async def test_a_bug_fails_the_liveness_probe(place: Place, monkeypatch: pytest.MonkeyPatch, check: str) -> None:
     async def bug(*_: Any) -> None:

@@ -129,6 +129,7 @@ def test_the_message_leads_from_an_empty_selection_to_the_first_target(stage: St
     says(stage, parent, 1)
 
 
+@pytest.mark.e2e
 def test_empty_sources_are_reported_until_they_return_objects(stage: Stage, server: Access, tmp_path: Path) -> None:
     tenant = stage.tenant(of=stage.mark)
     stage.namespace("first", tenant)

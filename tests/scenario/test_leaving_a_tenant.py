@@ -101,6 +101,7 @@ def test_a_template_error_does_not_keep_the_copies(solar: Solar) -> None:
     solar.stage.gone(config_map("x", namespace=solar.other))
 
 
+@pytest.mark.e2e
 def test_the_delete_budget_applies_and_the_plan_command_agrees(solar: Solar, server: Access, tmp_path: Path) -> None:
     stage = solar.stage
     stage.manager(patience=0)

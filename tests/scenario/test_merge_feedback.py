@@ -8,8 +8,6 @@ from tests.support.api import eventually
 from tests.support.interleaving import Interleaved
 from tests.support.stage import config_map, group
 
-pytestmark = pytest.mark.essential
-
 CONFIG_MAPS = {"apiVersion": "v1", "kind": "ConfigMap"}
 MERGE = {"creation": "Merge", "protect": False}
 
@@ -48,6 +46,7 @@ def test_the_copy_that_closes_a_cycle_of_merges_is_refused(stage, words):
     stage.ready(back)
 
 
+@pytest.mark.essential
 def test_merges_that_start_together_keep_an_edit(stage):
     a, b = stage.namespace("a"), stage.namespace("b")
     objects = [stage.create(config_map("x", {"v": "1"}, space)) for space in (a, b)]
@@ -127,6 +126,7 @@ def test_two_parents_that_add_to_the_objects_that_they_read_still_force(stage):
     stage.becomes(found, lambda live: set(live["data"].values()) == {"1"})
 
 
+@pytest.mark.essential
 def test_two_objects_exchange_different_keys(stage):
     a, b = stage.namespace("a"), stage.namespace("b")
     objects = [stage.create(config_map("x", {space: "1"}, space)) for space in (a, b)]
@@ -151,6 +151,7 @@ def test_a_target_that_does_not_settle_is_reported_until_its_template_is_fixed(s
     assert stage.read(found)["data"] == {"v": "1", "mark": "fixed"}
 
 
+@pytest.mark.e2e
 def test_a_listed_target_follows_any_number_of_edits(stage):
     space = stage.namespace("a")
     found = stage.create(config_map("x", {"v": "0"}, space))

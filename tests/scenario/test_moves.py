@@ -87,7 +87,7 @@ def test_a_parent_that_fails_to_render_keeps_the_data_that_it_names(stage):
     stage.gone(it.at(OLD))
 
 
-@pytest.mark.e2e(but="all names-it shares the object without the verb create")
+@pytest.mark.soak(but="all names-it shares the object without the verb create")
 @pytest.mark.essential(only="all names-it shares the object without the verb create")
 @pytest.mark.parametrize(
     ("target", "verbs", "policy", "kept"),

@@ -302,6 +302,7 @@ def test_edited_deletion_policy_decides_how_a_target_is_cleaned_up(stage: Stage)
     assert (left["data"], marks(left)) == ({"a": "1"}, set())
 
 
+@pytest.mark.e2e
 def test_failed_read_during_cleanup_is_retried(stage: Stage) -> None:
     manager = stage.manager()
     parent = once(stage, "ends", group(here(stage, "x", a="1"), policy={"protect": False}))

@@ -42,6 +42,7 @@ def settings_of(place: Place, *texts: str) -> Manifest:
 # Probes, metrics, logs.
 
 
+@pytest.mark.soak
 def test_readiness_probe_names_the_unsynced_caches_until_the_replica_is_ready(place: Place) -> None:
     place.end()
     proxy = Proxy(place.server.access)
@@ -62,7 +63,7 @@ def test_readiness_probe_names_the_unsynced_caches_until_the_replica_is_ready(pl
     assert replica.probe("/secrets")[0] == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_metrics_are_valid_prometheus_text_and_count_the_work(place: Place, lone: Replica) -> None:
     before = {
         "applies": lone.metric("copyhold_requests_total", verb="PATCH", resource="configmaps", code="201"),
@@ -113,7 +114,7 @@ def test_log_has_one_json_object_per_line_and_no_secret(place: Place) -> None:
 # Writing nothing.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_idle_replica_reads_and_writes_only_leases(place: Place, lone: Replica) -> None:
     """Apart from the Leases, only the health check `api` polls."""
     parent = settings_of(place, "a", "b")
@@ -187,7 +188,7 @@ def test_replica_without_crds_explains_how_to_install_them_and_exits(place: Plac
     assert "copyhold crds | kubectl apply --server-side -f -" in said["message"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_port_in_use_is_reported_as_a_user_error(place: Place) -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
@@ -200,7 +201,7 @@ def test_port_in_use_is_reported_as_a_user_error(place: Place) -> None:
     assert "--listen" in said["message"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("file", "text", "words"),
     [
@@ -277,7 +278,7 @@ def _answers(place: Place, url: str) -> bool:
 # Admission policies.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_deleted_or_weakened_admission_policies_are_restored_without_a_resync(place: Place, lone: Replica) -> None:
     policy = ref(ADMISSION, "ValidatingAdmissionPolicy", "copyhold-protection")
     binding = ref(ADMISSION, "ValidatingAdmissionPolicyBinding", "copyhold-protection")
@@ -315,7 +316,7 @@ def test_targets_stay_protected_while_no_replica_runs(place: Place, lone: Replic
     place.remove(parent)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_confirm_data_deletion_keeps_the_claim_of_a_deleted_parent(place: Place) -> None:
     place.end()
     place.replica("--confirm-data-deletion").ready()

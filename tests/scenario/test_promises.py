@@ -140,6 +140,7 @@ def test_target_is_recorded_before_it_is_created(stage: Stage) -> None:
     assert remembered == {f"{space}/{name}": True for name in ("x", "y", "z")}
 
 
+@pytest.mark.e2e
 def test_target_records_are_written_before_the_targets_are_created(stage: Stage) -> None:
     space = tenant_space(stage)
     remembered: dict[str, bool] = {}
@@ -426,7 +427,7 @@ def test_discovery_failure_is_not_treated_as_a_deleted_kind(stage: Stage, widget
 # 6. The same input gives the same plan, so a second run writes nothing.
 
 
-@pytest.mark.e2e(but="targets")
+@pytest.mark.e2e
 @pytest.mark.parametrize("sources", ["targets", "copies and context"])
 def test_a_second_run_writes_nothing(stage: Stage, sources: str) -> None:
     tenant_space(stage)
@@ -459,6 +460,7 @@ def test_a_second_run_writes_nothing(stage: Stage, sources: str) -> None:
 # Other faults of single requests.
 
 
+@pytest.mark.e2e
 def test_retry_after_is_respected(stage: Stage) -> None:
     space = tenant_space(stage)
     times: list[float] = []
@@ -508,7 +510,7 @@ def test_changes_during_a_watch_outage_are_applied_afterwards(stage: Stage, prob
     assert [call.verb for call in wire.calls[mark:] if call.resource.plural == CORE and call.writes] == ["apply", "apply"]
 
 
-@pytest.mark.e2e(but="dropped")
+@pytest.mark.soak
 @pytest.mark.parametrize("end", ["dropped", "deleted"])
 def test_late_create_of_an_unwanted_target_is_pruned(stage: Stage, end: str) -> None:
     space = tenant_space(stage)

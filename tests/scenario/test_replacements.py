@@ -153,7 +153,7 @@ def test_change_to_orphan_takes_effect_in_every_state(stage, state):
     assert (bool(it.uid(OLD)), it.uid(OTHER)) == (True, None)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_plan_predicts_what_is_kept_and_the_confirmation(stage, server, tmp_path):
     it = Edits(stage)
     parent = it.parent("a", group(OLD), claim("slow"))

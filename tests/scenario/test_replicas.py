@@ -76,7 +76,7 @@ def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Pl
     place.remove(*parents)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_work_of_a_killed_replica_is_taken_over_and_finished(place: Place, space: tuple[str, str]) -> None:
     victim, heir = place.alive(2)
     shards = place.shards(victim)
@@ -94,6 +94,7 @@ def test_work_of_a_killed_replica_is_taken_over_and_finished(place: Place, space
     place.drop(*made)
 
 
+@pytest.mark.e2e
 def test_replica_releases_its_leases_on_sigterm(place: Place, space: tuple[str, str]) -> None:
     leaver, heir = place.alive(2)
     shards = place.shards(leaver)

@@ -108,6 +108,7 @@ def test_managed_fields_that_are_restored_during_the_takeover_leave_no_trace(sta
         assert not [key for key in marks(live) if backup.parent["metadata"]["uid"] in key]
 
 
+@pytest.mark.e2e
 def test_restored_parent_creates_the_targets_that_are_not_restored(stage: Stage) -> None:
     backup = Backup(stage)
     parent = restore(stage.api, backup.parent)

@@ -61,7 +61,7 @@ class Site:
         refused(stage.api.merge_patch(live, {"stringData": {"password": "other"}}), PROTECTION)
 
 
-@pytest.mark.e2e(but="GlobalTenantResource-False")
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("kind", "recorded"),
     [
@@ -104,7 +104,6 @@ def test_a_namespace_without_labels_waits_and_then_gets_a_new_password(stage: St
 
 
 @pytest.mark.e2e(but="namespace")
-@pytest.mark.essential(only="namespace")
 @pytest.mark.parametrize("git", ["namespace", "namespace and parent", "cordoned"])
 def test_an_update_puts_the_saved_password_back_after_git_was_first(stage: Stage, git: str) -> None:
     site = Site(stage)

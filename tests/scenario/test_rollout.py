@@ -20,6 +20,7 @@ def _both_planners(request):
         request.getfixturevalue("small_batches")
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_failed_first_batch_leaves_the_other_45_namespaces_as_they_were(stage):
     fleet, manager = running(stage, 50, version("1"), batchSize="100%")
@@ -44,7 +45,7 @@ def test_a_failed_first_batch_leaves_the_other_45_namespaces_as_they_were(stage)
     assert {sent.path.split("/")[4] for sent in manager.writes_since(mark) if "configmaps" in sent.path} == set(fleet.spaces[:5])
 
 
-@pytest.mark.e2e(but="at once")
+@pytest.mark.e2e
 @pytest.mark.usefixtures("_both_planners")
 def test_the_first_apply_waits_for_health_and_the_interval(stage):
     fleet, manager = Rollouts(stage, 4), stage.manager()
@@ -69,7 +70,7 @@ def test_the_first_apply_waits_for_health_and_the_interval(stage):
     assert [one.reason for one in manager.told if "Rollout" in one.reason] == ["RolloutWaveStarted"] * 3 + ["RolloutCompleted"]
 
 
-@pytest.mark.e2e(but="at once")
+@pytest.mark.e2e
 @pytest.mark.usefixtures("_both_planners")
 def test_halt_blocks_only_the_change_that_is_rolled_out(stage):
     old = config_map("old", {"v": "1"})
@@ -156,7 +157,7 @@ def test_a_change_of_one_namespace_starts_no_rollout(stage):
     assert stage.read(fleet.parent)["status"]["rollout"]["phase"] == "Complete"
 
 
-@pytest.mark.e2e(but="at once")
+@pytest.mark.e2e
 @pytest.mark.usefixtures("_both_planners")
 def test_one_confirmation_covers_the_removals_of_all_waves(stage):
     fleet, manager = running(stage, 3, version("1", *(config_map(f"old{at}", {"v": "1"}) for at in range(4))), batchSize=1)
@@ -171,7 +172,7 @@ def test_one_confirmation_covers_the_removals_of_all_waves(stage):
     shows(stage, fleet.parent, "Succeeded", "3 targets")
 
 
-@pytest.mark.e2e(but="at once")
+@pytest.mark.e2e
 @pytest.mark.usefixtures("_both_planners")
 def test_a_shared_target_is_created_with_the_first_wave_and_pruned_with_the_last(stage):
     """The namespaces that wait may still need it."""
@@ -185,6 +186,7 @@ def test_a_shared_target_is_created_with_the_first_wave_and_pruned_with_the_last
     assert (fleet.values(), stage.api.get(old).status) == ("2 2 2", 404)
 
 
+@pytest.mark.e2e
 def test_a_tenant_resource_applies_the_rest_when_its_rollout_is_removed(stage):
     fleet = Rollouts(stage, 2)
     stage.manager()

@@ -26,6 +26,7 @@ def run(server, tmp_path):
     return lambda *words: CliRunner().invoke(main, [*words, "--kubeconfig", str(server.kubeconfig(tmp_path / "kubeconfig"))])
 
 
+@pytest.mark.e2e
 def test_the_commands_follow_a_rollout(stage, run):
     fleet, manager, name = Rollouts(stage, 3), stage.manager(), stage.name("app")
     fleet.create(version("1"), batchSize=2, interval="100ms")
@@ -48,6 +49,7 @@ def test_the_commands_follow_a_rollout(stage, run):
     assert run("rollout", "status", "deployment/web").exit_code == 2
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_the_commands_steer_a_rollout(stage, run):
     fleet, manager, name = Rollouts(stage, 3), stage.manager(), stage.name("app")

@@ -34,8 +34,7 @@ def test_a_manual_stage_with_a_misspelt_selector_stops_the_namespaces_after_it(s
     assert fleet.values() == "2 2 2"
 
 
-@pytest.mark.e2e(but="the first wave")
-@pytest.mark.essential(only="the first wave")
+@pytest.mark.e2e
 @pytest.mark.parametrize("size", [1, 2], ids=["the first wave", "the last wave"])
 def test_a_new_namespace_gets_all_targets_but_the_one_that_halted_the_rollout(stage, size):
     fleet, manager = running(stage, 2, version("1", other("1")), batchSize=size)
@@ -82,8 +81,7 @@ def upgrade_with_edit(fleet, manager, *groups):
 FAILING = {"unhealthy": version("bad"), "refused": group(config_map("app", {"v": "2", "not a key": ""}), policy=CHECKED)}
 
 
-@pytest.mark.e2e(but="unhealthy")
-@pytest.mark.essential(only="unhealthy")
+@pytest.mark.e2e
 @pytest.mark.parametrize("failure", FAILING)
 def test_a_halt_of_release_0_2_0_outlasts_an_unrelated_edit_during_the_upgrade(stage, failure):
     first, second = (group(other(value), policy=CHECKED) for value in "12")

@@ -18,6 +18,7 @@ def copied(stage: Stage, name: str) -> tuple[Manifest, Manifest]:
     return stage.create(source), group(namespacedItems=[query])
 
 
+@pytest.mark.e2e
 def test_a_reorder_changes_neither_the_records_nor_the_pace_of_a_removal(stage):
     token, token_group = copied(stage, "token")
     settings, settings_group = copied(stage, "settings")

@@ -82,7 +82,7 @@ class Halted:
         assert self.images().startswith("1 1")
 
 
-@pytest.mark.essential
+@pytest.mark.e2e
 def test_a_rotated_secret_does_not_end_a_halt(stage):
     halt = Halted(stage)
     report(stage, halt.canary)
@@ -103,6 +103,7 @@ def test_a_rotated_secret_does_not_end_a_halt(stage):
     eventually(lambda: (halt.images(), halt.secrets("pull")) == ("3 3 3", "3 3 3"))
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_replaced_owner_loses_access_during_a_halt(stage):
     halt = Halted(stage, binding("old"))
@@ -196,7 +197,7 @@ def test_each_kind_of_fix_ends_a_halt(stage, broken, fixed):
     assert fleet.values() == "2 2"
 
 
-@pytest.mark.essential
+@pytest.mark.e2e
 def test_a_tolerated_conflict_does_not_overtake_the_canary(stage):
     fleet, _ = running(stage, 3, version("1"), canary=CANARY, maxFailures=1, batchSize=1)
     foreign, other = stage.create(config_map("other", {"v": "mine"}, fleet.spaces[1])), group(config_map("other", {"v": "1"}))

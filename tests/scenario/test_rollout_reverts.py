@@ -81,7 +81,7 @@ def test_the_rest_of_a_partly_reverted_change_waits_for_its_promotion(stage, mon
     assert (fleet.values(), fleet.values("new")) == ("1 1 1", "1 - 1")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     "edit",
     [[version("1", OLD, NEW)], [version("1")], [version("2", OLD)], [version("1", OLD), group(SHARED)]],
@@ -166,7 +166,7 @@ def test_the_revert_of_a_refused_change_needs_no_promotion(stage):
     assert (fleet.values(), fleet.values("new")) == ("1 1 1", "mine - -")
 
 
-@pytest.mark.essential
+@pytest.mark.e2e
 def test_the_history_lists_a_halt_and_the_revert_of_its_source(stage, server, tmp_path):
     def history(*flags):
         kubeconfig = str(server.kubeconfig(tmp_path / "kubeconfig"))

@@ -84,6 +84,7 @@ def test_a_fault_at_any_request_changes_no_wave(stage, fault, writes_only):
     assert sweep(stage, every(step), fault, writes_only=writes_only) >= 16 // step
 
 
+@pytest.mark.e2e
 def test_a_kill_at_some_requests_changes_no_wave(stage):
-    """The short sweep of `make test`."""
+    """The short sweep of `make e2e`."""
     assert sweep(stage, iter((2, 15)), kill_after, writes_only=False) == 2

@@ -55,6 +55,7 @@ def test_a_wave_is_read_again_before_the_next_one_starts(stage):
     shows(stage, made.parent, "RolloutHalted", "not healthy within")
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_status_from_before_the_apply_neither_passes_nor_halts_a_wave(stage):
     made = Widgets(stage)
@@ -81,7 +82,7 @@ def pods(stage, space, ready):
     stage.api.merge_patch(deployment(namespace=space), {"status": counts}, subresource="status").expect(200)
 
 
-@pytest.mark.essential
+@pytest.mark.e2e
 def test_a_canary_that_loses_its_pods_stops_the_rollout_and_a_scale_up_does_not(stage):
     fleet, manager = Rollouts(stage, 3), stage.manager()
     parent = fleet.create(version("1"), group(deployment(), policy={"wait": True}), canary=CANARY, batchSize=1, interval="1h")
@@ -107,7 +108,7 @@ def test_a_canary_that_loses_its_pods_stops_the_rollout_and_a_scale_up_does_not(
     shows(stage, parent, "RolloutHalted", f"1 namespace failed ({canary})")
 
 
-@pytest.mark.essential
+@pytest.mark.soak
 def test_a_source_that_changes_within_every_interval_reaches_every_namespace(stage):
     source = stage.create(config_map("app", {"v": "0"}, stage.home))
     query = {"index": "app", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "app"}

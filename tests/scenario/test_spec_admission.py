@@ -62,6 +62,7 @@ def _run(work: Any) -> Manifest:
         return pool.submit(asyncio.run, work).result()
 
 
+@pytest.mark.e2e
 @pytest.mark.usefixtures("webhook")
 def test_a_new_spec_that_does_not_compile_is_refused(stage: Stage) -> None:
     for kind in KINDS:

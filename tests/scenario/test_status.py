@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from tests.support.api import Manifest, eventually
 from tests.support.controller import RecordedEvent, RunningController
 from tests.support.stage import Stage, config_map, group
@@ -147,6 +149,7 @@ def test_editing_an_annotation_triggers_a_reconcile(stage: Stage) -> None:
     assert settled() == before + 1
 
 
+@pytest.mark.e2e
 def test_the_resync_compares_and_writes_nothing(stage: Stage) -> None:
     stage.namespace("space", stage.tenant("solar", of=stage.mark))
     stage.create(config_map("facts", {"a": "1"}, stage.home))

@@ -67,6 +67,7 @@ def test_the_remedy_for_a_string_in_a_field_of_another_type_works(stage: Stage) 
     assert (spec["ports"][0]["port"], spec["publishNotReadyAddresses"]) == (8080, True)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("command", ["render", "plan"])
 def test_the_commands_print_the_warning(command: str) -> None:
     result = call(NAMESPACE + PARENT.replace("metadata.name }}", "metadata.name | int }}"), command)

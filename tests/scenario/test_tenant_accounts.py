@@ -1,5 +1,7 @@
 """The ServiceAccount of a TenantResource, its missing permissions, and the protection of its targets."""
 
+import pytest
+
 from apis.intent import Identity
 from tests.support.api import Manifest, eventually
 from tests.support.policies import refused
@@ -47,6 +49,7 @@ def test_default_service_account_of_the_namespace_is_impersonated(stage: Stage) 
     acts("default")
 
 
+@pytest.mark.e2e
 def test_service_account_needs_permissions_in_each_namespace(stage: Stage) -> None:
     home, second = place(stage, "own", "second")
     identity = account(stage, "default", home, ALL)
@@ -84,6 +87,7 @@ def test_context_fails_without_read_permission(stage: Stage) -> None:
     assert stage.api.get(config_map("x", namespace=home)).status == 404
 
 
+@pytest.mark.e2e
 def test_copies_fail_without_read_permission(stage: Stage) -> None:
     home, second = place(stage, "own", "second")
     identity = account(stage, "default", home, APPLY, TAKE_BACK)
@@ -102,6 +106,7 @@ def test_copies_fail_without_read_permission(stage: Stage) -> None:
     assert stage.read(config_map("source", namespace=second))["data"] == {"a": "1"}
 
 
+@pytest.mark.e2e
 def test_pruning_fails_without_delete_permission(stage: Stage) -> None:
     (home,) = place(stage, "own")
     identity = account(stage, "default", home, APPLY)
@@ -140,6 +145,7 @@ def test_only_the_impersonated_service_account_may_write_a_created_target(stage:
     assert stage.read(target)["data"] == {"a": "1", "b": "2"}
 
 
+@pytest.mark.e2e
 def test_parent_recovers_when_its_service_account_is_created_later(stage: Stage) -> None:
     (home,) = place(stage, "own")
     stage.manager()

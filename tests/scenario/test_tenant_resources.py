@@ -127,6 +127,7 @@ def test_target_that_names_another_namespace_is_invalid(stage: Stage, source: st
         assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
+@pytest.mark.e2e
 def test_existing_target_is_not_pruned_when_its_manifest_names_another_namespace(stage: Stage) -> None:
     (home,) = place(stage, "own")
     stage.manager()

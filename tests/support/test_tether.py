@@ -57,7 +57,7 @@ def descendants(pid: int) -> dict[int, str]:
     return found
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_killed_test_run_leaves_no_worker_server_or_controller() -> None:
     """SIGKILL reaches pytest while a test has `copyhold run` and an embedded cluster running."""
     command = tethered(sys.executable, "-m", "pytest", "-n", "1", "-p", "no:cacheprovider", "-k", "embedded", VICTIM)

@@ -142,7 +142,7 @@ def test_a_halted_rollout_stays_halted_until_it_is_resumed(shared):
     assert shared.versions("halted") == "2 2 2 2"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_halted_rollout_stays_halted_until_it_is_fixed(recording, tmp_path):
     with upgrade(recording, tmp_path) as own:
         stays_halted(own)
@@ -216,6 +216,7 @@ def test_the_outbox_is_delivered(shared):
     assert sent == [each | {"cluster": "prod"} for each in waiting]
 
 
+@pytest.mark.soak
 def test_the_outbox_is_delivered_to_a_chat(recording, tmp_path):
     """The stored messages lack the roles and the approvers."""
     with upgrade(recording, tmp_path) as upgraded:

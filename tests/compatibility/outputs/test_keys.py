@@ -18,12 +18,14 @@ def printed():
     return json_keys()
 
 
+@pytest.mark.e2e
 @each_release("json.txt", since="0.2.0")
 def test_every_released_key_is_still_printed_with_its_type(recording, printed):
     """To rename a key, print both."""
     assert sorted(set(recording.read_text().splitlines()) - printed) == []
 
 
+@pytest.mark.e2e
 def test_every_command_that_prints_json_is_recorded(printed):
     """Add a new command to `commands.py`, so that the next release records it."""
 

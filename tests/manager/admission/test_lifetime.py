@@ -61,13 +61,8 @@ def developer(api: Api) -> Api:
     return api.as_user("developer")
 
 
-@pytest.mark.parametrize(
-    ("part", "running"),
-    [
-        pytest.param("CRDs", True, marks=(pytest.mark.e2e, pytest.mark.essential)),
-        *(pytest.param(*row, marks=pytest.mark.soak) for row in (("CRDs", False), ("roles", False), ("namespace", True))),
-    ],
-)
+@pytest.mark.soak
+@pytest.mark.parametrize(("part", "running"), [("CRDs", True), ("CRDs", False), ("roles", False), ("namespace", True)])
 def test_no_request_is_refused_after_a_removal_and_a_restart(server: Access, tmp_path: Path, part: str, running: bool) -> None:
     """A policy with parameters refuses everything while the API server does not know their kind."""
     with beside(server) as own, places(own, tmp_path) as place:

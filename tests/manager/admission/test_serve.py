@@ -54,7 +54,7 @@ SETTINGS = [
 ]
 
 
-@pytest.mark.e2e(but="nothing")
+@pytest.mark.soak(but="nothing")
 @pytest.mark.parametrize(("url", "service", "listen", "folder", "wanted"), SETTINGS)
 def test_flags_set_the_address_of_the_admission_server(
     url: str, service: str, listen: str, folder: str, wanted: Serving | None
@@ -83,7 +83,7 @@ WRONG = [
 ]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(("url", "service", "listen", "folder", "says"), WRONG)
 def test_error_names_the_invalid_flag(url: str, service: str, listen: str, folder: str, says: str) -> None:
     with pytest.raises(Invalid, match=says):
@@ -147,7 +147,7 @@ async def test_webhooks_with_a_url_are_called_and_then_removed_at_shutdown(clust
     await create_permit(cluster)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_shutdown_keeps_the_webhooks_of_another_replica(cluster: ApiCluster) -> None:
     one, other = Url("127.0.0.1", 1), Url("127.0.0.1", 2)
     await webhooks.keep(cluster, one, "CA")
@@ -159,7 +159,7 @@ async def test_shutdown_keeps_the_webhooks_of_another_replica(cluster: ApiCluste
     await webhooks.withdraw(cluster, one)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_leader_repairs_changed_and_deleted_webhook_configurations(cluster: ApiCluster) -> None:
     async with serve(cluster):
         before = await live(cluster, MUTATING)
@@ -191,7 +191,7 @@ async def remove_one(cluster: ApiCluster, kind: str) -> None:
     await cluster.delete(await cluster.resource(API_VERSION, kind), "", NAME, uid=found["metadata"]["uid"], resource_version="")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_webhooks_with_a_service_stay_after_shutdown(cluster: ApiCluster) -> None:
     """The next replica has the same Service and CA. Until it starts, no permit can be created."""
     where = Serving(Service("default", "copyhold", 443), ("127.0.0.1", 0))
@@ -213,7 +213,7 @@ async def test_webhooks_with_a_service_stay_after_shutdown(cluster: ApiCluster) 
     await create_permit(cluster)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_error_for_an_address_in_use_names_the_flag(cluster: ApiCluster) -> None:
     async with serve(cluster) as place:
         assert isinstance(place, Url)

@@ -61,7 +61,7 @@ def test_crds_prints_one_yaml_stream() -> None:
     assert result.stdout.startswith("---\n")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_crds_can_be_filtered_by_api_group() -> None:
     assert call("crds", "copyhold.dev").stdout == call("crds").stdout
     asked = call("crds", "templates.v2.stakater.com", "copyhold.dev").stdout
@@ -81,7 +81,7 @@ OUTCOMES = [
 ]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("output", ["text", "json", "yaml"])
 @pytest.mark.parametrize(("creation", "condition", "live", "code"), OUTCOMES)
 def test_exit_code_does_not_depend_on_the_output_format(

@@ -47,7 +47,7 @@ def test_a_command_ignores_the_modules_of_the_current_folder(project: Path, word
     assert result.stdout.startswith(f"Usage: {name} "), result.stderr
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("example", ["permit-custom-resource", "template-v2-app"], ids=["Jinja2", "Go"])
 def test_workers_ignore_the_modules_of_the_current_folder(project: Path, example: str) -> None:
     result = run(project, *MODULE, "test", str(ROOT / "examples" / example), path=".:")

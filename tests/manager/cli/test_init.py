@@ -67,7 +67,7 @@ def test_the_kustomization_lists_the_files_of_the_example(name: str) -> None:
     assert set(yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]) == files
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_wheel_works_in_an_empty_folder(tmp_path: Path) -> None:
     """The new environment has the wheel and the dependencies, and cannot import the checkout."""
     python = install_wheel(tmp_path)

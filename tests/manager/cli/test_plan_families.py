@@ -187,6 +187,7 @@ def live_plan(stage: TemplateStage, kubeconfig: str, parent: Manifest, *files: s
     return result.exit_code, found["targets"]
 
 
+@pytest.mark.e2e
 def test_edit_of_a_template_is_planned_with_a_server_side_dry_run(
     family_stage: TemplateStage, kubeconfig: str, tmp_path: Path
 ) -> None:

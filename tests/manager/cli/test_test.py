@@ -3,6 +3,7 @@
 from io import StringIO
 from pathlib import Path
 
+import pytest
 from click.testing import CliRunner
 from rich.console import Console
 
@@ -13,6 +14,7 @@ from manager.examples.runner import ExampleResult, StepResult
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 
 
+@pytest.mark.e2e
 def test_embedded_cluster_is_started_by_default() -> None:
     result = CliRunner().invoke(main, ["test", str(FOLDER)], prog_name="copyhold")
     assert result.exit_code == 0, result.output

@@ -138,6 +138,7 @@ def _stop(process: subprocess.Popen[bytes]) -> None:
         process.wait(scaled(10))
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)])
 def test_folder_is_loaded_and_reconciled_until_a_signal_ends_the_process(start: Callable[..., Up], number: int) -> None:
     up = start("--load", QUOTA)
@@ -171,7 +172,7 @@ def test_a_terminal_gets_a_live_view(start: Callable[..., Up]) -> None:
     assert up.end() == 0
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_kubectl_apply_continues_from_the_loaded_files(start: Callable[..., Up], kubectl: Path, tmp_path: Path) -> None:
     """A large object is too big for kubectl's last-applied annotation."""
     flags = {"client": "", "server": "--server-side", "large": "--server-side"}
@@ -194,7 +195,7 @@ def test_kubectl_apply_continues_from_the_loaded_files(start: Callable[..., Up],
     assert up.end() == 0
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_console_acts_as_each_user_of_the_example(start: Callable[..., Up]) -> None:
     up = start("--load", ROOT / "examples" / "permit-break-glass")
     path, form = "/request/payments/GlobalResourcePermitTemplate/break-glass", {"reason": "INC-7", "name": "outage"}
@@ -210,7 +211,7 @@ def test_the_console_acts_as_each_user_of_the_example(start: Callable[..., Up]) 
     assert up.end() == 0
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_state_in_the_data_folder_survives_a_restart(start: Callable[..., Up], tmp_path: Path) -> None:
     data = tmp_path / "data"
     up = start("--data", data, "--load", QUOTA)
@@ -264,7 +265,7 @@ def told(*words: object) -> tuple[int, str]:
     return result.exit_code, " ".join(result.stderr.split())
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_load_errors_are_reported_before_anything_starts(tmp_path: Path) -> None:
     place = ("--kubeconfig", tmp_path / "kubeconfig")
     code, said = told(*place, "--load", tmp_path / "none")
@@ -297,7 +298,7 @@ def test_an_invalid_spec_is_applied_only_once(tmp_path: Path, monkeypatch: pytes
     ] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_port_in_use_is_reported_with_the_remedy(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
@@ -307,7 +308,7 @@ def test_port_in_use_is_reported_with_the_remedy(tmp_path: Path) -> None:
     assert "choose another --port, or leave it out for a free one" in said
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_usage_error_has_its_own_exit_code() -> None:
     assert told("--nothing")[0] == 2
     assert told("--port", "70000")[0] == 2
@@ -316,7 +317,7 @@ def test_usage_error_has_its_own_exit_code() -> None:
 # The kubeconfig.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_unrelated_kubeconfig_is_not_overwritten(tmp_path: Path) -> None:
     place = tmp_path / "config"
     for text in ("clusters: [{name: production}]", "notes", "{", "clusters: [{name: copyhold}, {name: production}]"):
@@ -415,7 +416,7 @@ def test_a_rejected_object_is_named_by_its_file(start: Callable[..., Up], tmp_pa
     assert up.process.wait(scaled(20)) == 1
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_confirm_data_deletion_keeps_the_claim_of_a_deleted_parent(start: Callable[..., Up]) -> None:
     up = start("--load", QUOTA, "--confirm-data-deletion")
     up.says("export KUBECONFIG")

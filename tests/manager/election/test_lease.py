@@ -319,6 +319,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.soak
 async def test_on_a_real_server_the_shards_of_a_crashed_replica_are_taken_over(server: Access, namespace: str, tmp_path: Path):
     access = tmp_path / "access.json"
     access.write_text(server.dump())

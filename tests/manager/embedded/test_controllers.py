@@ -58,7 +58,7 @@ def test_crd_is_served_when_its_names_are_accepted(call: Caller) -> None:
     assert call("POST", GADGETS, gadget("a")).status == 201
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_name_of_another_crd_is_not_accepted(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
@@ -71,7 +71,7 @@ def test_name_of_another_crd_is_not_accepted(call: Caller) -> None:
     assert conditions(call("GET", f"{CRDS}/others.core.example").body["status"])["Established"][0] == "True"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_custom_resources_are_deleted_before_their_crd(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
@@ -92,7 +92,7 @@ def test_custom_resources_are_deleted_before_their_crd(call: Caller) -> None:
 # Namespaces.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_new_namespace_gets_the_default_service_account_and_the_root_ca(call: Caller) -> None:
     call("POST", NAMESPACES, {"metadata": {"name": "new"}})
     call.settle()
@@ -103,7 +103,7 @@ def test_new_namespace_gets_the_default_service_account_and_the_root_ca(call: Ca
         assert call("GET", path).body["metadata"]["uid"] != uid
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_namespace_is_deleted_with_its_content(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()
@@ -129,7 +129,7 @@ def test_namespace_is_deleted_with_its_content(call: Caller) -> None:
     assert [key for key in call.store.resources() if call.store.members(key, "new")] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_policy_that_blocks_namespace_deletion_is_reported_in_the_status(call: Caller) -> None:
     group = "/apis/admissionregistration.k8s.io/v1"
     rule = {"apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"], "operations": ["DELETE"]}
@@ -151,7 +151,7 @@ def test_policy_that_blocks_namespace_deletion_is_reported_in_the_status(call: C
 # Aggregated roles.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_aggregated_role_gets_the_rules_of_the_selected_roles(call: Caller) -> None:
     rule = {"apiGroups": ["core.example"], "resources": ["gadgets"], "verbs": ["get"]}
     label = {"rbac.authorization.k8s.io/aggregate-to-view": "true"}
@@ -171,7 +171,7 @@ def test_aggregated_role_gets_the_rules_of_the_selected_roles(call: Caller) -> N
 # EndpointSlices.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_service_with_a_selector_has_an_endpoint_slice(call: Caller) -> None:
     services, slices = f"{NAMESPACES}/default/services", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
     spec = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
@@ -195,7 +195,7 @@ def there(call: Caller, name: str) -> bool:
     return call("GET", f"{CONFIG_MAPS}/{name}").status == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_dependents_are_deleted_after_their_last_owner(call: Caller) -> None:
     one, two = (call("POST", CONFIG_MAPS, config_map(name)) for name in ("one", "two"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(one), owner(two)]))
@@ -208,7 +208,7 @@ def test_dependents_are_deleted_after_their_last_owner(call: Caller) -> None:
     assert not there(call, "child")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("change", [{"uid": "00000000-0000-0000-0000-000000000000"}, {"name": "never-there"}])
 def test_owner_with_another_uid_counts_as_absent(call: Caller, change: dict[str, str]) -> None:
     one = call("POST", CONFIG_MAPS, config_map("one"))
@@ -217,7 +217,7 @@ def test_owner_with_another_uid_counts_as_absent(call: Caller, change: dict[str,
     assert not there(call, "child")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_dependent_of_an_unserved_kind_is_not_deleted(call: Caller) -> None:
     stranger = {"apiVersion": "none.example/v1", "kind": "None", "name": "x", "uid": "00000000-0000-0000-0000-000000000000"}
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[stranger]))
@@ -225,7 +225,7 @@ def test_dependent_of_an_unserved_kind_is_not_deleted(call: Caller) -> None:
     assert there(call, "child")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_owner_in_another_namespace_counts_as_absent(call: Caller) -> None:
     other = call("POST", CONFIG_MAPS.replace("default", "kube-public"), config_map("far"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(other)]))
@@ -235,7 +235,7 @@ def test_an_owner_in_another_namespace_counts_as_absent(call: Caller) -> None:
     assert (event["reason"], event["involvedObject"]["name"]) == ("OwnerRefInvalidNamespace", "child")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_foreground_deletion_waits_for_blocking_dependents(call: Caller) -> None:
     parent = call("POST", CONFIG_MAPS, config_map("parent"))
     call("POST", CONFIG_MAPS, config_map("blocks", ownerReferences=[owner(parent, block=True)], finalizers=HELD))
@@ -249,7 +249,7 @@ def test_foreground_deletion_waits_for_blocking_dependents(call: Caller) -> None
     assert not there(call, "parent")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_orphaned_dependents_lose_their_owner_reference(call: Caller) -> None:
     parent = call("POST", CONFIG_MAPS, config_map("parent"))
     call("POST", CONFIG_MAPS, config_map("child", ownerReferences=[owner(parent)]))
@@ -259,7 +259,7 @@ def test_orphaned_dependents_lose_their_owner_reference(call: Caller) -> None:
     assert "ownerReferences" not in call("GET", f"{CONFIG_MAPS}/child").body["metadata"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_restarted_server_resumes_its_controllers_from_the_store(call: Caller) -> None:
     call("POST", CRDS, definition())
     call.settle()

@@ -84,7 +84,7 @@ async def there(cluster: ApiCluster, name: str = "x") -> bool:
     return await cluster.get(CONFIG_MAP, "default", name) is not None
 
 
-@pytest.mark.e2e(but="dropped")
+@pytest.mark.soak(but="dropped")
 @pytest.mark.parametrize(
     ("make", "done", "maybe", "retry_after"),
     [
@@ -108,7 +108,7 @@ async def test_failed_write_reports_whether_it_may_have_been_processed(
     assert [hit.method for hit in faults.hits] == ["PATCH"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_delayed_request_is_overtaken_by_others(cluster: ApiCluster, faults: Faults) -> None:
     begun = asyncio.Event()
     faults.at(1, telling(partial(Delay, 0.2), begun), APPLIES)
@@ -125,7 +125,7 @@ async def test_delayed_request_is_overtaken_by_others(cluster: ApiCluster, fault
     assert order == ["early", "late"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("late", [False, True], ids=["before", "after"])
 async def test_fault_can_run_a_callback_before_or_after_the_request(cluster: ApiCluster, faults: Faults, late: bool) -> None:
     struck: list[str] = []
@@ -136,7 +136,7 @@ async def test_fault_can_run_a_callback_before_or_after_the_request(cluster: Api
     assert await there(cluster) is late
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_expired_page_restarts_the_list(cluster: ApiCluster, faults: Faults, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clusters, "PAGE", 2)
     for name in ("a", "b", "c"):
@@ -184,14 +184,14 @@ async def watched(cluster: ApiCluster, faults: Faults, make: Make, *written: str
     return events, None, events[-1].object["metadata"]["resourceVersion"] if events else since
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_watch_is_cut_after_a_number_of_events(cluster: ApiCluster, faults: Faults) -> None:
     events, problem, _ = await watched(cluster, faults, partial(CutStream, 1), "a", "b")
     assert names(events) == ["a"]
     assert isinstance(problem, Unavailable)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_watch_omits_events_and_ends(cluster: ApiCluster, faults: Faults) -> None:
     events, problem, since = await watched(cluster, faults, partial(Gap, 1), "a", "b", "c")
     assert names(events) == ["a"]
@@ -201,7 +201,7 @@ async def test_watch_omits_events_and_ends(cluster: ApiCluster, faults: Faults) 
     assert names(later) == ["b", "c"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("make", [ExpireWatch, partial(Fail, 410)], ids=["as an event", "as the response status"])
 async def test_watch_fails_with_410(cluster: ApiCluster, faults: Faults, make: Make) -> None:
     events, problem, _ = await watched(cluster, faults, make)
@@ -212,7 +212,7 @@ async def test_watch_fails_with_410(cluster: ApiCluster, faults: Faults, make: M
 # Server restarts.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_restarted_server_keeps_its_address_credentials_and_objects(tmp_path: Path) -> None:
     async with Reborn(tmp_path / "data") as reborn:
         before = reborn.cluster
@@ -248,7 +248,7 @@ LIST = request("GET", "/apis/apps/v1/deployments?limit=5&continue=abc")
 ROOT = request("GET", "/apis")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("match", "asked", "meant"),
     [

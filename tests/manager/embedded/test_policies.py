@@ -106,13 +106,13 @@ def test_a_denial_names_policy_and_binding() -> None:
     }
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_policy_without_a_binding_has_no_effect() -> None:
     written, _ = policy()
     assert Stand.build(written).verdict(request(config_map())) == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_policy_is_active_from_its_creation_to_its_deletion() -> None:
     stand = Stand.build()
     asked = request(config_map())
@@ -132,7 +132,7 @@ def test_request_without_a_matching_policy_is_not_evaluated() -> None:
     assert Stand.build(*policy()).verdict(nothing) == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_policies_do_not_apply_to_policies() -> None:
     """Otherwise a policy that refuses everything could not be repaired."""
     rules = [{"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*"]}]
@@ -160,7 +160,7 @@ def test_warnings_are_returned_with_the_response() -> None:
     assert Stand.build(written, bound).engine.admit(request(config_map())) == [said]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_another_version_of_the_same_resource_matches() -> None:
     rules = [{"apiGroups": ["x.io"], "apiVersions": ["v1"], "operations": ["*"], "resources": ["things"]}]
     expression = "object.apiVersion != 'x.io/v1' || request.kind.version != 'v1' || request.requestKind.version != 'v2'"
@@ -180,14 +180,14 @@ COSTLY = f"!{ASKS} && !{ASKS}"
 """Two authorizer checks cost 700,000 units. The limits are one million per expression and ten million in total."""
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_variables_are_computed_once_and_only_when_read() -> None:
     variables = [{"name": "costly", "expression": COSTLY}, {"name": "bad", "expression": "object.none"}]
     validations = [{"expression": "variables.costly"}] * 20
     assert Stand.build(*policy(variables=variables, validations=validations)).verdict(request(config_map())) == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_all_expressions_together_have_a_budget() -> None:
     assert Stand.build(*policy(validations=[{"expression": COSTLY}] * 10)).verdict(request(config_map())) == 200
     with pytest.raises(StatusError, match="running out of cost budget"):
@@ -202,7 +202,7 @@ def ours() -> tuple[Manifest, ...]:
     return sync.manifests(manager_namespace="copyhold-system", allowed=("kube-system/chosen",))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_copyhold_policies_compile() -> None:
     for manifest in ours():
         check = check_policy if manifest["kind"] == "ValidatingAdmissionPolicy" else check_binding
@@ -235,7 +235,7 @@ RED = {"data": {"a": "red"}}
 LEAVING = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["a/b"]}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("new", "old", "user", "code"),
     [
@@ -275,7 +275,7 @@ def test_managed_object_is_protected(new: Manifest | None, old: Manifest | None,
     assert Stand.build(*ours()).verdict(request(new, old, user)) == code
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_refusal_names_the_parent_and_the_remedy() -> None:
     with pytest.raises(StatusError) as denied:
         Stand.build(*ours()).engine.admit(request(HELD | RED, HELD))
@@ -288,14 +288,14 @@ def test_refusal_names_the_parent_and_the_remedy() -> None:
     )
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_objects_in_a_terminating_namespace_can_be_deleted() -> None:
     stand = Stand.build(*ours())
     put(stand.store, named("Namespace", "blue") | {"metadata": {"name": "blue", **LEAVING}})
     assert stand.verdict(request(None, HELD)) == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_ownership_metadata_cannot_be_changed_through_a_subresource() -> None:
     stand = Stand.build(*ours())
     assert stand.verdict(request(HELD | {"status": {}}, HELD, subresource="status")) == 200
@@ -308,7 +308,7 @@ def parent(account: str = "") -> Manifest:
     return named("TenantResource", "p", "blue", "copyhold.dev/v1alpha1", spec=spec)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("new", "old", "user", "code"),
     [
@@ -332,7 +332,7 @@ def test_naming_a_service_account_needs_the_permission_to_impersonate_it(
     assert stand.verdict(request(new, old, user, kind=kind, resource=resource)) == code
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("labels", "user", "code"),
     [
@@ -361,7 +361,7 @@ def test_adding_a_namespace_to_a_tenant_needs_the_assign_permission(labels: Mani
     assert stand.verdict(asked) == code
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_writing_the_inventory_needs_the_permission_to_update_records() -> None:
     kind, resource = (
         VersionedKind("copyhold.dev", "v1alpha1", "TargetRecord"),

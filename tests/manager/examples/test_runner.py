@@ -101,7 +101,7 @@ def test_passing_example_prints_each_step_and_is_cleaned_up(run: Play, folder: F
     assert api.get(ref("copyhold.dev/v1alpha1", "GlobalTenantResource", name)).status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_failing_step_shows_a_diff_without_secrets_and_skips_the_rest(run: Play, folder: Folder, name: str, api: Api) -> None:
     steps = f"""
 - expect: {{ready: {{kind: GlobalTenantResource, name: {name}}}}}
@@ -130,7 +130,7 @@ def test_failing_step_shows_a_diff_without_secrets_and_skips_the_rest(run: Play,
     assert api.get(ref("v1", "Namespace", name)).status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_stdout_has_only_the_junit_report(run: Play, folder: Folder) -> None:
     result = run(folder(EXPECTED), "-o", "junit")
     assert result.exit_code == 0, result.output
@@ -140,7 +140,7 @@ def test_stdout_has_only_the_junit_report(run: Play, folder: Folder) -> None:
     assert "1 example passed" in result.stderr
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_example_is_refused_if_its_objects_already_exist(run: Play, folder: Folder, name: str, namespace: str, api: Api) -> None:
     there = ref("v1", "ConfigMap", "x", namespace) | {"data": {"mine": "1"}}
     api.create(there).expect(201)
@@ -156,7 +156,7 @@ def test_example_is_refused_if_its_objects_already_exist(run: Play, folder: Fold
     assert api.get(ref("v1", "Namespace", name)).status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_object_that_cannot_be_cleaned_up_is_named(run: Play, folder: Folder, name: str, api: Api) -> None:
     held = ref("v1", "ConfigMap", "held", name)
     held["metadata"]["finalizers"] = ["example.com/held"]
@@ -172,7 +172,7 @@ def test_object_that_cannot_be_cleaned_up_is_named(run: Play, folder: Folder, na
     eventually(lambda: api.get(ref("v1", "Namespace", name)).expect(404))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_example_is_refused_while_a_controller_runs(run: Play, folder: Folder, name: str, namespace: str, api: Api) -> None:
     spec = {"holderIdentity": "pod-1", "renewTime": f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%S.%fZ}", "leaseDurationSeconds": 30}
     api.create(ref("coordination.k8s.io/v1", "Lease", "copyhold-shard-0", namespace) | {"spec": spec}).expect(201)
@@ -182,7 +182,7 @@ def test_example_is_refused_while_a_controller_runs(run: Play, folder: Folder, n
     assert api.get(ref("v1", "Namespace", name)).status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_interrupted_example_is_cleaned_up(kubeconfig: str, folder: Folder, name: str, api: Api) -> None:
     place = folder(f"- expect: {{absent: {{apiVersion: v1, kind: Namespace, name: {name}}}, within: 1h}}\n")
     given = tethered(sys.executable, "-m", "manager.cli", "test", str(place), "--kubeconfig", kubeconfig)
@@ -196,7 +196,7 @@ def test_interrupted_example_is_cleaned_up(kubeconfig: str, folder: Folder, name
     assert api.get(ref("copyhold.dev/v1alpha1", "GlobalTenantResource", name)).status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_step_fails_if_an_expected_refusal_does_not_happen(run: Play, folder: Folder, name: str) -> None:
     step = f"- delete: {{apiVersion: v1, kind: ServiceAccount, namespace: {name}, name: runner}}\n  refused: held by\n"
     result = run(folder(step))
@@ -204,7 +204,7 @@ def test_step_fails_if_an_expected_refusal_does_not_happen(run: Play, folder: Fo
     assert "the request succeeded, but should have been refused with: held by" in result.stdout
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_unreadable_example_is_a_usage_error(run: Play, folder: Folder, tmp_path: Path) -> None:
     result = run(folder(EXPECTED + "- advance: soon\n"))
     assert result.exit_code == 2
@@ -244,7 +244,7 @@ def permits(folder: Folder, name: str) -> Folder:
     return make
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_example_with_permits_leaves_nothing_behind(run: Play, permits: Folder, name: str, api: Api) -> None:
     steps = f"""
 - as: {{user: bob, groups: [system:masters]}}
@@ -286,7 +286,7 @@ def _configurations(api: Api) -> list[Manifest]:
     return [item for kind in kinds for item in api.list("admissionregistration.k8s.io/v1", kind).expect(200).body["items"]]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_permits_need_a_namespace_of_the_example(run: Play, permits: Folder, name: str, api: Api) -> None:
     place = permits("")
     account = f"apiVersion: v1\nkind: ServiceAccount\nmetadata: {{name: {name}, namespace: default}}\n"
@@ -297,7 +297,7 @@ def test_permits_need_a_namespace_of_the_example(run: Play, permits: Folder, nam
     assert api.get(ref("v1", "ServiceAccount", name, "default")).status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_invalid_admission_address_is_reported(run: Play, permits: Folder) -> None:
     result = run(permits(""), "--admission-url", "http://here")
     assert result.exit_code == 1, result.output

@@ -154,6 +154,7 @@ stringData:
 {{ end }}"""
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("words", "written"),
     [
@@ -229,6 +230,7 @@ def holding(found: Manifest) -> list[Manifest]:
     return [one for one in found.get("parents", ()) if "mark" in one]
 
 
+@pytest.mark.e2e
 def test_managed_object_is_explained_on_a_server(stage: Stage, kubeconfig: str) -> None:
     stage.manager()
     parent = stage.global_resource("settings", group(config_map("settings", {"a": "1"}, stage.home), name="words"), scope="None")

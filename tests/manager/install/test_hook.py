@@ -47,7 +47,7 @@ def test_the_tracking_annotation_can_name_the_namespace_of_the_application() -> 
     assert application_of(tracked_by("platform_copyhold")) == ("platform", "copyhold")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_only_a_deletion_without_cascade_keeps_the_controller(server: Access, tmp_path: Path) -> None:
     with beside(server) as own, places(own, tmp_path) as place:
         api, deployment = place.api, ref("apps/v1", "Deployment", "copyhold", NAMESPACE)

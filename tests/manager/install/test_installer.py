@@ -31,6 +31,7 @@ async def cluster() -> AsyncIterator[ApiCluster]:
         await client.close(1.0)
 
 
+@pytest.mark.e2e
 async def test_installer_deletes_only_what_it_created(cluster: ApiCluster) -> None:
     first = await install(cluster, namespace="copyhold-system")
     assert first == Installed(tuple(kind.crd_name for kind in kinds()), True)
@@ -43,7 +44,7 @@ async def test_installer_deletes_only_what_it_created(cluster: ApiCluster) -> No
     assert (await cluster.list(CRDS)).items == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_other_api_groups_are_installed_on_request(cluster: ApiCluster) -> None:
     await install(cluster, namespace="copyhold-system")
     assert await cluster.get(CRDS, "", "templates.templates.v2.stakater.com") is None
@@ -57,7 +58,7 @@ async def test_other_api_groups_are_installed_on_request(cluster: ApiCluster) ->
     assert left == {kind.crd_name for kind in kinds(NATIVE)}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_older_crd_is_updated_only_on_request(cluster: ApiCluster) -> None:
     await install(cluster, namespace="copyhold-system")
     edit = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
@@ -72,7 +73,7 @@ async def test_older_crd_is_updated_only_on_request(cluster: ApiCluster) -> None
         assert (found == ["older"]) is (expected is not None)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_client_impersonates_a_user_with_groups(cluster: ApiCluster) -> None:
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "default"}, "data": {"a": "1"}}
     editor = DynamicClient(cluster)
@@ -89,7 +90,7 @@ async def test_client_impersonates_a_user_with_groups(cluster: ApiCluster) -> No
         await editor.read(Ref("", "v1", "ConfigMap", "", "x"))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("version", [(1, 29), (1, 31)])
 async def test_selectable_fields_are_installed_where_the_server_has_them(
     cluster: ApiCluster, monkeypatch: pytest.MonkeyPatch, version: tuple[int, int]

@@ -264,7 +264,7 @@ def test_remove_waits_until_the_controller_has_cleaned_up(server: Access, stage:
     assert stage.read(config_map("theirs", namespace=stage.home))["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_remove_without_a_controller_warns_and_gives_up(server: Access, stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(uninstall, "STALL_TIMEOUT", 0.5)
     distributed(stage, "one")

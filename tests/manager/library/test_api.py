@@ -45,7 +45,7 @@ def test_the_manual_the_example_and_the_error_have_the_same_schema() -> None:
         )
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
     """pytest imports `copyhold.testing` at every start, so that module must load nothing of the product."""
     code = "import sys, copyhold.testing; print('manager' in sys.modules); from copyhold import *; print(*sys.modules)"

@@ -75,7 +75,7 @@ def test_a_second_copy_of_copyhold_does_not_collide(tmp_path: Path) -> None:
     assert (result.returncode, result.stdout) == (0, "")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_pytest_fails_only_the_tests_that_use_copyhold(tmp_path: Path) -> None:
     """pytest loads the plugin in every project."""
     tests = "import manager\ndef test_own(): assert manager.OWN\ndef test_cluster(copyhold_cluster): pass"

@@ -80,6 +80,7 @@ async def refusal(source: Any, error: type[copyhold.Error] = copyhold.ConfigErro
     return str(caught.value)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 async def test_api_client_can_be_used_to_connect(server: Access, api: Api, namespace: str, tmp_path: Path) -> None:
     define(api, definition())
@@ -302,7 +303,7 @@ async def test_a_connection_keeps_its_server_and_its_impersonation(setting: Sett
             await ask()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_path_does_not_import_the_official_client(setting: Setting) -> None:
     """The package is optional."""
     code = f"""

@@ -197,7 +197,7 @@ NEWER_GROUPS = {
 """The kinds of the client that the embedded cluster does not serve."""
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_each_model_of_a_stored_kind_gets_its_group_version_and_kind() -> None:
     """The expected groups are those of a real API server. The other models are bodies of requests, which cannot be applied."""
     known = {(key.split("/")[0], key.split("/")[2]) for key in facts().kinds}
@@ -286,7 +286,7 @@ def test_invalid_model_is_refused_as_an_owner(make: Callable[[], Any], error: ty
         given_owner(make())
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_conversion_imports_no_client() -> None:
     """The API classes of the official client take seconds to import."""
     code = """

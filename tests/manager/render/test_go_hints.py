@@ -68,6 +68,7 @@ ROWS = [
 ]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("kind", "text", "result"), [(kind, *row) for kinds, *row in ROWS for kind in kinds])
 async def test_following_the_hints_gives_a_template_that_renders(renderer: Renderer, kind: str, text: str, result: str) -> None:
     for _ in range(text.count("{{")):

@@ -64,7 +64,7 @@ async def test_a_copy_that_cannot_be_encoded_is_named(renderer: Renderer) -> Non
 LOOP = "{% for one in context.all %}---\n{{ one | tojson }}\n{% endfor %}"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("group", "read", "count"),
     [
@@ -79,7 +79,7 @@ async def test_a_template_passes_on_large_objects(renderer: Renderer, group: Gro
     assert manifests(answer) == [stored(number) for number in range(count)]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_a_go_template_passes_on_a_large_parameter(renderer: Renderer) -> None:
     """Template Operator's v2 API copies an object in this way."""
     text = "{apiVersion: v1, kind: ConfigMap, metadata: {name: c0}, binaryData: {blob: {{ .blob }} }}"
@@ -88,7 +88,7 @@ async def test_a_go_template_passes_on_a_large_parameter(renderer: Renderer) -> 
     assert manifests((await renderer.manifests([rendered], "gotemplate"))[0]) == [stored()]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_a_large_context_is_sent_once_for_many_namespaces() -> None:
     """Splitting the batch would not make its frames smaller."""
     renderer = Renderer(limits=replace(LIMITS, frame=wire.MIB))

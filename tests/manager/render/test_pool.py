@@ -133,7 +133,7 @@ async def test_hostile_job_is_invalid_and_the_others_succeed(renderer: Renderer,
     await _is_alone_in_failing(renderer, hostile, message)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_endless_job_is_invalid_and_the_others_succeed() -> None:
     renderer = Renderer(limits=SHORT)
     try:

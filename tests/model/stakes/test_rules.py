@@ -50,6 +50,7 @@ def test_generated_histories_keep_the_rules(play, server, chunk):
             pytest.fail(report(shortest, "real" if server.programs else "embedded", tests="tests/model/stakes"), pytrace=False)
 
 
+@pytest.mark.soak
 def test_the_generated_histories_of_the_soak_have_every_kind_of_step():
     bursts = [burst for seed in range(1, 1 + CHUNKS * CHUNK) for burst in generate(seed)]
     assert {step[0] for burst in bursts for step in burst} == set(STEPS)

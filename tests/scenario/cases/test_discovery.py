@@ -9,7 +9,7 @@ from tests.scenario.cases.widgets import definition, install, version, watchable
 from tests.support.api import Manifest, eventually
 from tests.support.stage import Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 
 def test_case_025_a_kind_that_is_installed_later_is_applied_without_a_restart(stage: Stage) -> None:

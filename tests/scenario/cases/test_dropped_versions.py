@@ -78,6 +78,7 @@ def test_a_source_in_the_dropped_version_is_reported_and_keeps_its_targets(stage
     stage.becomes(target, lambda live: live["data"] == {"a": "2"})
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("how", ["pruned", "finalized"])
 def test_records_of_the_dropped_version_are_removed_released_and_orphaned(stage: Stage, drop: Drop, how: str) -> None:
     """The controller starts after the change, and knows the kind only from the records."""

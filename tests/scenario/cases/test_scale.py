@@ -11,7 +11,7 @@ from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.stage import Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 
 def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

@@ -87,6 +87,7 @@ def test_the_owners_status_stays_even_if_it_is_written_during_the_call(shop: Sho
     assert len(added) == 3
 
 
+@pytest.mark.e2e
 def test_every_policy_applies(shop: Shop) -> None:
     owner = shop.owner()
     shop.api.create(config_map("theirs", {"a": "0", "own": "x"}, shop.home)).expect(201)
@@ -128,6 +129,7 @@ def test_a_condition_that_withholds_new_content_is_reported(shop: Shop) -> None:
     assert (never.ready, never.requeue_after, shop.names()) == (True, None, [])
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("group", "says", "retried"),
     [
@@ -199,6 +201,7 @@ def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
     shop.api.delete(targets[1]).expect(200, 202)
 
 
+@pytest.mark.e2e
 def test_more_than_200_targets_are_refused_and_200_can_be_replaced(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit is lowered to three, which keeps the test quick."""
     monkeypatch.setattr("policy.inventory.INLINE", 3)
@@ -271,6 +274,7 @@ def test_a_target_in_a_terminating_namespace_is_not_ready(shop: Shop) -> None:
     shop.api.merge_patch(hold, {"metadata": {"finalizers": None}}).expect(200)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("condition", [None, "object == null"])
 def test_a_lost_status_is_recovered_with_the_deletion_policy(shop: Shop, condition: str | None) -> None:
     shop.log_in(*TARGET_RULES, {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]})

@@ -148,7 +148,7 @@ def test_release_and_explain_recognize_an_owner_until_it_is_deleted(installed: S
     assert (shop.names(), shop.find("a")["data"]) == ([], {"a": "1"})
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_uninstalling_copyhold_keeps_what_the_library_manages(tmp_path: Path, many: Group) -> None:
     """Deleting the TargetRecord CRD would delete the inventory."""
     with copyhold.testing.cluster(install=True) as cluster:

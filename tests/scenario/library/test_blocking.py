@@ -29,7 +29,7 @@ def test_groups_that_a_plan_has_consumed_prune_nothing(shop):
         manager.reconcile(owner, [])
 
 
-@pytest.mark.essential(only="one connection")
+@pytest.mark.e2e
 @pytest.mark.parametrize("shared", [True, False], ids=["one connection", "a connection each"])
 def test_threads_that_reconcile_one_owner_wait_for_each_other(shop, shared):
     """Each call replaces the target of the one before, so an overlap would fail or leak a target."""

@@ -11,6 +11,7 @@ from tests.support.stage import config_map
 from tests.support.workloads import deployment, report
 
 
+@pytest.mark.e2e
 @pytest.mark.essential(only="Owner")
 @pytest.mark.parametrize("creation", ["Owner", "Merge"])
 def test_a_child_from_before_the_move_is_taken_over_as_created(shop, creation):

@@ -30,7 +30,7 @@ def test_the_example_has_fewer_than_60_lines() -> None:
     assert len((EXAMPLE / "database.py").read_text().splitlines()) < 60
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_example_passes_its_test_with_the_fixture(example: dict[str, Any], copyhold_cluster: Cluster) -> None:
     example["test_the_life_of_a_database"](copyhold_cluster)
 
@@ -72,8 +72,7 @@ def test_kopf_is_killed_between_two_targets(example: dict[str, Any], shop: Shop,
     assert "labels" not in shop.find("orders", "Secret")["metadata"]
 
 
-@pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.soak
 def test_an_orphaning_deletion_under_kopf_keeps_the_targets(
     example: dict[str, Any], shop: Shop, monkeypatch: pytest.MonkeyPatch
 ) -> None:

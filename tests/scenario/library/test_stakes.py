@@ -21,6 +21,7 @@ def confirm(shop, owner, result):
     shop.api.merge_patch(owner, {"metadata": {"annotations": {CONFIRM_PRUNE: digest}}}).expect(200)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("deleting", [False, True])
 def test_a_deletion_waits_for_its_confirmation_with_a_minimal_role(shop, deleting):
     shop.log_in(*TARGET_RULES)

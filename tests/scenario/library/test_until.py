@@ -30,6 +30,7 @@ def test_the_targets_are_pruned_at_the_end_and_requeue_after_says_when(shop, clo
     assert (ended.ready, ended.requeue_after, shop.names(), shop.api.get(role).status) == (True, None, ["moved"], 404)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "failing",
     [

@@ -13,8 +13,6 @@ from tests.support.library import OPEN
 from tests.support.permits import role_binding
 from tests.support.stage import RBAC, config_map
 
-pytestmark = pytest.mark.essential
-
 HOUR = timedelta(hours=1)
 INVALID = Group("invalid", [config_map("invalid", {"key": b"bytes"})], OPEN)
 ORPHAN = replace(OPEN, deletion="Orphan")
@@ -36,6 +34,7 @@ def has_access(shop) -> bool:
     return bool(shop.api.get(ref(f"{RBAC}/v1", "RoleBinding", "grant", shop.home)).expect(200, 404).body.get("subjects"))
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("groups", "options"),
     [([INVALID], {}), (["text"], {}), ([], {"condition_type": "a b"}), ([], {"service_account": "deployer"})],
@@ -55,6 +54,7 @@ def test_a_wrong_argument_is_raised_after_the_access_has_ended(shop, clock, grou
     assert not shop.settled(owner, grant).items
 
 
+@pytest.mark.essential
 def test_protected_access_ends_although_the_generator_of_the_groups_raises(installed, clock):
     owner, grant = granted(installed, clock, copyhold.Policy())
     clock[0] = grant.until
@@ -95,6 +95,7 @@ def test_a_failed_request_for_another_object_does_not_delay_the_end(shop, clock,
     assert not has_access(shop)
 
 
+@pytest.mark.essential
 def test_an_outdated_owner_ends_the_access_at_the_recorded_time(shop, clock):
     owner, grant = granted(shop, clock)
     newer = shop.api.merge_patch(owner, {"spec": {"hours": 2}}).expect(200).body
@@ -105,6 +106,7 @@ def test_an_outdated_owner_ends_the_access_at_the_recorded_time(shop, clock):
     assert [(change.action, change.name) for change in result.changes] == [("Remove", "grant")]
 
 
+@pytest.mark.essential
 @pytest.mark.parametrize("lost", ["owner", "TargetRecord", "status", "permission"])
 def test_without_an_inventory_only_the_owners_bindings_are_deleted(shop, clock, lost):
     owner, grant = granted(shop, clock)
@@ -136,6 +138,7 @@ def test_the_exception_names_the_access_that_remains(shop, clock):
         shop.reconcile(owner, grant, INVALID)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("then", ["ended", "ended with Remove", "withdrawn", "owner deleted"])
 def test_orphan_does_not_keep_temporary_access(shop, clock, then):
     owner, grant = granted(shop, clock, ORPHAN, config_map("notes"))
@@ -150,6 +153,7 @@ def test_orphan_does_not_keep_temporary_access(shop, clock, then):
     assert (has_access(shop), shop.find("notes") is None) == (False, then == "ended with Remove")
 
 
+@pytest.mark.essential
 def test_a_binding_that_a_finalizer_keeps_is_emptied(shop, clock):
     binding = role_binding("robot", shop.home, "view", "")
     binding["subjects"] = [{"kind": "ServiceAccount", "name": "robot", "namespace": shop.home}]

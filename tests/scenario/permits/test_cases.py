@@ -12,7 +12,7 @@ from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.permits import LOCAL, Permits, config_map
 from tests.support.stage import GROUP, RBAC, VERSION
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 STATUS: dict[str, Any] = {"apiGroups": [GROUP], "resources": ["resourcepermits", "resourcepermits/status"], "verbs": ["*"]}
 FAR = "2099-01-01T00:00:00Z"

@@ -10,7 +10,7 @@ from tests.support.discovery import cluster_kinds
 from tests.support.permits import Permits, config_map
 from tests.support.stage import RBAC
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 

@@ -13,6 +13,7 @@ from tests.support.stage import config_map, group
 Start = Callable[..., Console]
 
 
+@pytest.mark.e2e
 def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: Start) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h", approvals={"required": 2}))
@@ -30,7 +31,7 @@ def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: S
     assert (review["reviewer"]["name"], review["message"]) == (permits.bob, "too long")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start) -> None:
     permits.stage.manager(permits=True)
     permits.stage.grant_user(
@@ -65,7 +66,7 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
         assert re.findall("Starts|Will not start", alice.get("/permits?list=mine").text) == ["Will not start"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, console: Start) -> None:
     stage = permits.stage
     stage.manager(permits=True)
@@ -88,7 +89,7 @@ def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, co
             assert admin.get(path).status_code == status, path
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_namespace_that_failed_to_render_is_failed_in_the_grid(permits: Permits, console: Start) -> None:
     stage = permits.stage
     stage.manager()
@@ -114,7 +115,7 @@ def test_a_namespace_that_failed_to_render_is_failed_in_the_grid(permits: Permit
         assert failed() == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_refusal_points_to_an_input_and_not_to_a_flag(permits: Permits, console: Start) -> None:
     permits.stage.manager(permits=True)
     template = permits.template(defaultDuration="1h", approvals={"requireReason": True})

@@ -71,7 +71,6 @@ def check_layout(page: Page) -> None:
     assert page.evaluate("() => document.documentElement.scrollWidth - innerWidth") <= 0
 
 
-@pytest.mark.essential
 def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, console: Start, visit: Visit) -> None:
     """Neither user reloads a page. The requester's name, reason and parameter contain markup, and the reviewer has a phone."""
     manager, requester = permits.stage.manager(permits=True), permits.requester(MARKUP)
@@ -129,7 +128,7 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     eventually(lambda: permits.as_(requester).list("v1", "Pod", permits.home).expect(403))
 
 
-@pytest.mark.essential
+@pytest.mark.soak
 def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Permits, console: Start, visit: Visit) -> None:
     permits.stage.manager(permits=True)
     requester = permits.requester("alexandra.featherstonehaugh@platform.engineering.example.com")
@@ -151,6 +150,7 @@ def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Perm
         check_layout(page)
 
 
+@pytest.mark.soak
 def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h", keepFor="0s", approvals={"required": 3}))
@@ -176,6 +176,7 @@ def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: P
     expect(page.locator("#live .notice.bad")).to_contain_text("too long")
 
 
+@pytest.mark.soak
 def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permits, console: Start, visit: Visit) -> None:
     stage = permits.stage
     stage.manager()
@@ -207,6 +208,7 @@ def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permit
     expect(page.get_by_role("alert")).to_contain_text("Disconnected")
 
 
+@pytest.mark.soak
 def test_an_open_page_follows_the_end_of_its_session(permits: Permits, browser: Browser, server: Access) -> None:
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h"), reason="INC-4711")

@@ -88,7 +88,6 @@ def test_a_restored_permit_grants_nothing(team: Permits, webhook_registered: boo
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
 def test_a_reviewer_can_only_lengthen_the_retention(team: Permits) -> None:
     team.stage.manager(permits=True)
     permit = team.asked(team.template(keepFor="365d"))
@@ -128,7 +127,6 @@ def test_a_namespace_admin_cannot_review_global_permits(team: Permits) -> None:
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
 def test_a_permit_does_not_start_after_its_namespace_stopped_matching_the_template(team: Permits) -> None:
     stage, home = team.stage, ref("v1", "Namespace", team.home)
     stage.api.merge_patch(home, {"metadata": {"labels": {"offer": stage.mark}}}).expect(200)
@@ -159,7 +157,6 @@ def test_a_local_template_reports_that_it_does_not_restrict_editors(team: Permit
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
 def test_a_denied_permit_is_kept_for_its_retention_and_then_deleted(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     permit = team.asked(team.template(keepFor="2h"))
@@ -199,7 +196,7 @@ def test_reviewers_may_read_events(team: Permits) -> None:
         team.as_(user).list("v1", "Event", team.home).expect(200)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_pending_request_to_end_a_permit_cannot_be_removed(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     permit = team.asked(team.template(approvals={"auto": True}, keepFor="1h"), "Active")

@@ -14,7 +14,7 @@ from tests.support.controller_rbac import NAMESPACE
 from tests.support.permits import Permits, PermitWebhook, serve_webhook
 from tests.support.stage import Stage
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 
 @pytest.fixture

@@ -120,7 +120,6 @@ def headlines(manager: RunningController, chat: Receiver, permit: Manifest, coun
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
 @pytest.mark.usefixtures("archive")
 def test_a_chat_is_reminded_and_warned_once_and_learns_of_a_follow_up(permits: Permits) -> None:
     async def doubts(running: Any) -> list[str]:

@@ -16,8 +16,6 @@ from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits, role_binding
 from tests.support.stage import VERSION
 
-pytestmark = pytest.mark.essential
-
 Run = Callable[..., Result]
 SCHEMA = {"type": "object", "required": ["user"], "properties": {"user": {"type": "string"}}}
 
@@ -47,6 +45,7 @@ def has_access(permits: Permits, user: str) -> bool:
     return permits.as_(user).get(ref("v1", "ConfigMap", "any", permits.home)).expect(403, 404).status == 404
 
 
+@pytest.mark.e2e
 def test_kubectl_users_are_warned_about_a_permit_with_the_same_access(permits: Permits) -> None:
     permits.stage.manager(permits=True)
     erin, reader = permits.bound("erin", "copyhold-permit-requester"), template(permits, "reader")
@@ -60,6 +59,7 @@ def test_kubectl_users_are_warned_about_a_permit_with_the_same_access(permits: P
         assert f"{first['metadata']['name']} is Active" in reply.headers["warning"]
 
 
+@pytest.mark.e2e
 def test_a_permit_that_grants_the_same_access_is_named(permits: Permits, run: Run) -> None:
     erin, frank = (permits.bound(word, "copyhold-permit-requester") for word in ("erin", "frank"))
     reader, other = template(permits, "reader", description="Read ConfigMaps."), template(permits, "other")
@@ -81,6 +81,8 @@ def test_a_permit_that_grants_the_same_access_is_named(permits: Permits, run: Ru
     eventually(lambda: not has_access(permits, erin))
 
 
+@pytest.mark.e2e
+@pytest.mark.essential
 def test_every_permit_of_a_user_who_leaves_is_ended(permits: Permits, run: Run) -> None:
     stage = permits.stage
     erin, frank = (permits.bound(word, "copyhold-permit-requester") for word in ("erin", "frank"))

@@ -108,6 +108,7 @@ def failing_search(permits: Permits, fault: Fault) -> list[Call]:
     return calls
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize(("fault", "cause"), [(fail(Forbidden("no")), "Forbidden"), (hang, "no response in time")])
 def test_an_incomplete_search_is_recorded(permits: Permits, monkeypatch: pytest.MonkeyPatch, fault: Fault, cause: str) -> None:
     if fault is hang:
@@ -119,6 +120,7 @@ def test_an_incomplete_search_is_recorded(permits: Permits, monkeypatch: pytest.
     assert "access may remain" in said(ended)[1]
 
 
+@pytest.mark.soak
 def test_a_search_that_hangs_delays_no_revocation(permits: Permits, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(remains, "SEARCH_SECONDS", 3600)
     monkeypatch.setattr(controller_module, "URGENT_WORKERS", 1)
@@ -130,7 +132,6 @@ def test_a_search_that_hangs_delays_no_revocation(permits: Permits, monkeypatch:
         eventually(lambda: calls)
 
 
-@pytest.mark.essential
 def test_a_role_that_gains_secrets_is_recorded_and_announced_once(permits: Permits, chat: Receiver) -> None:
     manager = controller(permits, "chat").start()
     rule = {"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}
@@ -149,7 +150,6 @@ def test_a_role_that_gains_secrets_is_recorded_and_announced_once(permits: Permi
     assert "remains" in expire(permits, permit)["status"]["active"]
 
 
-@pytest.mark.essential
 def test_a_chat_hears_ended_only_after_the_revocation(permits: Permits, chat: Receiver) -> None:
     manager = controller(permits, "chat").start()
     permit, binding = grant(permits, "view", keepFor="1h")
@@ -183,6 +183,7 @@ def test_the_incident_role_is_a_part_of_edit_without_lasting_access(permits: Per
         assert not allowed(permits.stage.api, user, namespace=permits.home, **request), request
 
 
+@pytest.mark.soak
 def test_a_stuck_target_does_not_hide_what_remains(permits: Permits, chat: Receiver) -> None:
     manager = controller(permits, "chat").start()
     permit, binding = grant(permits, "admin", keepFor="1h")

@@ -36,7 +36,7 @@ def test_a_restored_binding_is_revoked_at_once(permits: Permits, search: Search,
     stage.gone(saved)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(("policy", "kept"), [({"creation": "Merge"}, {"theirs"}), ({"deletion": "Orphan"}, {"for"})])
 def test_a_backup_has_the_data_of_an_active_permit_but_not_its_access(
     permits: Permits, search: Search, policy: dict[str, str], kept: set[str]
@@ -60,7 +60,7 @@ def test_a_backup_has_the_data_of_an_active_permit_but_not_its_access(
     stage.api.get(binding(permits)).expect(404)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("protect", [True, False])
 @pytest.mark.parametrize("earlier", [False, True], ids=["its own backup", "the backup of an earlier permit"])
 def test_an_update_does_not_end_the_access_of_an_active_permit(
@@ -84,7 +84,6 @@ def test_an_update_does_not_end_the_access_of_an_active_permit(
 
 
 @pytest.mark.e2e(but="False")
-@pytest.mark.essential(only="False")
 @pytest.mark.parametrize("replaced", [False, True])
 def test_a_restored_namespace_loses_only_the_label_of_the_permit(permits: Permits, search: Search, replaced: bool) -> None:
     stage = permits.stage
@@ -109,7 +108,7 @@ def test_a_restored_namespace_loses_only_the_label_of_the_permit(permits: Permit
     assert stage.becomes(namespace, lambda live: not marks(live))["metadata"]["labels"] == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_overwritten_object_loses_only_the_key_that_the_permit_added(permits: Permits, search: Search) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)

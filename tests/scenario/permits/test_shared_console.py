@@ -21,6 +21,7 @@ def shared(permits: Permits, server: Access) -> Iterator[SharedConsole]:
         yield console
 
 
+@pytest.mark.e2e
 def test_a_token_that_expires_during_a_review_approves_nothing(permits: Permits, shared: SharedConsole) -> None:
     permit = permits.asked(permits.template(defaultDuration="1h"))
     bob = shared.signed_in(permits.bob)
@@ -37,6 +38,7 @@ def test_a_token_that_expires_during_a_review_approves_nothing(permits: Permits,
     assert permits.reaches(permit, "Active")["status"]["review"]["reviewer"]["name"] == permits.bob
 
 
+@pytest.mark.e2e
 def test_no_user_sees_what_was_read_for_another(permits: Permits, shared: SharedConsole) -> None:
     permit = permits.asked(permits.template(defaultDuration="1h"), reason="INC-4711")
     browsers = [shared.signed_in(user) for user in (permits.bob, permits.alice, "stranger")]

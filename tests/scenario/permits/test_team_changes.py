@@ -16,7 +16,6 @@ from tests.support.stage import RBAC
 
 __all__ = ["team"]
 
-pytestmark = pytest.mark.essential
 
 AUTO = {"auto": True, "conditions": ["'break-glass' in requester.groups"]}
 ON_CALL = ("break-glass",)
@@ -50,6 +49,7 @@ def reports(team: Permits, permit: Manifest, reason: str) -> str:
     return said(team.stage.becomes(permit, lambda live: said(live)[0] == reason))[1]
 
 
+@pytest.mark.e2e
 def test_an_automatic_permit_starts_within_a_day_unless_it_is_a_follow_up(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     template = team.template(approvals=AUTO, defaultDuration="3d")
@@ -62,6 +62,7 @@ def test_an_automatic_permit_starts_within_a_day_unless_it_is_a_follow_up(team: 
     team.ask(weekly, groups=ON_CALL, startTime=later(manager, days=8)).expect(422)
 
 
+@pytest.mark.essential
 def test_a_booked_permit_does_not_start_after_its_requester_lost_the_role(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     permit = team.approve(team.asked(team.template(), startTime=later(manager, hours=2)))
@@ -75,6 +76,8 @@ def test_a_booked_permit_does_not_start_after_its_requester_lost_the_role(team: 
     team.reaches(permit, "Active")
 
 
+@pytest.mark.e2e
+@pytest.mark.essential
 def test_a_permit_for_edit_cannot_renew_itself(team: Permits) -> None:
     stage = team.stage
     manager = stage.manager(permits=True)
@@ -90,7 +93,7 @@ def test_a_permit_for_edit_cannot_renew_itself(team: Permits) -> None:
     assert team.reaches(second, "Failed")["status"]["failure"]["reason"] == "RequesterNotPermitted"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_requester_may_have_the_permission_by_a_group_or_as_an_administrator(team: Permits) -> None:
     stage = team.stage
     stage.manager(permits=True)
@@ -101,6 +104,7 @@ def test_a_requester_may_have_the_permission_by_a_group_or_as_an_administrator(t
         team.asked(team.template(group[:6], OWN, approvals={"auto": True}), "Active", by=stage.name("dana"), groups=(group,))
 
 
+@pytest.mark.essential
 def test_replaced_approver_cannot_approve_and_the_request_reports_it(team: Permits) -> None:
     team.stage.manager(permits=True)
     carol, template = team.bound("carol", REVIEWER), team.template(approvals={"approvers": users(team.bob)})
@@ -196,6 +200,7 @@ def test_the_requester_can_read_for_a_day_why_a_permit_was_denied(team: Permits)
     team.ended(denied)
 
 
+@pytest.mark.essential
 def test_auto_if_approves_at_once_and_otherwise_a_reviewer_does(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     condition = f"'break-glass' in requester.groups && now < timestamp('{later(manager, hours=1)}')"

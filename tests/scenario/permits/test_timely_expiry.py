@@ -4,6 +4,8 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+import pytest
+
 from apis.problems import Forbidden
 from manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
@@ -91,6 +93,7 @@ def _binding(home: str) -> Manifest:
     return {"targets": [binding]}
 
 
+@pytest.mark.e2e
 def test_slow_activation_creates_nothing_after_the_end_time(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.stopped_manager(permits=True)

@@ -80,7 +80,7 @@ def test_a_running_controller_revokes_the_access_before_it_is_stopped(active) ->
     assert_ended(place, permit)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_without_a_controller_the_command_revokes_the_access_permanently(active) -> None:
     place, replica, permit, binding = active
     assert replica.terminate() == 0
@@ -131,8 +131,7 @@ def test_the_uninstall_stops_at_access_that_it_cannot_revoke(active) -> None:
     place.api.get(binding).expect(404)
 
 
-@pytest.mark.e2e
-@pytest.mark.essential
+@pytest.mark.soak
 def test_the_binding_of_a_deleted_permit_is_revoked_or_the_uninstall_fails(active) -> None:
     """The user may first not revoke the other permit, and then not list RoleBindings."""
     place, replica, _, stuck = active

@@ -7,6 +7,7 @@ from functools import cache
 from typing import Any
 
 import click
+import pytest
 
 from apis.crd import crd
 from apis.kind import EVERY, kinds
@@ -79,6 +80,7 @@ def _paths(schema: dict[str, Any], path: str = "") -> Iterator[str]:
         yield from _paths(inner, f"{path}.{name}")
 
 
+@pytest.mark.e2e
 def test_each_command_exists_and_has_its_flags() -> None:
     """The test finds commands after a backtick or a colon."""
     commands = named(r"(?:`|: |run )copyhold ([^`|;,()']*)")

@@ -137,7 +137,7 @@ def test_access_waits_for_the_budget(stage, monkeypatch, spec):
     stage.ready(stage.edit(parent, dependsOn=None))
 
 
-@pytest.mark.e2e(but="halt")
+@pytest.mark.e2e
 @pytest.mark.parametrize("spec", [{}, BLOCKED], ids=["halt", "dependency"])
 def test_immediate_frees_the_access_that_waits_for_its_wave(stage, spec):
     fleet, manager = running(stage, 2, version("1"), group(binding("alice"), binding("bob", "carol", name="both")), batchSize=1)
@@ -167,6 +167,7 @@ def test_a_write_that_hangs_delays_no_revocation(stage, monkeypatch):
     assert subjects(stage, space, "robot") == ["robot"]
 
 
+@pytest.mark.e2e
 def test_a_status_that_cannot_be_saved_delays_no_revocation(stage):
     def judge(call):
         return fail(Unavailable("the webhook is down")) if call.subresource == "status" and "'other'" in str(call.body) else None

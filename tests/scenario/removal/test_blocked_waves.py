@@ -21,6 +21,7 @@ def ended(stage, fleet):
     return [(subjects(stage, space), subjects(stage, space, "both")) == (None, ["carol"]) for space in fleet.spaces]
 
 
+@pytest.mark.e2e
 def test_the_waves_keep_their_order_and_their_interval(stage):
     fleet, manager = withdraw(stage, interval="10m")
     eventually(lambda: ended(stage, fleet) == [True, False, False])

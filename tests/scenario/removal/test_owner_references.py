@@ -29,7 +29,7 @@ def refer(stage, space, dependent, *owners):
     stage.api.merge_patch(placed(dependent, space), patch).expect(200)
 
 
-@pytest.mark.e2e(but="together")
+@pytest.mark.e2e
 @pytest.mark.essential(only="together")
 @pytest.mark.parametrize("when", ["together", "earlier"])
 def test_an_orphan_loses_only_its_references_to_targets_that_may_be_deleted(stage, when):
@@ -82,6 +82,7 @@ def test_recreate_does_not_delete_the_owner_of_an_orphan(stage):
     reports(stage, parent, "Ready", "would also delete PersistentVolumeClaim")
 
 
+@pytest.mark.e2e
 def test_a_claim_that_cannot_be_read_delays_deletions_but_no_revocation(stage):
     def judge(call):
         return fail(Unavailable("timeout")) if call.name in unreadable else None

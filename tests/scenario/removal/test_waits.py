@@ -54,6 +54,7 @@ def test_a_tenant_resource_does_not_keep_its_namespace(stage):
     set_finalizers(stage, config_map("slow", namespace=other))
 
 
+@pytest.mark.e2e
 def test_a_renamed_immediate_copy_stays_until_the_wave_of_its_namespace(stage):
     def copy(name):
         query = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "source", "as": name}
@@ -69,6 +70,7 @@ def test_a_renamed_immediate_copy_stays_until_the_wave_of_its_namespace(stage):
     eventually(lambda: fleet.values("old") == "- -")
 
 
+@pytest.mark.e2e
 def test_a_second_confirmation_does_not_undo_the_first(stage, monkeypatch):
     monkeypatch.setattr("policy.plan.prune_budget.FLOOR", 1)
     fleet, manager = running(stage, 3, version("1", config_map("a", {"v": "a"}), config_map("b", {"v": "b"})), batchSize=1)

@@ -9,7 +9,7 @@ from tests.support.stage import config_map, group
 from tests.support.templates import V1, TemplateStage, labelled
 from tests.support.v2 import message, settings
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 RECURSION = '{{ define "again" }}{{ template "again" . }}{{ end }}{{ template "again" . }}'
 GOTEMPLATES = {

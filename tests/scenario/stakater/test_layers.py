@@ -28,7 +28,7 @@ def stage(server: Access, tmp_path: Path) -> Iterator[Stage]:
         yield from templates.stage(prepared.api, own.access)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:

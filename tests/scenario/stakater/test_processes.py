@@ -117,7 +117,7 @@ def test_api_group_does_not_start_while_template_operator_runs(families: Place) 
         families.api.delete(lease).expect(200)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_one_process_serves_all_api_groups(families: Place) -> None:
     api, account = families.api, f"{families.home}/runner"
     every = [f"--family=stakater-{word}" for word in ("v1", "legacy", "v2")]

@@ -45,7 +45,7 @@ def role(name: str) -> Manifest:
 # version 1
 
 
-@pytest.mark.e2e(but="templates.stakater.com-False")
+@pytest.mark.soak
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_object_rendered_by_several_namespaces_stays_until_the_last_one_leaves(

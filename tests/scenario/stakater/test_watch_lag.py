@@ -54,7 +54,7 @@ def test_v1_instance_is_frozen_with_the_latest_template_despite_watch_lag(stage:
     assert stage.read(config_map("settings", namespace=stage.home))["data"] == NEW["data"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("before", ["off", "revert"])
 def test_v2_instance_is_frozen_with_the_latest_template_despite_watch_lag(stage: TemplateStage, before: str) -> None:
     template = stage.v2_template("settings", stage.home, yaml.safe_dump(OLD), sync={"mode": before})
@@ -64,7 +64,7 @@ def test_v2_instance_is_frozen_with_the_latest_template_despite_watch_lag(stage:
     assert stage.read(config_map("settings", namespace=stage.home))["data"] == NEW["data"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_new_template_is_not_reported_as_missing(stage: TemplateStage) -> None:
     """A client that waits for the instance would treat that failure as final."""
     manager = stage.wrapped_manager(Behind)
@@ -72,14 +72,14 @@ def test_new_template_is_not_reported_as_missing(stage: TemplateStage) -> None:
     assert [told for told in manager.told if told.type == "Warning"] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("name", ["..", "a/status", "100%", "A b?c"])
 def test_template_with_an_invalid_name_is_reported_as_missing(stage: TemplateStage, name: str) -> None:
     stage.manager()
     stage.failed(stage.instance("odd", ref(f"{V1}/v1alpha1", "Template", name), stage.home), "TemplateNotFound")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_nothing_is_frozen_while_the_watch_does_not_catch_up(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cache_sync, "PAUSES", (0.0,))
     template = stage.template("settings", OLD)
@@ -97,7 +97,7 @@ def _an_end(resource: Resource, event: Event) -> bool:
     return resource.kind in ("ConfigMap", "Namespace") and event.type != "ADDED"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_recreated_namespace_is_not_frozen_with_the_targets_of_the_old_one(stage: TemplateStage) -> None:
     """The event of the new namespace arrives while the old targets are still in the cache."""
     place = stage.namespace("again", mark=stage.mark)
@@ -108,7 +108,7 @@ def test_recreated_namespace_is_not_frozen_with_the_targets_of_the_old_one(stage
     stage.there(config_map("settings", namespace=place))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_write_that_a_lagging_server_refuses_freezes_nothing(stage: TemplateStage) -> None:
     """Admission in the API server may mistake a recreated namespace for the old, terminating one."""
     once = Once(1, fail(Forbidden("its namespace is being terminated", namespace_terminating=True)))

@@ -9,8 +9,6 @@ from tests.support.rollouts import later
 from tests.support.stage import config_map, group
 from tests.support.workloads import deployment, job
 
-pytestmark = pytest.mark.essential
-
 TAKE = {"creation": "TakeOver"}
 HTTP = {"httpGet": {"port": 80}}
 ENFORCE = "pod-security.kubernetes.io/enforce"
@@ -37,6 +35,7 @@ def pod_of(manifest):
     return manifest["spec"]["template"]["spec"]
 
 
+@pytest.mark.essential
 def test_a_binding_follows_the_label_of_its_namespace(stage):
     it = Edits(stage)
     space = ref("v1", "Namespace", it.space)
@@ -52,6 +51,7 @@ def test_a_binding_follows_the_label_of_its_namespace(stage):
     assert len(uids) == 1
 
 
+@pytest.mark.essential
 def test_access_ends_while_a_co_owner_is_cordoned(stage):
     it = Edits(stage)
     old = it.parent("a", group(binding("alice")))
@@ -65,6 +65,7 @@ def test_access_ends_while_a_co_owner_is_cordoned(stage):
     assert users_of(stage.read(it.at(BINDING))) == ["bob"]
 
 
+@pytest.mark.essential
 @pytest.mark.e2e
 def test_two_parents_share_a_list_to_which_the_server_adds_defaults(stage):
     it = Edits(stage)
@@ -74,6 +75,7 @@ def test_two_parents_share_a_list_to_which_the_server_adds_defaults(stage):
     assert str(stage.read(it.at(BINDING))["metadata"]["managedFields"]).count("f:subjects") == 2
 
 
+@pytest.mark.essential
 @pytest.mark.e2e(but="a conflict")
 @pytest.mark.parametrize("image", ["web:2", "web:1"], ids=["a conflict", "an invalid union"])
 def test_a_deployment_moves_to_a_parent_with_other_fields(stage, image):
@@ -87,6 +89,7 @@ def test_a_deployment_moves_to_a_parent_with_other_fields(stage, image):
     assert (it.uid(web()), "hostNetwork" in pod, "httpGet" in str(pod)) == (uid, False, False)
 
 
+@pytest.mark.essential
 @pytest.mark.e2e
 def test_a_claim_keeps_its_class_in_a_parent_that_omits_it(stage):
     it = Edits(stage)
@@ -119,6 +122,7 @@ def test_an_adopted_label_stays_until_the_new_parent_is_promoted(stage):
     assert (labels[ENFORCE], "old" in labels) == ("restricted", False)
 
 
+@pytest.mark.essential
 @pytest.mark.e2e(but="kubectl-create")
 @pytest.mark.parametrize("writer", ["kubectl-create", "terraform", "nobody"])
 def test_an_allow_all_rule_does_not_survive_a_takeover(stage, writer):
@@ -194,6 +198,7 @@ def test_a_takeover_whose_result_is_invalid_changes_nothing(stage):
     assert stage.read(before) == before
 
 
+@pytest.mark.essential
 @pytest.mark.e2e
 @pytest.mark.parametrize("verb", ["create", "apply"])
 def test_a_job_and_a_deployment_with_defaults_are_taken_over(stage, verb):

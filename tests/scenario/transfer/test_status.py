@@ -14,9 +14,8 @@ from tests.support.edits import OTHER, Edits, claim
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows
 
-pytestmark = pytest.mark.essential
 
-
+@pytest.mark.essential
 def test_content_of_another_writer_is_named_until_it_is_removed(stage):
     it = Edits(stage)
     target = config_map("x", {"a": "1"})
@@ -49,6 +48,7 @@ def test_the_next_edit_completes_a_takeover_of_release_0_3(stage):
     assert (live["data"], live["metadata"]["annotations"][TAKEN_FROM]) == ({"a": "2", "local": "1"}, "kubectl-create")
 
 
+@pytest.mark.essential
 def test_a_claim_from_helm_needs_a_confirmation_also_in_a_later_parent(stage):
     it = Edits(stage)
     [target] = claim("fast")["targets"]
@@ -89,7 +89,7 @@ def test_values_that_no_manifest_has_need_a_confirmation(stage):
     stage.gone(secret)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_plan_shows_the_removed_fields_and_warns_of_helm(stage, server, tmp_path):
     old, new = web(probe=HTTP, hostPID=True), web(probe=HTTP)
     old["metadata"]["namespace"] = new["metadata"]["namespace"] = stage.home

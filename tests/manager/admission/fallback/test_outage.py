@@ -38,7 +38,8 @@ def unanswered(reply: Reply, policy: str) -> bool:
     return reply.status == 500 and f'failed calling webhook "{policy}.policies.{GROUP}"' in reply.message
 
 
-@pytest.mark.e2e(but="user")
+@pytest.mark.e2e
+@pytest.mark.soak(but="user")
 @pytest.mark.parametrize("who", ["user", "admin", "other"])
 def test_protected_object_cannot_be_changed_or_deleted(bench: Bench, settings: Manifest, who: str) -> None:
     actor: Api = getattr(bench, who)

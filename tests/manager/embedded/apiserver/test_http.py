@@ -49,14 +49,14 @@ async def test_a_cluster_answers_and_writes_its_kubeconfig(tmp_path: Path) -> No
             assert (await http.get(CONFIG_MAPS)).json()["kind"] == "ConfigMapList"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_port_in_use_is_reported() -> None:
     async with Embedded() as cluster:
         with pytest.raises(OSError, match="address already in use"):
             await Embedded(port=int(cluster.url.rpartition(":")[2])).__aenter__()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_a_watch_is_a_stream() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         query = {"watch": "1", "timeoutSeconds": "1", "fieldSelector": "metadata.name=x"}
@@ -67,7 +67,7 @@ async def test_a_watch_is_a_stream() -> None:
     assert seen == ["ADDED", "DELETED"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_ended_watch_leaves_no_listener() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         before = len(cluster.store._listeners.get("secrets", []))
@@ -81,7 +81,7 @@ async def test_ended_watch_leaves_no_listener() -> None:
         assert len(cluster.store._listeners["secrets"]) == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_large_response_is_compressed_on_request() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         big = config_map("big") | {"data": {"a": "x" * 200_000}}
@@ -91,14 +91,14 @@ async def test_large_response_is_compressed_on_request() -> None:
         assert "content-encoding" not in (await http.get("/version")).headers
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_warnings_are_sent_as_headers() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         made = await http.post(CONFIG_MAPS, json=config_map("x") | {"x": 1})
         assert made.headers["warning"] == '299 - "unknown field \\"x\\""'
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_invalid_http_is_refused() -> None:
     async with Embedded() as cluster, client(cluster) as http:
         port = int(cluster.url.rpartition(":")[2])
@@ -110,7 +110,7 @@ async def test_invalid_http_is_refused() -> None:
         assert (await http.get("/version")).status_code == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_pipelined_requests_are_answered_in_order() -> None:
     async with Embedded() as cluster:
         port = int(cluster.url.rpartition(":")[2])
@@ -121,7 +121,7 @@ async def test_pipelined_requests_are_answered_in_order() -> None:
     assert re.findall(rb"HTTP/1.1 (\d+)", answer) == [b"200", b"401", b"200"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_internal_error_is_a_500_and_is_reported_without_content(monkeypatch: pytest.MonkeyPatch) -> None:
     told: list[dict[str, Any]] = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: told.append(context))
@@ -146,7 +146,7 @@ class CutAfter(Fault):
         raise Cut
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_faults_run_before_and_after_a_request() -> None:
     faults: list[Fault | None] = [Instead(), CutAfter(), None]
     async with Embedded(intercept=lambda request: faults.pop(0)) as cluster, client(cluster) as http:
@@ -156,7 +156,7 @@ async def test_faults_run_before_and_after_a_request() -> None:
         assert (await http.post(CONFIG_MAPS, json=config_map("x"))).status_code == 409
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_persistent_cluster_keeps_its_state_across_a_restart(tmp_path: Path) -> None:
     async with Embedded(data=tmp_path) as cluster, client(cluster) as http:
         made = (await http.post(CONFIG_MAPS, json=config_map("x"))).json()
@@ -171,7 +171,7 @@ async def test_persistent_cluster_keeps_its_state_across_a_restart(tmp_path: Pat
             assert [json.loads(line)["object"]["code"] async for line in answer.aiter_lines()] == [410]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_watch_on_a_persistent_cluster_sees_the_writes_of_controllers(tmp_path: Path) -> None:
     """Controllers write without a request that would wait for the disk."""
     async with Embedded(data=tmp_path) as cluster, client(cluster) as http:
@@ -185,7 +185,7 @@ async def test_watch_on_a_persistent_cluster_sees_the_writes_of_controllers(tmp_
                 pytest.fail("the watch did not report the default ServiceAccount")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_responses_have_the_time_of_the_cluster_clock() -> None:
     moment = datetime(2031, 5, 4, 3, 2, 1, 999_999, UTC)
     async with Embedded(clock=lambda: moment) as cluster, client(cluster) as http:

@@ -36,7 +36,7 @@ def test_request_without_a_token_is_refused(call: Caller) -> None:
     assert call("GET", "/readyz", token="wrong").status == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_request_without_rbac_permission_is_403(call: Caller) -> None:
     refused = call("GET", CONFIG_MAPS, token="alice-token")
     said = 'configmaps is forbidden: User "alice" cannot list resource "configmaps" in API group "" in the namespace "default"'
@@ -55,7 +55,7 @@ def test_request_without_rbac_permission_is_403(call: Caller) -> None:
 # Writing.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_second_create_is_a_conflict(call: Caller) -> None:
     made = call("POST", CONFIG_MAPS, config_map("x"))
     assert made.status == 201
@@ -63,14 +63,14 @@ def test_second_create_is_a_conflict(call: Caller) -> None:
     assert call("POST", CONFIG_MAPS, config_map("x")).body["reason"] == "AlreadyExists"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_generate_name_produces_a_name(call: Caller) -> None:
     made = call("POST", CONFIG_MAPS, {"metadata": {"generateName": "gen-"}})
     assert made.body["metadata"]["name"].startswith("gen-")
     assert len(made.body["metadata"]["name"]) == len("gen-") + 5
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_apply_with_resource_version_1_only_creates(call: Caller) -> None:
     assert call.apply(config_map("x", resourceVersion="1")).status == 201
     assert call.apply(config_map("x", resourceVersion="1")).status == 409
@@ -78,21 +78,21 @@ def test_an_apply_with_resource_version_1_only_creates(call: Caller) -> None:
     assert call.apply(config_map("x", resourceVersion="")).status == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_apply_with_a_uid_only_updates(call: Caller) -> None:
     refused = call.apply(config_map("x", uid="abc"))
     assert refused.status == 409
     assert "uid mismatch: the provided object specified uid abc" in refused.body["message"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_repeated_apply_changes_nothing(call: Caller) -> None:
     first = call.apply(config_map("x"))
     call.later(60)
     assert call.apply(config_map("x")).body == first.body
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_stale_write_is_409(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("x"))
     assert call("PUT", f"{CONFIG_MAPS}/x", config_map("x", resourceVersion="5")).status == 409
@@ -101,7 +101,7 @@ def test_a_stale_write_is_409(call: Caller) -> None:
     assert call("PUT", f"{CONFIG_MAPS}/x", config_map("x", uid="other")).status == 409
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_failed_json_patch_test_is_422(call: Caller) -> None:
     """The controller depends on the text of this message."""
     call("POST", CONFIG_MAPS, config_map("x"))
@@ -110,7 +110,7 @@ def test_failed_json_patch_test_is_422(call: Caller) -> None:
     assert (failed.status, failed.body["details"]) == (422, {})
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_dry_run_stores_nothing(call: Caller) -> None:
     before = call.store.revision
     assert call("POST", CONFIG_MAPS, config_map("x"), dryRun="All").status == 201
@@ -124,7 +124,7 @@ def test_a_dry_run_stores_nothing(call: Caller) -> None:
     assert call.store.revision == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("validation", "status", "warnings"),
     [("Strict", 400, ()), ("Warn", 201, ('unknown field "x"',)), ("", 201, ('unknown field "x"',)), ("Ignore", 201, ())],
@@ -136,7 +136,7 @@ def test_unknown_fields_are_handled_by_the_field_validation_option(
     assert (made.status, made.response.warnings) == (status, warnings)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_duplicate_key_is_reported(call: Caller) -> None:
     body = b'{"metadata": {"name": "x"}, "data": {"a": "1", "a": "2"}}'
     assert call("POST", CONFIG_MAPS, body).response.warnings == ('duplicate field "data.a"',)
@@ -146,7 +146,7 @@ def test_duplicate_key_is_reported(call: Caller) -> None:
     )
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_body_may_be_yaml(call: Caller) -> None:
     body = b"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\ndata: {day: 2021-01-01}\n"
     made = call("POST", CONFIG_MAPS, body, content_type="application/yaml")
@@ -154,7 +154,7 @@ def test_a_body_may_be_yaml(call: Caller) -> None:
     assert call("PATCH", f"{CONFIG_MAPS}/x", body, content_type=APPLY, fieldManager="m").status == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_body_that_is_too_large_is_413(call: Caller) -> None:
     assert call("POST", CONFIG_MAPS, b"x" * (3 * 1024 * 1024 + 1)).status == 413
 
@@ -162,7 +162,7 @@ def test_a_body_that_is_too_large_is_413(call: Caller) -> None:
 # Deleting.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_preconditions_guard_a_deletion(call: Caller) -> None:
     made = call("POST", CONFIG_MAPS, config_map("x"))
     refused = call("DELETE", f"{CONFIG_MAPS}/x", {"preconditions": {"uid": "other"}})
@@ -173,7 +173,7 @@ def test_preconditions_guard_a_deletion(call: Caller) -> None:
     assert call("DELETE", f"{CONFIG_MAPS}/x", {"preconditions": right}).status == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_finalizer_blocks_the_deletion_of_an_object(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("x", finalizers=["tests.example/held"]))
     held = call("DELETE", f"{CONFIG_MAPS}/x")
@@ -185,7 +185,7 @@ def test_finalizer_blocks_the_deletion_of_an_object(call: Caller) -> None:
     assert call("GET", f"{CONFIG_MAPS}/x").status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_collection_is_deleted_by_its_selector(call: Caller) -> None:
     for name, labels in (("x", {"l": "1"}), ("y", {"l": "2"})):
         call("POST", CONFIG_MAPS, config_map(name, labels=labels))
@@ -194,13 +194,13 @@ def test_a_collection_is_deleted_by_its_selector(call: Caller) -> None:
     assert call("GET", f"{CONFIG_MAPS}/y").status == 200
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("name", ["default", "kube-system", "kube-public"])
 def test_system_namespaces_cannot_be_deleted(call: Caller, name: str) -> None:
     assert call("DELETE", f"{NAMESPACES}/{name}").status == 403
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_missing_namespace_is_named_in_the_404(call: Caller) -> None:
     refused = call("POST", f"{NAMESPACES}/nowhere/configmaps", config_map("x"))
     assert (refused.status, refused.body["details"]) == (404, {"name": "nowhere", "kind": "namespaces"})
@@ -214,7 +214,7 @@ def names(answer: Answer) -> list[str]:
     return [item["metadata"]["name"] for item in answer.body["items"]]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_pages_of_a_list_come_from_one_snapshot(call: Caller) -> None:
     for name in "abcde":
         call("POST", CONFIG_MAPS, config_map(name, labels={"p": "1"}))
@@ -230,7 +230,7 @@ def test_pages_of_a_list_come_from_one_snapshot(call: Caller) -> None:
     assert found == ["a", "b", "c", "d", "e", "kube-root-ca.crt"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_list_with_a_selector_has_no_remaining_item_count(call: Caller) -> None:
     for name in "ab":
         call("POST", CONFIG_MAPS, config_map(name, labels={"p": "1"}))
@@ -239,7 +239,7 @@ def test_list_with_a_selector_has_no_remaining_item_count(call: Caller) -> None:
     assert "remainingItemCount" not in page.body["metadata"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_expired_continue_token_is_410(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     token = call("GET", CONFIG_MAPS, limit=1).body["metadata"]["continue"]
@@ -248,7 +248,7 @@ def test_expired_continue_token_is_410(call: Caller) -> None:
     assert call("GET", CONFIG_MAPS, limit=1, **{"continue": token}).body["reason"] == "Expired"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_list_honours_resource_version_match(call: Caller) -> None:
     then = call("POST", CONFIG_MAPS, config_map("a")).version
     call("POST", CONFIG_MAPS, config_map("b"))
@@ -257,7 +257,7 @@ def test_list_honours_resource_version_match(call: Caller) -> None:
     assert call("GET", CONFIG_MAPS, resourceVersion=99999).status == 504
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("query", "status"),
     [
@@ -277,7 +277,7 @@ def test_invalid_query_is_refused(call: Caller, query: dict[str, str], status: i
 # Watches.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_watch_without_a_version_starts_with_the_existing_objects(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     watch = call.watch(CONFIG_MAPS, fieldSelector="metadata.name=a")
@@ -286,7 +286,7 @@ def test_watch_without_a_version_starts_with_the_existing_objects(call: Caller) 
     assert list(events(watch)) == [("ADDED", "a"), ("MODIFIED", "a"), ("DELETED", "a")]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_watch_continues_where_a_list_ended(call: Caller) -> None:
     listed = call("GET", CONFIG_MAPS)
     call("POST", CONFIG_MAPS, config_map("a"))
@@ -295,7 +295,7 @@ def test_watch_continues_where_a_list_ended(call: Caller) -> None:
     assert list(events(watch)) == [("ADDED", "a"), ("ADDED", "b")]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_watch_with_a_selector_reports_label_changes_as_added_and_deleted(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a", labels={"l": "1"}))
     watch = call.watch(CONFIG_MAPS, labelSelector="l")
@@ -304,7 +304,7 @@ def test_watch_with_a_selector_reports_label_changes_as_added_and_deleted(call: 
     assert list(events(watch)) == [("ADDED", "a"), ("DELETED", "a"), ("ADDED", "a")]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_expired_version_ends_a_watch_with_an_error(call: Caller) -> None:
     then = call.store.revision
     call("POST", CONFIG_MAPS, config_map("a"))
@@ -316,7 +316,7 @@ def test_an_expired_version_ends_a_watch_with_an_error(call: Caller) -> None:
     assert watch.ended
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_initial_events_end_with_a_bookmark(call: Caller) -> None:
     """`kubectl wait` needs the annotation on the bookmark."""
     watch = call.watch(CONFIG_MAPS, sendInitialEvents="true", allowWatchBookmarks="true", resourceVersionMatch="NotOlderThan")
@@ -324,7 +324,7 @@ def test_initial_events_end_with_a_bookmark(call: Caller) -> None:
     assert b'"annotations":{"k8s.io/initial-events-end":"true"}' in last
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_bookmark_has_the_current_resource_version(call: Caller) -> None:
     watch = call.watch(CONFIG_MAPS)
     list(events(watch))
@@ -334,7 +334,7 @@ def test_bookmark_has_the_current_resource_version(call: Caller) -> None:
     assert f'"resourceVersion":"{now}"'.encode() in watch.bookmark(now)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_watch_delivers_only_durable_changes(call: Caller) -> None:
     watch = call.watch(CONFIG_MAPS, resourceVersion=call.store.revision)
     durable = call.store.revision
@@ -346,7 +346,7 @@ def test_watch_delivers_only_durable_changes(call: Caller) -> None:
 # Views.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_partial_object_metadata_can_be_requested(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     one = call("GET", f"{CONFIG_MAPS}/a", accept=METADATA)
@@ -357,7 +357,7 @@ def test_partial_object_metadata_can_be_requested(call: Caller) -> None:
     assert call("DELETE", f"{CONFIG_MAPS}/a", accept=METADATA).body["kind"] == "Status"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_table_has_columns_and_rows(call: Caller) -> None:
     call("POST", CONFIG_MAPS, config_map("a"))
     call.later(90)
@@ -369,14 +369,14 @@ def test_a_table_has_columns_and_rows(call: Caller) -> None:
     assert none.body["rows"][0]["object"] is None
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_yaml_can_be_requested(call: Caller) -> None:
     answer = call("GET", f"{CONFIG_MAPS}/kube-root-ca.crt", accept="application/yaml")
     assert answer.response.content_type == "application/yaml"
     assert answer.body.startswith(b"apiVersion: v1\n")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("accept", "status"),
     [
@@ -396,7 +396,7 @@ def test_first_supported_media_type_is_used(call: Caller, accept: str, status: i
 # Paths.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("method", "path", "status"),
     [
@@ -430,7 +430,7 @@ def deployment(name: str) -> dict[str, Any]:
     return {"metadata": {"name": name}, "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": pod}}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_scale_subresource_is_read_and_written(call: Caller) -> None:
     call("POST", DEPLOYMENTS, deployment("d"))
     scale = call("GET", f"{DEPLOYMENTS}/d/scale")
@@ -442,7 +442,7 @@ def test_scale_subresource_is_read_and_written(call: Caller) -> None:
     assert call("PATCH", f"{DEPLOYMENTS}/d/scale", {"spec": {"replicas": -1}}, content_type=MERGE).status == 422
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_status_is_written_only_through_its_subresource(call: Caller) -> None:
     made = call("POST", DEPLOYMENTS, deployment("d") | {"status": {"replicas": 9}})
     assert made.body["status"].get("replicas") is None
@@ -451,7 +451,7 @@ def test_status_is_written_only_through_its_subresource(call: Caller) -> None:
     assert (written["status"]["replicas"], written["spec"]["replicas"]) == (1, 2)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_service_account_token_authenticates(call: Caller) -> None:
     path = f"{NAMESPACES}/default/serviceaccounts/default/token"
     made = call("POST", path, {"spec": {"expirationSeconds": 3600}})
@@ -465,7 +465,7 @@ def test_service_account_token_authenticates(call: Caller) -> None:
     assert call("POST", who, review, token=token).status == 401
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_pod_can_be_evicted(call: Caller) -> None:
     pods = f"{NAMESPACES}/default/pods"
     call("POST", pods, {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
@@ -473,7 +473,7 @@ def test_a_pod_can_be_evicted(call: Caller) -> None:
     assert call("GET", f"{pods}/p").status == 404
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_core_events_and_events_k8s_io_share_one_store(call: Caller) -> None:
     event = {
         "metadata": {"name": "e"},

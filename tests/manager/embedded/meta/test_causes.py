@@ -48,6 +48,7 @@ def test_json_is_written_as_go_writes_it(value: Any, text: str | None) -> None:
 JSON: st.SearchStrategy[Any] = st.recursive(st.none() | st.booleans() | st.integers() | st.text(), st.lists)
 
 
+@pytest.mark.soak
 @given(JSON | st.dictionaries(st.text(), JSON))
 def test_written_json_is_valid(value: Any) -> None:
     assert json.loads(causes.to_json(value)) == value

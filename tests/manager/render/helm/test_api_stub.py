@@ -66,7 +66,7 @@ async def test_the_output_equals_that_without_a_cluster(render: Render, charts: 
     assert list(yaml.safe_load_all(output)) == list(yaml.safe_load_all(await charts.render(hello())))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("text", "end"),
     [

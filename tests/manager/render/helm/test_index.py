@@ -96,7 +96,7 @@ def test_an_invalid_alias_or_merge_is_refused(text: str) -> None:
         entries(index(text), "hello")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_a_stale_digest_needs_the_flag(
     start: Callable[..., Charts], repository: Repository, hello: Callable[..., Release]
 ) -> None:
@@ -111,7 +111,7 @@ async def test_a_stale_digest_needs_the_flag(
     assert [line["digest"] for line in lines if "does not match" in line["event"]] == [DIGEST]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_a_pull_ignores_the_proxy_variables(
     charts: Charts, repository: Repository, hello: Callable[..., Release], monkeypatch: pytest.MonkeyPatch
 ) -> None:

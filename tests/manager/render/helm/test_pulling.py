@@ -18,7 +18,7 @@ from manager.render.helm.pull import job as pulling
 from tests.manager.render.helm.refusals import RIGHT, WRONG, refused
 from tests.support.charts import Answer, Host, Login, Repository, chart, served
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 Hello = Callable[..., Release]
 Start = Callable[..., Charts]

@@ -10,7 +10,7 @@ from manager.render.helm.charts import ChartRef, Charts, Release
 from tests.manager.render.helm.refusals import RIGHT, dockerconfig, refused
 from tests.support.charts import Answer, Registry, Repository, chart
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 Hello = Callable[..., Release]
 Serve = Callable[[Callable[[Any], Answer]], Any]

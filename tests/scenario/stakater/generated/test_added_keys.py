@@ -64,7 +64,7 @@ def test_an_ignored_key_does_not_block_the_edit(stage: TemplateStage) -> None:
     assert database.values()["a-token"] == THEIRS
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("remedy", ["rename", "remove"])
 @pytest.mark.parametrize("labels", ["", f"{velero.RESTORE_NAME}: rendered"], ids=["plain", "labelled"])
 def test_a_key_in_another_namespace_is_neither_copied_nor_replaced(stage: TemplateStage, labels: str, remedy: str) -> None:

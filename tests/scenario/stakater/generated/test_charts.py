@@ -62,7 +62,7 @@ def publish(stage: TemplateStage, helm: Start, serve: Serve) -> Publish:
     return publish
 
 
-@pytest.mark.essential(only="v1")
+@pytest.mark.soak(but="v1")
 @KINDS
 def test_lookup_keeps_the_password_and_its_checksum_until_a_rotation(publish: Publish, kind: str) -> None:
     database = publish(kind).install()
@@ -77,6 +77,7 @@ def test_lookup_keeps_the_password_and_its_checksum_until_a_rotation(publish: Pu
     eventually(lambda: all(database.content()[key] != before[key] for key in ("password", "checksum")), timeout=60)
 
 
+@pytest.mark.soak
 @KINDS
 def test_a_chart_without_lookup_warns_and_keeps_its_values_on_request(publish: Publish, kind: str) -> None:
     database = publish(kind, WITHOUT_LOOKUP).install()
@@ -89,6 +90,7 @@ def test_a_chart_without_lookup_warns_and_keeps_its_values_on_request(publish: P
     assert not database.warning()
 
 
+@pytest.mark.soak
 def test_random_values_of_a_values_template_are_kept(stage: TemplateStage, publish: Publish) -> None:
     database = publish("v2", WITHOUT_LOOKUP.replace("randAlphaNum 24", ".Values.password"))
     database.edit_template(helm={"valuesTemplate": "password: x{{ randAlphaNum 24 }}"})
@@ -96,6 +98,7 @@ def test_random_values_of_a_values_template_are_kept(stage: TemplateStage, publi
     assert database.warning()
 
 
+@pytest.mark.soak
 def test_a_secret_that_is_deleted_just_before_an_edit_keeps_its_password(stage: TemplateStage, publish: Publish) -> None:
     database = publish("v1").install()
     before = database.values()
@@ -106,6 +109,7 @@ def test_a_secret_that_is_deleted_just_before_an_edit_keeps_its_password(stage: 
     database.shows(port="6432", **before)
 
 
+@pytest.mark.soak
 def test_reverting_an_edit_that_pruned_the_secret_brings_the_password_back(stage: TemplateStage, publish: Publish) -> None:
     database = publish("v2", "{{ if .Values.port }}" + SECRET + "{{ end }}").install()
     before = database.values()
@@ -115,6 +119,7 @@ def test_reverting_an_edit_that_pruned_the_secret_brings_the_password_back(stage
     assert database.values() == before
 
 
+@pytest.mark.soak
 def test_reverting_an_edit_that_renamed_the_key_brings_the_password_back(publish: Publish) -> None:
     secret = SECRET.replace("password:", "{{ $key }}:").replace('"password"', "$key")
     database = publish("v1", '{{ $key := print "password-" .Values.port }}' + secret).install()
@@ -129,6 +134,7 @@ def unless_found(text: str, lookup: str = LOOKUP) -> str:
     return f"{{{{ if not {lookup} }}}}\n{text}\n{{{{ end }}}}"
 
 
+@pytest.mark.soak
 @KINDS
 @pytest.mark.parametrize("password", ["randAlphaNum 24", 'print "initial-" .Values.port'], ids=["random", "from-values"])
 def test_a_secret_that_is_rendered_only_while_it_is_missing_stays_unchanged(publish: Publish, kind: str, password: str) -> None:
@@ -144,6 +150,7 @@ def only_in(version: str, line: str) -> str:
     return f'{{{{ if eq .Chart.Version "{version}" }}}}\n{line}\n{{{{ end }}}}\n'
 
 
+@pytest.mark.soak
 @KINDS
 def test_a_secret_that_is_rendered_once_keeps_all_values_in_a_new_version(publish: Publish, kind: str) -> None:
     secret = WITHOUT_LOOKUP + 'stringData:\n  uri: "app:{{ randAlphaNum 24 }}@db:{{ .Chart.Version }}"\n'
@@ -167,6 +174,7 @@ def test_a_secret_that_is_rendered_once_keeps_all_values_in_a_new_version(publis
     assert database.values() == before | {"uri": before["uri"].replace("1.0.0", "1.1.0")}
 
 
+@pytest.mark.soak
 def test_a_secret_that_is_rendered_once_does_not_keep_a_refused_key(stage: TemplateStage, publish: Publish) -> None:
     database = publish("v2", unless_found(WITHOUT_LOOKUP + only_in("1.1.0", "  not a key: eA=="))).install()
     before = database.values()
@@ -176,6 +184,7 @@ def test_a_secret_that_is_rendered_once_does_not_keep_a_refused_key(stage: Templ
     database.shows(**before)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("cause", ["edit", "new-api"])
 def test_a_binding_for_the_installation_is_pruned_at_the_next_rendering(
     stage: TemplateStage, publish: Publish, cause: str
@@ -202,7 +211,7 @@ def test_a_binding_for_the_installation_is_pruned_at_the_next_rendering(
     stage.there(created["setup"])
 
 
-@pytest.mark.essential(only="v1")
+@pytest.mark.soak
 @KINDS
 def test_lookup_finds_nothing_but_the_instances_own_content(stage: TemplateStage, publish: Publish, kind: str) -> None:
     database = publish(
@@ -219,6 +228,7 @@ def test_lookup_finds_nothing_but_the_instances_own_content(stage: TemplateStage
     database.shows(own="[password]", listed="1", neighbour="0", namespaces="0")
 
 
+@pytest.mark.soak
 @KINDS
 @pytest.mark.parametrize("secret", [SECRET, unless_found(WITHOUT_LOOKUP)], ids=["key", "object"])
 def test_a_restore_keeps_a_password_that_lookup_prefers_to_the_values(
@@ -259,7 +269,7 @@ class PartialDiscovery:
         return orjson.dumps(document)
 
 
-@pytest.mark.essential
+@pytest.mark.soak
 def test_a_chart_follows_new_apis_and_a_partial_discovery_prunes_nothing(stage: TemplateStage, publish: Publish) -> None:
     optional = if_widgets(stage, "{apiVersion: v1, kind: ConfigMap, metadata: {name: optional}}")
     database = publish("v2", WITHOUT_LOOKUP, optional, kubernetes=".Capabilities.KubeVersion.Version").install()
@@ -277,12 +287,14 @@ def test_a_chart_follows_new_apis_and_a_partial_discovery_prunes_nothing(stage: 
     assert stage.read(created)["metadata"] == created["metadata"]
 
 
+@pytest.mark.soak
 def test_an_api_that_the_chart_does_not_use_changes_nothing(stage: TemplateStage, publish: Publish) -> None:
     database = publish("v1", installed=f"empty {LOOKUP} | not").install()
     widgets.install(stage, widgets.definition(stage, widgets.version()))
     assert database.restart() == []
 
 
+@pytest.mark.soak
 def test_values_are_compared_only_in_their_own_threads(
     stage: TemplateStage, publish: Publish, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -301,6 +313,7 @@ def test_values_are_compared_only_in_their_own_threads(
     assert threads == {"comparison"}
 
 
+@pytest.mark.soak
 def test_a_crd_that_is_rendered_only_while_it_is_missing_is_not_pruned(stage: TemplateStage, publish: Publish) -> None:
     crd = widgets.definition(stage, widgets.version())
     database = publish("v2", "", if_widgets(stage, f"{yaml.safe_dump(crd)}---{WITHOUT_LOOKUP}", "not")).install()

@@ -25,7 +25,6 @@ def lose(database: Database) -> None:
         database.stage.delete(manifest)
 
 
-@pytest.mark.essential
 def test_a_restored_namespace_keeps_its_values(stage: TemplateStage) -> None:
     database, content, saved = backed_up(stage, "cluster")
     namespace = stage.read(ref("v1", "Namespace", database.space))
@@ -40,7 +39,7 @@ def test_a_restored_namespace_keeps_its_values(stage: TemplateStage) -> None:
     assert database.content() == content
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 @pytest.mark.parametrize("position", [0, 1, 2])
 def test_a_restored_instance_keeps_the_values_in_any_order(stage: TemplateStage, kind: str, position: int) -> None:

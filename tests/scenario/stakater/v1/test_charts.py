@@ -94,6 +94,7 @@ def test_a_chart_of_a_repository_is_rendered_into_each_namespace_that_matches(
     assert host.count(".tgz") == 1
 
 
+@pytest.mark.soak
 def test_release_name_defaults_to_the_template_name_and_values_accept_parameters(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:

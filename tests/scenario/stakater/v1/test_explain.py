@@ -27,7 +27,7 @@ def explained(kubeconfig: str, *words: str) -> Manifest:
     return found
 
 
-@pytest.mark.e2e(but="templates.stakater.com")
+@pytest.mark.soak(but="templates.stakater.com")
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_a_field_leads_back_to_instance_line_and_parameter(stage: TemplateStage, kubeconfig: str, group: str) -> None:
     stage.manager()
@@ -50,7 +50,7 @@ def test_a_field_leads_back_to_instance_line_and_parameter(stage: TemplateStage,
     ]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_lists_its_targets_from_its_target_records(stage: TemplateStage, kubeconfig: str) -> None:
     stage.manager()
     spaces = sorted(stage.namespace(word, mark=stage.mark) for word in ("north", "south"))
@@ -67,7 +67,7 @@ def test_instance_lists_its_targets_from_its_target_records(stage: TemplateStage
     ]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_output_of_v2_is_explained_by_its_instance(stage: TemplateStage, kubeconfig: str) -> None:
     """Several instances share one field manager, so only the label identifies the instance."""
     stage.manager()

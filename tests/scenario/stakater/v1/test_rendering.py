@@ -19,7 +19,7 @@ from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
 
 
-@pytest.mark.e2e(but="the default")
+@pytest.mark.soak(but="the default")
 @pytest.mark.parametrize("given", [{}, {"CIDR_IP": "172.16.0.0/12"}], ids=["the default", "what the instance sets"])
 def test_expression_that_yaml_parses_as_a_string_stays_a_string(stage: TemplateStage, given: dict[str, str]) -> None:
     build = stage.namespace("build")
@@ -31,7 +31,7 @@ def test_expression_that_yaml_parses_as_a_string_stays_a_string(stage: TemplateS
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_numbers_are_parsed_and_names_contain_the_namespace(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("limits", limit_range(), parameters=LIMITS)
@@ -40,7 +40,7 @@ def test_numbers_are_parsed_and_names_contain_the_namespace(stage: TemplateStage
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_each_matching_namespace_is_rendered_separately(stage: TemplateStage) -> None:
     tenants = [stage.name(word) for word in ("alpha", "beta", "gamma")]
     alpha, beta, gamma = (stage.namespace(f"of-{tenant}", **{TENANT_LABEL: tenant}) for tenant in tenants)
@@ -52,7 +52,7 @@ def test_each_matching_namespace_is_rendered_separately(stage: TemplateStage) ->
     stage.api.get(limits_at(gamma)).expect(404)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_omitted_parameters_get_their_defaults(stage: TemplateStage) -> None:
     stage.manager()
     instance = stage.instance("limits", stage.template("limits", limit_range(), parameters=LIMITS), stage.home)
@@ -60,7 +60,7 @@ def test_omitted_parameters_get_their_defaults(stage: TemplateStage) -> None:
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_value_that_does_not_fit_its_validation_fails(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("limits", limit_range(), parameters=LIMITS)
@@ -75,7 +75,7 @@ def test_a_value_that_does_not_fit_its_validation_fails(stage: TemplateStage) ->
     assert limits_of(stage, stage.home) == ("1", "500m")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_go_template_has_parameters_as_root_fields_and_the_functions_of_sprig(stage: TemplateStage) -> None:
     text = """
 apiVersion: v1
@@ -102,7 +102,7 @@ data:
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
@@ -116,7 +116,7 @@ def test_failed_go_template_reports_the_stage(stage: TemplateStage, text: str, r
     assert stage.failed(instance)["status"]["reason"] == reason
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_escaped_and_undeclared_references_stay_unchanged(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("env", config_map("env", {"a": "$${HOME}", "b": "${PATH}:${NAMESPACE}", "c": "${{X}}"}))
@@ -125,7 +125,7 @@ def test_escaped_and_undeclared_references_stay_unchanged(stage: TemplateStage) 
     assert live["data"] == {"a": "${HOME}", "b": f"${{PATH}}:{stage.home}", "c": "${{X}}"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(("written", "good"), [("${{REPLICA_COUNT}}", True), ("${REPLICA_COUNT}", False)])
 def test_expression_yields_a_number_and_a_reference_a_string(stage: TemplateStage, written: str, good: bool) -> None:
     labels = {"matchLabels": {"app": "web"}}
@@ -145,7 +145,7 @@ def test_expression_yields_a_number_and_a_reference_a_string(stage: TemplateStag
         assert "replicas" in stage.failed(instance)["status"]["message"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_recovers_when_a_missing_namespace_label_is_added(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("stage", config_map("stage", {"stage": "${namespace.metadata.labels.stage}"}))

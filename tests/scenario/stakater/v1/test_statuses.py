@@ -22,7 +22,7 @@ def entries(live: Manifest) -> dict[str, tuple[str, str]]:
     return {space: (one["status"], one.get("reason", "")) for space, one in found.items()}
 
 
-@pytest.mark.e2e(but="templates.stakater.com")
+@pytest.mark.soak(but="templates.stakater.com")
 @GROUPS
 def test_an_instance_that_is_deployed_shows_what_was_rendered(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -38,7 +38,7 @@ def test_an_instance_that_is_deployed_shows_what_was_rendered(stage: TemplateSta
     }
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_reconcile_without_changes_writes_nothing(stage: TemplateStage) -> None:
     running = stage.manager()
     template = stage.template("settings", config_map("settings", {"a": "1"}))
@@ -52,7 +52,7 @@ def test_reconcile_without_changes_writes_nothing(stage: TemplateStage) -> None:
     assert [sent for sent in running.writes_since(mark) if "leases" not in sent.path] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_invalid_parameter_is_named_and_an_edit_recovers_the_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -68,7 +68,7 @@ def test_invalid_parameter_is_named_and_an_edit_recovers_the_instance(stage: Tem
     assert stage.read(ref("v1", "ConfigMap", "limits", stage.home))["data"] == {"cpu": "2"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_waits_for_a_template_that_is_created_later(stage: TemplateStage) -> None:
     stage.manager()
     spec = {"spec": {"template": stage.name("late")}}
@@ -79,7 +79,7 @@ def test_instance_waits_for_a_template_that_is_created_later(stage: TemplateStag
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_every_namespace_of_an_instance_has_an_entry(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -105,7 +105,7 @@ def test_every_namespace_of_an_instance_has_an_entry(stage: TemplateStage, group
     assert conditions(stage.read(many))["InstallSucceeded"] == ("True", "Succeeded")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_namespace_count_follows_namespaces_that_join_and_leave(stage: TemplateStage) -> None:
     stage.manager()
     first = stage.namespace("first", mark=stage.mark)
@@ -118,7 +118,7 @@ def test_namespace_count_follows_namespaces_that_join_and_leave(stage: TemplateS
     stage.becomes(many, lambda live: live["status"]["namespaceCount"] == 1 and set(entries(live)) == {second}, timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_absent_selector_selects_no_namespace(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", config_map(stage.name("settings"), {"a": "1"}))
@@ -127,7 +127,7 @@ def test_absent_selector_selects_no_namespace(stage: TemplateStage) -> None:
     assert stage.read(many)["status"]["namespaceCount"] == 0
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_no_value_of_a_secret_is_in_a_status(stage: TemplateStage) -> None:
     stage.manager()
     source = ref("v1", "Secret", "pull", stage.home) | {"stringData": {"password": "hunter2-copied"}}

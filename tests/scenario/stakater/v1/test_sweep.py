@@ -16,6 +16,7 @@ from tests.support.templatesweep import Place, places, sweep, tell
 from tests.support.v1scenario import Distribution
 
 
+@pytest.mark.soak
 def test_life_cycle_of_an_instance_in_two_namespaces(stage: TemplateStage, families_access: Access) -> None:
     async def once() -> None:
         renderer = Renderer(workers=1)

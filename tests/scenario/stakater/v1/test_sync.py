@@ -94,7 +94,7 @@ def test_deployed_namespace_is_frozen_before_the_watch_event_arrives(stage: Temp
     assert stage.read(at(stage, namespace=early))["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 @pytest.mark.parametrize("running", [True, False], ids=["controller running", "controller stopped"])
 def test_recreated_namespace_gets_its_objects_again(stage: TemplateStage, group: str, running: bool) -> None:

@@ -2,6 +2,7 @@
 
 from base64 import b64decode
 
+import pytest
 from cryptography import x509
 
 from tests.support.api import ref
@@ -24,6 +25,7 @@ stringData: {auth: {{ htpasswd "admin" .parameters.host | quote }}}
 """
 
 
+@pytest.mark.soak
 def test_certificate_is_generated_once_and_signed_by_its_ca(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("tls", stage.home, TLS, parameters=[{"name": "host", "value": "app.example.com"}])

@@ -34,7 +34,7 @@ def appointments(monkeypatch: pytest.MonkeyPatch) -> set[float]:
     return made
 
 
-@pytest.mark.e2e(but="outputs are removed and renamed: the rendered ones are applied first, then the old ones are deleted")
+@pytest.mark.soak(but="outputs are removed and renamed: the rendered ones are applied first, then the old ones are deleted")
 @pytest.mark.parametrize("row", CATALOGUE, ids=[row.title for row in CATALOGUE])
 def test_each_failure_mode_behaves_as_documented(
     stage: TemplateStage, families_access: Access, row: Row, appointments: set[float]

@@ -99,7 +99,7 @@ def test_output_cannot_read_secret_data_or_unrelated_objects(stage: TemplateStag
     assert stage.read(config("mine", stage.home))["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_output_keeps_its_value_during_a_brief_read_failure(stage: TemplateStage) -> None:
     outage: list[Fault] = []
     shown: list[Manifest | None] = []

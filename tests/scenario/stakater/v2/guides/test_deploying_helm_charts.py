@@ -89,7 +89,7 @@ def test_a_chart_of_a_repository_is_rendered_with_the_values_of_the_instance(
     stage.gone(ref("policy/v1", "PodDisruptionBudget", "docs-budget", stage.home))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_each_instance_of_a_chart_of_a_registry_gets_its_own_release_name_and_host(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:

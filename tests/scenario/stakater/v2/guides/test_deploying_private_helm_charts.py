@@ -65,6 +65,7 @@ def credentials(url: str, password: Login | None, docker: Login | None) -> str:
     return json.dumps(data)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("scheme", "password", "docker"),
     [
