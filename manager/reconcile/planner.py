@@ -122,7 +122,8 @@ async def plan_units(
     items = [guarded(item, intent, owner.manager) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     if intent.rollout is not None and any(group.for_each for group in intent.groups):
-        plan = with_item_edits(plan, inputs.item_digests, parent.generation)
+        failed = (problem.item for problem in rendering.problems if problem.item)
+        plan = with_item_edits(plan, inputs.item_digests, parent.generation, failed)
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
         identity=actor.identity,

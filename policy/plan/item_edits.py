@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from apis.intent import Query
 from apis.meta import Key, Manifest
-from apis.parts import PartIndex, is_several
+from apis.parts import ItemSet, PartIndex, is_several
 from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
@@ -64,19 +64,20 @@ def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
     return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in present)
 
 
-def with_item_edits(plan: Plan, digests: ItemDigests, generation: int) -> Plan:
+def with_item_edits(plan: Plan, digests: ItemDigests, generation: int, failed: Iterable[str] = ()) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
-    The previous spec is not stored, so only the present one can end that access.
+    The previous spec is not stored, so only the present one can end that access. `failed` has the items that it cannot render.
     """
-    edits = _Edits(plan, digests, generation)
+    edits = _Edits(plan, digests, generation, ItemSet(failed))
     return plan.having(map(edits.marked, plan.decisions))
 
 
 class _Edits:
     """Compares the records of one plan with its items. The record of several items has the digest of one of them."""
 
-    def __init__(self, plan: Plan, digests: ItemDigests, generation: int) -> None:
+    def __init__(self, plan: Plan, digests: ItemDigests, generation: int, failed: ItemSet) -> None:
+        self._failed = failed
         self._present = by_part(digests)
         self._unrendered = f"@{generation}"
         self._plain_kinds = {each.key.kind for each in plan.decisions if each.item.desired and not each.source.item}
@@ -109,9 +110,13 @@ class _Edits:
     def _is_access(self, decision: Decision) -> bool:
         """Whether a target is a role or a binding for which an edit of its item can be recognised."""
         target = decision.source
-        if isinstance(target, Record) and (self._may_be_plain(target) or self._may_be_deselected(target)):
+        if isinstance(target, Record) and (self._may_be_needed(target) or self._may_be_deselected(target)):
             return False
         return bool(target.item_digest) and decision.item.known and grants_access(decision.key)
+
+    def _may_be_needed(self, record: Record) -> bool:
+        """Whether one of those that shared a target cannot get its replacement now."""
+        return self._may_be_plain(record) or (is_several(record.item) and self._failed.may_overlap(record.item))
 
     def _may_be_plain(self, record: Record) -> bool:
         """Whether a group without `forEach` may have shared a target, and then needs it until its wave."""

@@ -209,6 +209,7 @@ def test_a_renamed_binding_of_several_items_ends_early_with_them(stage, where, e
         each(stage, binding("{{ item.data.v }}") | {"metadata": {"name": name, "namespace": "{{ item.data.to }}"}})
         for name in ("old", "new")
     )
+    second["targets"].append(derived())  # a namespace with only a shared target has no wave
     manager = stage.manager()
     stage.ready(parent := distribute(stage, first, *spaces))
     pause(stage, parent, second, spaces)
@@ -222,6 +223,27 @@ def test_a_renamed_binding_of_several_items_ends_early_with_them(stage, where, e
         eventually(lambda: users(stage, "new", place) == ["carol"])
     else:
         stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "new", place))
+
+
+@pytest.mark.e2e
+def test_an_item_that_fails_to_render_keeps_a_renamed_binding_that_it_shared(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    _, x, y = (item(stage, name, space) for name, space in (("x", a), ("x", b), ("y", b)))
+    first, broken = (
+        each(stage) | {"targets": [binding(user) | {"metadata": {"name": name}}, derived()]}
+        for name, user in (("old", "bob"), ("new", "{{ item.data.typo }}"))
+    )
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    edit(stage, parent, broken, spaces, rollout=SLOWLY)
+    fails_with(stage, parent, "rollout halted")
+
+    stage.delete(x)
+    stage.gone(config_map("x-d", None, b))
+    manager.idle()
+    assert users(stage, "old", b) == ["bob"]
+    stage.delete(y)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old", b))
 
 
 @pytest.mark.e2e

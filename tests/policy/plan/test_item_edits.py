@@ -129,3 +129,9 @@ def test_a_role_that_a_plain_group_may_have_shared_waits_for_its_wave(present, g
     old = role("f/1/@7", None, item=several([ITEM, ""]))
     old = with_record(old, replace(old.item.record, group_id=group))
     assert planned(present, old, role(None, "-", "new", item=""))[0].skips_wave is skips
+
+
+@pytest.mark.parametrize(("failed", "skips"), [(ITEM, False), (f"{ITEM}c", True)])
+def test_a_shared_role_waits_while_one_of_its_items_fails(failed, skips):
+    plan = Plan(OWNER, (role("f/1/@7", None, item=several([ITEM, f"{ITEM}b"])),))
+    assert with_item_edits(plan, {(PART, "g"): "f/2"}, 7, [failed]).decisions[0].skips_wave is skips
