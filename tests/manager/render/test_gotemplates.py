@@ -120,6 +120,7 @@ async def test_hostile_template_stops_at_its_limits_and_the_others_render(privat
     assert process.alive
 
 
+@pytest.mark.e2e
 async def test_hanging_worker_is_replaced_and_its_templates_get_a_result() -> None:
     restarts: list[str] = []
     renderer = Renderer(limits=replace(LIMITS, wall=2.0), restarted=restarts.append)

@@ -279,6 +279,7 @@ async def test_incomplete_response_is_unavailable(part: bytes, method: str, mayb
     assert server.connections == 1
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("method", "maybe"), [("GET", False), ("PATCH", True)])
 @on_both_loops
 async def test_request_to_a_silent_server_times_out(method: str, maybe: bool) -> None:
@@ -447,6 +448,7 @@ async def test_running_write_is_aborted_only_when_the_lease_expires(monkeypatch:
     assert remaining == []
 
 
+@pytest.mark.e2e
 @on_both_loops
 async def test_each_request_keeps_its_own_deadline_and_its_own_gate(monkeypatch: pytest.MonkeyPatch) -> None:
     """All requests share one timer, but the Lease of one shard must not end the writes of another."""
@@ -658,6 +660,7 @@ async def test_interrupted_stream_yields_no_partial_line() -> None:
     assert got == [b"one"]
 
 
+@pytest.mark.e2e
 @on_both_loops
 async def test_silent_stream_times_out() -> None:
     server = Server()
@@ -675,6 +678,7 @@ async def test_silent_stream_times_out() -> None:
     assert got == [b"one"]
 
 
+@pytest.mark.e2e
 @on_both_loops
 async def test_stream_times_out_without_response_headers() -> None:
     server = Server()

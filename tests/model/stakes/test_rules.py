@@ -24,6 +24,7 @@ def play(api, manager_access, crds, policies):
     return partial(run, api, manager_access)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("text", REPLAYED.values(), ids=REPLAYED)
 def test_a_replayed_history_keeps_the_rules(play, text):
     """The command in the message of a failure runs this test with its history."""
