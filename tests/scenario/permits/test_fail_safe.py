@@ -74,7 +74,7 @@ def test_an_automatic_approval_does_not_cover_a_start_outside_its_hours(permits)
     assert "at the start" in permits.asked(template, startTime=late)["status"]["transitions"][-1]["message"]
 
 
-@pytest.mark.soak
+@pytest.mark.e2e
 def test_kubernetes_ends_the_access_while_the_controller_is_killed(kubectl, tmp_path):
     with RealServer(kubectl.parent, controller_manager=JOB_CONTROLLERS) as server, places(server, tmp_path) as place:
         check_fail_safe(place)

@@ -17,6 +17,7 @@ from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
 from tests.support.charts import Host, Registry, Repository, served
 from tests.support.required_programs import found
+from tests.tiers import tier
 
 LOOPBACK = ip_network("127.0.0.0/8")
 MAJORS = (3, pytest.param(4, marks=pytest.mark.soak))
@@ -24,8 +25,8 @@ MAJORS = (3, pytest.param(4, marks=pytest.mark.soak))
 
 @pytest.fixture
 def helm_programs(request: pytest.FixtureRequest) -> dict[int, str]:
-    """The helm programs by major version. `make e2e` builds only helm 3, so only a test marked `soak` also gets helm 4."""
-    wanted = {3: find_3, 4: find_4} if request.node.get_closest_marker("soak") else {3: find_3}
+    """The helm programs by major version. `make e2e` builds only helm 3, so only a test of the soak also gets helm 4."""
+    wanted = {3: find_3, 4: find_4} if tier(request.node) == "soak" else {3: find_3}
     return {major: str(found(request.config, find)) for major, find in wanted.items()}
 
 

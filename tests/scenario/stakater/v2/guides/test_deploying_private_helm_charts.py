@@ -65,7 +65,6 @@ def credentials(url: str, password: Login | None, docker: Login | None) -> str:
     return json.dumps(data)
 
 
-@pytest.mark.soak
 @pytest.mark.parametrize(
     ("scheme", "password", "docker"),
     [
