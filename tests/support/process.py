@@ -43,6 +43,7 @@ class Replica:
     log: Path
     proxy: Proxy
     name: str
+    reusable: bool = False
 
     # Signals.
 
@@ -200,17 +201,18 @@ class Place:
         return self.replicas[-1]
 
     def alive(self, number: int) -> list[Replica]:
-        """Return `number` replicas that share all shards. Replicas of the previous test are reused."""
+        """Return `number` replicas that share all shards. Those of the previous test are reused if this method started them."""
         for replica in self.replicas:
             if not replica.alive:
                 self._bury(replica)
         self.replicas = [replica for replica in self.replicas if replica.alive]
         kept = list(self.replicas)
-        if len(kept) > number:
+        if len(kept) > number or not all(replica.reusable for replica in kept):
             self.end()
             kept = []
         found = kept + [self.replica(*SHORT_LEASES) for _ in range(number - len(kept))]
         for replica in found:
+            replica.reusable = True
             replica.ready()
         self.settled(*found)
         return found
